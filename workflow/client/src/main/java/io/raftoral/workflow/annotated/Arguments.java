@@ -22,16 +22,16 @@ final class Arguments {
   private final Type[] types;
 
   /**
-   * The parameters of a method.
+   * Creates the encoder for a method's parameters.
    *
-   * @param in the workflow class, against which the type variables of an inherited method are
+   * @param workflowClass the workflow class, against which the type variables of an inherited method are
    *     resolved
    */
-  Arguments(Class<?> in, Method method) {
+  Arguments(Class<?> workflowClass, Method method) {
     this.method = method;
     types =
         Arrays.stream(method.getGenericParameterTypes())
-            .map(each -> Generics.resolve(in, each))
+            .map(each -> Generics.resolve(workflowClass, each))
             .toArray(Type[]::new);
   }
 
@@ -40,7 +40,7 @@ final class Arguments {
     return List.of(types);
   }
 
-  /** How the input is declared in the plain API. */
+  /** Returns the single input type that represents all parameters in the plain API. */
   Type inputType() {
     return switch (types.length) {
       case 0 -> Void.class;
@@ -54,29 +54,29 @@ final class Arguments {
    *
    * @throws ConfigurationException if they do not match the method's parameters
    */
-  void check(@Nullable Object... given) {
+  void check(@Nullable Object... arguments) {
     Class<?>[] parameters = method.getParameterTypes();
-    boolean fits = given.length == parameters.length;
-    for (int i = 0; fits && i < given.length; i++) {
-      Object value = given[i];
+    boolean fits = arguments.length == parameters.length;
+    for (int i = 0; fits && i < arguments.length; i++) {
+      Object value = arguments[i];
       fits = value == null ? !parameters[i].isPrimitive() : boxed(parameters[i]).isInstance(value);
     }
     if (!fits) {
-      String passed =
-          Arrays.stream(given)
+      String actualTypes =
+          Arrays.stream(arguments)
               .map(each -> each == null ? "null" : each.getClass().getSimpleName())
               .collect(Collectors.joining(", "));
       throw new ConfigurationException(
           method.getDeclaringClass().getSimpleName()
               + "."
-              + shown()
+              + signature()
               + " was called with ("
-              + passed
+              + actualTypes
               + ")");
     }
   }
 
-  private String shown() {
+  private String signature() {
     return method.getName()
         + Arrays.stream(method.getParameters())
             .map(Parameter::getParameterizedType)
@@ -86,12 +86,12 @@ final class Arguments {
   }
 
   /** Packs arguments into an input of type {@link #inputType}. */
-  @Nullable Object encode(@Nullable Object... given) {
-    check(given);
+  @Nullable Object encode(@Nullable Object... arguments) {
+    check(arguments);
     return switch (types.length) {
       case 0 -> null;
-      case 1 -> given[0];
-      default -> given;
+      case 1 -> arguments[0];
+      default -> arguments;
     };
   }
 

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Implements client calls for annotated workflow classes on top of the plain client. */
+/** Implements client calls for annotated workflow classes on top of the plain API, which identifies workflows and handlers by name instead of by class or method reference. */
 public final class Calls implements AnnotatedClasses {
   /** For the service loader. */
   public Calls() {}
@@ -43,7 +43,7 @@ public final class Calls implements AnnotatedClasses {
   }
 
   /**
-   * Returns the lint findings of an annotated or plain workflow, to explain a divergence in a test.
+   * Returns the suspected causes of a replay divergence in a test: the determinism lint's findings for the workflow, whether it is annotated or plain.
    */
   public static List<String> suspects(WorkflowType<?, ?> type) {
     return type.code() instanceof Registration.Code code
@@ -55,14 +55,14 @@ public final class Calls implements AnnotatedClasses {
   public <W> WorkflowRun<W> start(
       RaftoralClient client, Class<W> type, String id, @Nullable Object... input) {
     WorkflowClass workflow = WorkflowClass.of(type);
-    return new Run<>(client, workflow, begin(client, workflow, id, input));
+    return new Run<>(client, workflow, startPlain(client, workflow, id, input));
   }
 
   @Override
   public <W, R extends @Nullable Object> TypedRun<W, R> start(
       RaftoralClient client, Serializable entry, String id, @Nullable Object... input) {
     WorkflowClass workflow = Reference.of(entry).entry();
-    return new Typed<>(client, workflow, begin(client, workflow, id, input));
+    return new Typed<>(client, workflow, startPlain(client, workflow, id, input));
   }
 
   @Override
@@ -93,7 +93,7 @@ public final class Calls implements AnnotatedClasses {
   }
 
   @Override
-  @SuppressWarnings("TypeParameterUnusedInFormals") // as the interface says
+  @SuppressWarnings("TypeParameterUnusedInFormals") // the signature is inherited
   public <R extends @Nullable Object> R startAndUpdate(
       RaftoralClient client,
       PlainStart start,
@@ -137,7 +137,7 @@ public final class Calls implements AnnotatedClasses {
         encoded);
   }
 
-  private static WorkflowHandle<?> begin(
+  private static WorkflowHandle<?> startPlain(
       RaftoralClient client, WorkflowClass workflow, String id, @Nullable Object... input) {
     PlainStart start = plain(workflow, input);
     return client.start(start.type(), id, start.input());
@@ -176,13 +176,13 @@ public final class Calls implements AnnotatedClasses {
       "unchecked",
       "NullAway",
       "TypeParameterUnusedInFormals"
-    }) // checked where it is assigned, as the interface says
+    }) // the cast is checked where the caller assigns the result
     public <R extends @Nullable Object> R result() {
       return (R) plain.result();
     }
 
     @Override
-    @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // likewise
+    @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"}) // see result()
     public <R extends @Nullable Object> R result(Duration timeout) {
       return (R) plain.result(timeout);
     }

@@ -22,13 +22,13 @@ public interface ForwardingHandle<O extends @Nullable Object> extends WorkflowHa
   }
 
   @Override
-  @SuppressWarnings({"unchecked", "NullAway"}) // as plain() says
+  @SuppressWarnings({"unchecked", "NullAway"}) // the delegate's result has type O
   default O result() {
     return (O) plain().result();
   }
 
   @Override
-  @SuppressWarnings({"unchecked", "NullAway"}) // as plain() says
+  @SuppressWarnings({"unchecked", "NullAway"}) // the delegate's result has type O
   default O result(Duration timeout) {
     return (O) plain().result(timeout);
   }

@@ -15,8 +15,7 @@ final class Invocation {
   }
 
   /**
-   * Calls, and throws what the method throws, with the names of the application's classes in its
-   * stack trace.
+   * Makes the call, and rethrows the target method's exception. Its stack trace names the application's original classes instead of their woven copies.
    */
   static <T extends @Nullable Object> T call(Reflective<T> call) throws Exception {
     try {
@@ -35,7 +34,7 @@ final class Invocation {
     try {
       return call(call);
     } catch (Exception e) {
-      throw Invocation.<RuntimeException>sneaked(e);
+      throw Invocation.<RuntimeException>sneakyThrow(e);
     }
   }
 
@@ -43,7 +42,7 @@ final class Invocation {
     "unchecked",
     "TypeParameterUnusedInFormals"
   }) // hides a checked exception from the compiler
-  private static <E extends Exception> E sneaked(Exception e) throws E {
+  private static <E extends Exception> E sneakyThrow(Exception e) throws E {
     throw (E) e;
   }
 }

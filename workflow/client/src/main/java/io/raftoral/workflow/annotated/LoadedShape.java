@@ -19,19 +19,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a workflow class's shape by reflection, for clients on Java 21, which has no class file
+ * Reads a workflow class's {@link WorkflowShape} (its name, version, entry method and handlers) by reflection, for clients on Java 21, which has no class file
  * API. The nodes validate the class, so only a missing entry method is reported here.
  */
 final class LoadedShape {
   private final Class<?> type;
-  private final List<Class<?>> lineage = new ArrayList<>();
+  private final List<Class<?>> classHierarchy = new ArrayList<>();
 
   private LoadedShape(Class<?> type) {
     this.type = type;
     for (Class<?> each = type;
         each != null && !each.getName().startsWith("java.");
         each = each.getSuperclass()) {
-      lineage.add(each);
+      classHierarchy.add(each);
     }
   }
 
@@ -41,8 +41,8 @@ final class LoadedShape {
 
   private WorkflowShape read() {
     DistributedWorkflow annotation = type.getAnnotation(DistributedWorkflow.class);
-    String given = annotation == null ? "" : annotation.name();
-    String name = given.isEmpty() ? type.getSimpleName() : given;
+    String declaredName = annotation == null ? "" : annotation.name();
+    String name = declaredName.isEmpty() ? type.getSimpleName() : declaredName;
     List<WorkflowShape.Method> entries = entries();
     List<WorkflowShape.Problem> problems = new ArrayList<>();
     if (annotation == null) {
@@ -70,7 +70,7 @@ final class LoadedShape {
 
   private List<WorkflowShape.Method> entries() {
     EntryCandidates candidates = new EntryCandidates();
-    for (Class<?> owner : lineage) {
+    for (Class<?> owner : classHierarchy) {
       for (Method method : owner.getDeclaredMethods()) {
         candidates.add(reference(method), method.getModifiers(), hasRole(method));
         if (Arrays.stream(method.getAnnotations())
@@ -84,15 +84,17 @@ final class LoadedShape {
             .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata")));
   }
 
+
+/** Whether a method is a side effect, a side effect's helper or a handler. */
   private static boolean hasRole(Method method) {
     return method.isAnnotationPresent(SideEffect.class)
         || Arrays.stream(Kind.values()).anyMatch(each -> nameOf(method, each) != null)
         || Arrays.stream(method.getDeclaringClass().getDeclaredMethods())
-            .anyMatch(each -> serves(method, each));
+            .anyMatch(each -> isHelperOf(method, each));
   }
 
   /** Whether a method is a side effect's verifier or key method. */
-  private static boolean serves(Method method, Method effect) {
+  private static boolean isHelperOf(Method method, Method effect) {
     SideEffect annotation = effect.getAnnotation(SideEffect.class);
     return annotation != null
         && (annotation.verify().equals(method.getName())
@@ -102,18 +104,17 @@ final class LoadedShape {
   }
 
   private List<HandlerMethod> handlers() {
-    List<HandlerMethod> found = new ArrayList<>();
+    List<HandlerMethod> handlers = new ArrayList<>();
     Set<String> overridden = new HashSet<>();
-    for (Class<?> owner : lineage) {
+    for (Class<?> owner : classHierarchy) {
       for (Method method : owner.getDeclaredMethods()) {
-        // A bridge has the annotations of the method that it calls, and hides the generic one that
-        // this overrides.
+        // A bridge method copies its target's annotations, so it is skipped. Its signature is still recorded, to hide the generic superclass method that it overrides.
         if (overridden.add(method.getName() + WorkflowClass.descriptor(method))
             && !method.isBridge()) {
           for (Kind kind : Kind.values()) {
             String name = nameOf(method, kind);
             if (name != null) {
-              found.add(
+              handlers.add(
                   new HandlerMethod(
                       kind, name.isEmpty() ? method.getName() : name, reference(method), null));
             }
@@ -121,7 +122,7 @@ final class LoadedShape {
         }
       }
     }
-    return found;
+    return handlers;
   }
 
   /** The name that an annotation of this kind gives to a method; null if it has none. */

@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
 final class PayloadChecks {
   private static final Logger LOG = LoggerFactory.getLogger(PayloadChecks.class);
 
-  private static final Payloads FIRST = Payloads.of(Format.FIRST);
-  private static final Payloads PRESENT = Payloads.of(Format.NEWEST);
+  private static final Payloads OLDEST_FORMAT = Payloads.of(Format.FIRST);
+  private static final Payloads NEWEST_FORMAT = Payloads.of(Format.NEWEST);
 
   private final Set<Type> seen = new HashSet<>();
   private final List<String> problems = new ArrayList<>();
@@ -31,8 +31,7 @@ final class PayloadChecks {
   private PayloadChecks() {}
 
   /**
-   * Checks parameters and results of all methods that clients or the journal know, and replicated
-   * fields.
+   * Checks the parameters and results of the entry method and the handlers, the results of side effects, and the replicated fields.
    *
    * @throws ConfigurationException listing what would be lost
    */
@@ -48,7 +47,7 @@ final class PayloadChecks {
       for (Method method : each.getDeclaredMethods()) {
         if (method.isAnnotationPresent(SideEffect.class)) {
           checks.check(
-              "what " + shown(method) + " returns",
+              "what " + displayName(method) + " returns",
               Generics.resolve(workflow.type(), method.getGenericReturnType()));
         }
       }
@@ -70,40 +69,40 @@ final class PayloadChecks {
     }
   }
 
-  private static String shown(Method method) {
+  private static String displayName(Method method) {
     return method.getDeclaringClass().getSimpleName() + "." + method.getName();
   }
 
   private void method(Method method, Arguments arguments, ReturnValue returned) {
     for (int i = 0; i < arguments.types().size(); i++) {
       check(
-          "parameter " + method.getParameters()[i].getName() + " of " + shown(method),
+          "parameter " + method.getParameters()[i].getName() + " of " + displayName(method),
           arguments.types().get(i));
     }
-    check("what " + shown(method) + " returns", returned.type());
+    check("what " + displayName(method) + " returns", returned.type());
   }
 
   /**
-   * Checks a type and then each component, because a sample has null for components that cannot be
+   * Checks a type and then each component, because the sample value that tests the round trip has null for components that cannot be
    * created.
    */
   private void check(String what, Type type) {
     if (type == void.class || !seen.add(type)) {
       return;
     }
-    String problem = PRESENT.roundTrip(type);
+    String problem = NEWEST_FORMAT.roundTrip(type);
     if (!problem.isEmpty()) {
-      String shown =
+      String message =
           what
               + ", a "
               + (type instanceof Class<?> plain ? plain.getSimpleName() : type)
               + ": "
               + problem;
-      if (FIRST.roundTrip(type).isEmpty()) {
+      if (OLDEST_FORMAT.roundTrip(type).isEmpty()) {
         // Only a warning, so that a working service still starts after an upgrade.
-        LintWarnings.warn(LOG, shown);
+        LintWarnings.warn(LOG, message);
       } else {
-        problems.add(shown);
+        problems.add(message);
       }
       return;
     }

@@ -39,14 +39,14 @@ final class PlainValues {
   /** Deduplicates warnings, because workflows can share a class and nodes can share a process. */
   private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 
-  private static final int MAX_SAID = 1_000;
+  private static final int MAX_LOGGED_WARNINGS = 1_000;
 
   private PlainValues() {}
 
   /**
-   * Logs what would be lost.
+   * Logs nondeterministic code, and types that would lose data in a JSON round trip.
    *
-   * @throws ConfigurationException instead, if the application wants errors for everything
+   * @throws ConfigurationException if the policy makes a finding an error
    */
   static void check(WorkflowType<?, ?> type, LintPolicy policy) {
     String code = type.code().getClass().getName();
@@ -58,23 +58,23 @@ final class PlainValues {
     ClassIndex index =
         new ClassIndex(
             ClassSource.of(loader == null ? ClassLoader.getSystemClassLoader() : loader));
-    List<String> lost = new ArrayList<>();
-    declared(index, "its input", type.inputType(), lost);
-    declared(index, "its result", type.resultType(), lost);
+    List<String> problems = new ArrayList<>();
+    checkDeclaredType(index, "its input", type.inputType(), problems);
+    checkDeclaredType(index, "its result", type.resultType(), problems);
     for (Map.Entry<String, WorkflowQuery<?, ?>> each : type.queries().entrySet()) {
-      declared(
-          index, "the argument of query " + each.getKey(), each.getValue().argumentType(), lost);
-      declared(index, "the result of query " + each.getKey(), each.getValue().resultType(), lost);
+      checkDeclaredType(
+          index, "the argument of query " + each.getKey(), each.getValue().argumentType(), problems);
+      checkDeclaredType(index, "the result of query " + each.getKey(), each.getValue().resultType(), problems);
     }
     // A lambda has no class file, so use its enclosing class.
     int lambda = code.indexOf("$$Lambda");
     ClassModel model =
         index.find((lambda < 0 ? code : code.substring(0, lambda)).replace('.', '/'));
     if (model != null) {
-      LostValues.in(index, model).forEach(each -> lost.add(each.message()));
+      LostValues.in(index, model).forEach(each -> problems.add(each.message()));
     }
     String workflow = "workflow type " + type.name() + " version " + type.version();
-    report(workflow, lost, policy);
+    report(workflow, problems, policy);
     Class<?> codeClass = type.code().getClass();
     if (model != null) {
       StateLint state =
@@ -109,7 +109,7 @@ final class PlainValues {
       if (severity == Severity.ERROR) {
         errors.add(each.plainMessage());
       } else if (severity == Severity.WARNING
-          && LOGGED.size() < MAX_SAID
+          && LOGGED.size() < MAX_LOGGED_WARNINGS
           && LOGGED.add(each.plainMessage())) {
         LintWarnings.warn(LOG, workflow + ": " + each.plainMessage());
       }
@@ -123,24 +123,24 @@ final class PlainValues {
   }
 
   /** Logs each problem once, or rejects the workflow if the policy requires that. */
-  static void report(String workflow, List<String> lost, LintPolicy policy) {
-    if (!lost.isEmpty() && policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))) {
+  static void report(String workflow, List<String> problems, LintPolicy policy) {
+    if (!problems.isEmpty() && policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))) {
       throw new ConfigurationException(
           workflow
               + " has values that do not survive a JSON round trip:\n"
-              + lost.stream()
+              + problems.stream()
                   .distinct()
                   .map(each -> "  - " + each)
                   .collect(Collectors.joining("\n")));
     }
-    for (String each : lost) {
-      if (LOGGED.size() < MAX_SAID && LOGGED.add(each)) {
+    for (String each : problems) {
+      if (LOGGED.size() < MAX_LOGGED_WARNINGS && LOGGED.add(each)) {
         LintWarnings.warn(LOG, workflow + ": " + each);
       }
     }
   }
 
-  private static void declared(ClassIndex index, String what, Type type, List<String> into) {
+  private static void checkDeclaredType(ClassIndex index, String what, Type type, List<String> into) {
     String problem =
         type instanceof Payloads.Parts ? null : LostValues.problem(index, signature(type));
     if (problem != null) {

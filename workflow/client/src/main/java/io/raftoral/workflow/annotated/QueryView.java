@@ -38,7 +38,7 @@ final class QueryView implements InvocationHandler {
       case "headers" -> run.headers();
       case "dueTime" -> run.dueTime();
       case "logger" -> LoggerFactory.getLogger(query);
-      case "replicated" -> new Fixed(String.valueOf(arguments == null ? "" : arguments[0]));
+      case "replicated" -> new InaccessibleVariable(String.valueOf(arguments == null ? "" : arguments[0]));
       case "toString" -> "query " + query + " of " + run.workflowId();
       default -> throw refused("called " + method.getName() + "()");
     };
@@ -54,11 +54,11 @@ final class QueryView implements InvocationHandler {
             + " @Signal or an @Update to change state");
   }
 
-  /** A read-only variable. */
-  private final class Fixed implements ReplicatedVar<@Nullable Object> {
+  /** A replicated variable that a query may declare, but neither read nor assign. */
+  private final class InaccessibleVariable implements ReplicatedVar<@Nullable Object> {
     private final String name;
 
-    Fixed(String name) {
+    InaccessibleVariable(String name) {
       this.name = name;
     }
 

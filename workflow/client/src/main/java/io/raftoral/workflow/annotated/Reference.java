@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The target of a method reference.
  *
  * @param type the workflow class
- * @param method its name; that of a synthetic method for a lambda
+ * @param method the target's name; for a lambda, the name of its synthetic method
  * @param descriptor its parameters and its result
  */
 record Reference(WorkflowClass type, String method, String descriptor) {
@@ -25,22 +25,22 @@ record Reference(WorkflowClass type, String method, String descriptor) {
    * @throws ConfigurationException if it cannot be resolved, or its class is not a workflow
    */
   static Reference of(Serializable reference) {
-    Class<?> made = reference.getClass();
+    Class<?> referenceClass = reference.getClass();
     try {
-      Method replace = writeReplace(made);
+      Method replace = writeReplace(referenceClass);
       if (replace == null) {
-        return ofClass(made);
+        return ofClass(referenceClass);
       }
       replace.setAccessible(true);
-      return ofLambda((SerializedLambda) replace.invoke(reference), made.getClassLoader());
+      return ofLambda((SerializedLambda) replace.invoke(reference), referenceClass.getClassLoader());
     } catch (ReflectiveOperationException e) {
       throw new ConfigurationException(
           "a workflow method must be given as a method reference, such as Checkout::run", e);
     }
   }
 
-  private static @Nullable Method writeReplace(Class<?> made) {
-    return Stream.of(made.getDeclaredMethods())
+  private static @Nullable Method writeReplace(Class<?> referenceClass) {
+    return Stream.of(referenceClass.getDeclaredMethods())
         .filter(each -> each.getName().equals("writeReplace"))
         .findFirst()
         .orElse(null);
@@ -53,10 +53,10 @@ record Reference(WorkflowClass type, String method, String descriptor) {
         Class.forName(
             signature.substring(2, signature.indexOf(';')).replace('/', '.'), false, loader);
     String method = lambda.getImplMethodName();
-    String descriptor = withoutTwins(lambda.getImplMethodSignature());
+    String descriptor = withOriginalNames(lambda.getImplMethodSignature());
     if (lambda.getImplMethodKind() == MethodHandleInfo.REF_invokeStatic) {
       Wrappers.Call call =
-          Wrappers.wrapped(loader, withoutTwins(lambda.getImplClass()), method, descriptor);
+          Wrappers.wrapped(loader, withOriginalNames(lambda.getImplClass()), method, descriptor);
       if (call != null) {
         return new Reference(WorkflowClass.of(type), call);
       }
@@ -65,34 +65,34 @@ record Reference(WorkflowClass type, String method, String descriptor) {
   }
 
   /** Restores the class names that weaving at registration has changed. */
-  private static String withoutTwins(String names) {
+  private static String withOriginalNames(String names) {
     return ApplicationFrames.withOriginalNames(names);
   }
 
   /** Resolves a reference that Kotlin has compiled to a class. */
-  private static Reference ofClass(Class<?> made) throws NoSuchMethodException {
-    String name = withoutTwins(made.getName()).replace('.', '/');
-    for (Method method : made.getDeclaredMethods()) {
+  private static Reference ofClass(Class<?> referenceClass) throws NoSuchMethodException {
+    String name = withOriginalNames(referenceClass.getName()).replace('.', '/');
+    for (Method method : referenceClass.getDeclaredMethods()) {
       if (!method.isSynthetic() && method.getParameterCount() > 0) {
         Wrappers.Call call =
             Wrappers.wrapped(
-                made.getClassLoader(),
+                referenceClass.getClassLoader(),
                 name,
                 method.getName(),
-                withoutTwins(WorkflowClass.descriptor(method)));
+                withOriginalNames(WorkflowClass.descriptor(method)));
         if (call != null) {
           return new Reference(WorkflowClass.of(method.getParameterTypes()[0]), call);
         }
       }
     }
-    throw new NoSuchMethodException("of " + made.getName() + " that calls a workflow's");
+    throw new NoSuchMethodException("of " + referenceClass.getName() + " that calls a workflow's");
   }
 
   private Reference(WorkflowClass type, Wrappers.Call call) {
     this(type, call.method(), call.descriptor());
   }
 
-  /** The class, if the reference is to its entry method. */
+  /** Returns the workflow class, or throws if the reference is not to its entry method. */
   WorkflowClass entry() {
     if (!type.entry().getName().equals(method)) {
       String name = type.type().getSimpleName();
@@ -103,7 +103,7 @@ record Reference(WorkflowClass type, String method, String descriptor) {
               + "::"
               + type.entry().getName()
               + ", not by "
-              + shown());
+              + displayName());
     }
     return type;
   }
@@ -120,13 +120,13 @@ record Reference(WorkflowClass type, String method, String descriptor) {
     throw new ConfigurationException(
         type.type().getSimpleName()
             + "::"
-            + shown()
+            + displayName()
             + " is not annotated as a @"
             + kind.annotation()
             + " method: add the annotation, or use another method");
   }
 
-  private String shown() {
+  private String displayName() {
     return method.startsWith("lambda$") ? "a lambda" : method;
   }
 }

@@ -29,7 +29,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Creates a workflow type from an annotated class. */
+/** Creates a workflow type from an annotated class. The type runs the <em>woven</em> class, whose bytecode is rewritten to record side effects and assignments to replicated fields; see {@link Twin}. */
 public final class Registration {
   private final WorkflowClass workflow;
   private final WorkflowObject objects;
@@ -113,12 +113,12 @@ public final class Registration {
 
     @Override
     public Map<String, Type> signals() {
-      return handled(HandlerMethod.Kind.SIGNAL);
+      return handlerInputTypes(HandlerMethod.Kind.SIGNAL);
     }
 
     @Override
     public Map<String, Type> updates() {
-      return handled(HandlerMethod.Kind.UPDATE);
+      return handlerInputTypes(HandlerMethod.Kind.UPDATE);
     }
 
     @Override
@@ -149,7 +149,7 @@ public final class Registration {
       return names;
     }
 
-    private Map<String, Type> handled(HandlerMethod.Kind kind) {
+    private Map<String, Type> handlerInputTypes(HandlerMethod.Kind kind) {
       return workflow.handlers().stream()
           .filter(each -> each.kind() == kind)
           .collect(Collectors.toMap(TypedHandler::name, each -> each.arguments().inputType()));
@@ -166,14 +166,14 @@ public final class Registration {
     if (context instanceof RunOfFormat run) {
       run.setWorkflowObject(object);
     }
-    workflow.handlers().forEach(each -> listen(context, object, each));
+    workflow.handlers().forEach(each -> registerHandler(context, object, each));
     if (context instanceof RunOfFormat run) {
       run.beforeEntryMethod();
     }
     return Invocation.call(() -> entry.invoke(object, arguments));
   }
 
-  private void listen(WorkflowContext context, Object object, TypedHandler handler) {
+  private void registerHandler(WorkflowContext context, Object object, TypedHandler handler) {
     TypeRef<@Nullable Object> argument = TypeRef.of(handler.arguments().inputType());
     TypeRef<@Nullable Object> result = TypeRef.of(handler.returned().plainType());
     switch (handler.kind()) {
@@ -211,10 +211,10 @@ public final class Registration {
             handler.name(),
             TypeRef.of(handler.arguments().inputType()),
             TypeRef.of(handler.returned().plainType()),
-            (run, argument) -> answer(handler, run, argument));
+            (run, argument) -> queryStoredState(handler, run, argument));
   }
 
-  private @Nullable Object answer(TypedHandler handler, RunState run, @Nullable Object argument)
+  private @Nullable Object queryStoredState(TypedHandler handler, RunState run, @Nullable Object argument)
       throws Exception {
     WorkflowContext view = QueryView.of(run, handler.name());
     Object object = ScopedValue.where(Current.CONTEXT, view).call(objects::create);
@@ -241,7 +241,7 @@ public final class Registration {
     @Override
     @SuppressWarnings("unchecked") // the value was assigned to a field of this type
     public void assign(
-        String variable, Class<?> type, @Nullable Object present, @Nullable Object assigned) {
+        String variable, Class<?> type, @Nullable Object currentValue, @Nullable Object newValue) {
       if (!Current.CONTEXT.isBound()) {
         throw new IllegalStateException(
             "replicated field "
@@ -252,8 +252,8 @@ public final class Registration {
       }
       Current.CONTEXT
           .get()
-          .<@Nullable Object>replicated(variable, (Class<? super @Nullable Object>) type, present)
-          .set(assigned);
+          .<@Nullable Object>replicated(variable, (Class<? super @Nullable Object>) type, currentValue)
+          .set(newValue);
     }
   }
 }

@@ -31,12 +31,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Scans a workflow class, and what it calls, when it is registered. */
+/** Runs the determinism lint on a workflow and the code that it calls, when the workflow is registered. */
 final class RegistrationLint {
   private static final Logger LOG = LoggerFactory.getLogger(RegistrationLint.class);
 
   /** Weakly cached, because applications register many classes at startup and none later. */
-  private static WeakReference<@Nullable Shared> last = new WeakReference<>(null);
+  private static WeakReference<@Nullable Shared> cache = new WeakReference<>(null);
 
   private RegistrationLint() {}
 
@@ -44,16 +44,16 @@ final class RegistrationLint {
   private record Shared(@Nullable ClassLoader loader, ClassIndex index, KnownCalls rules) {}
 
   private static Shared shared(@Nullable ClassLoader loader) {
-    Shared known = last.get();
-    if (known == null || !Objects.equals(known.loader, loader)) {
-      known = new Shared(loader, new ClassIndex(ClassSource.of(loader)), rules(loader));
-      last = new WeakReference<>(known);
+    Shared cached = cache.get();
+    if (cached == null || !Objects.equals(cached.loader, loader)) {
+      cached = new Shared(loader, new ClassIndex(ClassSource.of(loader)), rules(loader));
+      cache = new WeakReference<>(cached);
     }
-    return known;
+    return cached;
   }
 
   /**
-   * Logs warnings.
+   * Lints a workflow class, and logs the warnings.
    *
    * @throws ConfigurationException listing the errors, if there are any
    */
@@ -76,19 +76,19 @@ final class RegistrationLint {
         LintWarnings.warn(LOG, "workflow class " + type.getName() + ": " + finding.message());
       }
     }
-    List<String> others = new ArrayList<>();
-    PayloadTypes.of(index, model).forEach(each -> others.add(each.message()));
-    LostValues.in(index, model).forEach(each -> others.add(each.message()));
-    scanned.catches().forEach(each -> others.add(each.message()));
-    // Release 0.1.0 accepted them.
-    if (!others.isEmpty() && policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))) {
+    List<String> misuses = new ArrayList<>();
+    PayloadTypes.of(index, model).forEach(each -> misuses.add(each.message()));
+    LostValues.in(index, model).forEach(each -> misuses.add(each.message()));
+    scanned.catches().forEach(each -> misuses.add(each.message()));
+    // Release 0.1.0 accepted these misuses, so only the strictest policy rejects them.
+    if (!misuses.isEmpty() && policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))) {
       throw new ConfigurationException(
           "workflow class "
               + type.getName()
               + " uses unsupported features:\n"
-              + others.stream().map(each -> "  - " + each).collect(Collectors.joining("\n")));
+              + misuses.stream().map(each -> "  - " + each).collect(Collectors.joining("\n")));
     }
-    others.forEach(
+    misuses.forEach(
         each -> LintWarnings.warn(LOG, "workflow class " + type.getName() + ": " + each));
     List<Finding> errors =
         findings.stream()

@@ -6,11 +6,11 @@ import java.lang.reflect.Type;
 
 /** A method's return type. */
 record ReturnValue(Type type) {
-  static ReturnValue of(Class<?> in, Method method) {
-    return new ReturnValue(Generics.resolve(in, method.getGenericReturnType()));
+  static ReturnValue of(Class<?> workflowClass, Method method) {
+    return new ReturnValue(Generics.resolve(workflowClass, method.getGenericReturnType()));
   }
 
-  /** How it is declared in the plain API. */
+  /** Returns the boxed type, which the plain API uses as the result type. */
   Type plainType() {
     return type == void.class ? Void.class : Arguments.boxed(type);
   }

@@ -12,7 +12,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Signals, queries and updates by method references, in terms of the plain client. */
+/** Implements signals, queries and updates that take a method reference. Each resolves the reference to a handler name, and sends the arguments as JSON. */
 public interface RunCalls<W> extends WorkflowCalls<W> {
   /** Returns the client that sends the calls. */
   RaftoralClient client();
@@ -35,187 +35,187 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
 
   @Override
   default void signal(Entry.NoneVoid<W> signal, String requestId) {
-    send(signal, requestId);
+    sendSignal(signal, requestId);
   }
 
   @Override
   default <A extends @Nullable Object> void signal(
       Entry.OneVoid<W, A> signal, String requestId, A argument) {
-    send(signal, requestId, argument);
+    sendSignal(signal, requestId, argument);
   }
 
   @Override
   default <R extends @Nullable Object> R query(Entry.None<W, R> query) {
-    return this.<R>ask(query);
+    return this.<R>sendQuery(query);
   }
 
   @Override
   default <A extends @Nullable Object, R extends @Nullable Object> R query(
       Entry.One<W, A, R> query, A argument) {
-    return this.<R>ask(query, argument);
+    return this.<R>sendQuery(query, argument);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <R extends @Nullable Object> R update(Entry.None<W, R> update) {
     return update(update, requestId());
   }
 
   @Override
-  @SuppressWarnings("overloads") // likewise
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, R extends @Nullable Object> R update(
       Entry.One<W, A, R> update, A argument) {
     return update(update, requestId(), argument);
   }
 
   @Override
-  @SuppressWarnings("overloads") // likewise
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default void update(Entry.NoneVoid<W> update) {
     update(update, requestId());
   }
 
   @Override
-  @SuppressWarnings("overloads") // likewise
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object> void update(Entry.OneVoid<W, A> update, A argument) {
     update(update, requestId(), argument);
   }
 
   @Override
-  @SuppressWarnings("overloads") // likewise
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <R extends @Nullable Object> R update(Entry.None<W, R> update, String requestId) {
-    return this.<R>change(update, requestId);
+    return this.<R>sendUpdate(update, requestId);
   }
 
   @Override
-  @SuppressWarnings("overloads") // likewise
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, R extends @Nullable Object> R update(
       Entry.One<W, A, R> update, String requestId, A argument) {
-    return this.<R>change(update, requestId, argument);
+    return this.<R>sendUpdate(update, requestId, argument);
   }
 
   @Override
-  @SuppressWarnings("overloads") // likewise
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default void update(Entry.NoneVoid<W> update, String requestId) {
-    this.<@Nullable Object>change(update, requestId);
+    this.<@Nullable Object>sendUpdate(update, requestId);
   }
 
   @Override
-  @SuppressWarnings("overloads") // likewise
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object> void update(
       Entry.OneVoid<W, A> update, String requestId, A argument) {
-    this.<@Nullable Object>change(update, requestId, argument);
+    this.<@Nullable Object>sendUpdate(update, requestId, argument);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object> void signal(
       Entry.TwoVoid<W, A, B> signal, A first, B second) {
-    send(signal, requestId(), first, second);
+    sendSignal(signal, requestId(), first, second);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object> void signal(
       Entry.TwoVoid<W, A, B> signal, String requestId, A first, B second) {
-    send(signal, requestId, first, second);
+    sendSignal(signal, requestId, first, second);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
       R query(Entry.Two<W, A, B, R> query, A first, B second) {
-    return this.<R>ask(query, first, second);
+    return this.<R>sendQuery(query, first, second);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
       R update(Entry.Two<W, A, B, R> update, A first, B second) {
-    return this.<R>change(update, requestId(), first, second);
+    return this.<R>sendUpdate(update, requestId(), first, second);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object, R extends @Nullable Object>
       R update(Entry.Two<W, A, B, R> update, String requestId, A first, B second) {
-    return this.<R>change(update, requestId, first, second);
+    return this.<R>sendUpdate(update, requestId, first, second);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object> void update(
       Entry.TwoVoid<W, A, B> update, A first, B second) {
-    this.<@Nullable Object>change(update, requestId(), first, second);
+    this.<@Nullable Object>sendUpdate(update, requestId(), first, second);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object> void update(
       Entry.TwoVoid<W, A, B> update, String requestId, A first, B second) {
-    this.<@Nullable Object>change(update, requestId, first, second);
+    this.<@Nullable Object>sendUpdate(update, requestId, first, second);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       void signal(Entry.ThreeVoid<W, A, B, C> signal, A first, B second, C third) {
-    send(signal, requestId(), first, second, third);
+    sendSignal(signal, requestId(), first, second, third);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       void signal(
           Entry.ThreeVoid<W, A, B, C> signal, String requestId, A first, B second, C third) {
-    send(signal, requestId, first, second, third);
+    sendSignal(signal, requestId, first, second, third);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <
           A extends @Nullable Object,
           B extends @Nullable Object,
           C extends @Nullable Object,
           R extends @Nullable Object>
       R query(Entry.Three<W, A, B, C, R> query, A first, B second, C third) {
-    return this.<R>ask(query, first, second, third);
+    return this.<R>sendQuery(query, first, second, third);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <
           A extends @Nullable Object,
           B extends @Nullable Object,
           C extends @Nullable Object,
           R extends @Nullable Object>
       R update(Entry.Three<W, A, B, C, R> update, A first, B second, C third) {
-    return this.<R>change(update, requestId(), first, second, third);
+    return this.<R>sendUpdate(update, requestId(), first, second, third);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <
           A extends @Nullable Object,
           B extends @Nullable Object,
           C extends @Nullable Object,
           R extends @Nullable Object>
       R update(Entry.Three<W, A, B, C, R> update, String requestId, A first, B second, C third) {
-    return this.<R>change(update, requestId, first, second, third);
+    return this.<R>sendUpdate(update, requestId, first, second, third);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       void update(Entry.ThreeVoid<W, A, B, C> update, A first, B second, C third) {
-    this.<@Nullable Object>change(update, requestId(), first, second, third);
+    this.<@Nullable Object>sendUpdate(update, requestId(), first, second, third);
   }
 
   @Override
-  @SuppressWarnings("overloads") // as the interface says
+  @SuppressWarnings("overloads") // the method reference selects the overload
   default <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       void update(
           Entry.ThreeVoid<W, A, B, C> update, String requestId, A first, B second, C third) {
-    this.<@Nullable Object>change(update, requestId, first, second, third);
+    this.<@Nullable Object>sendUpdate(update, requestId, first, second, third);
   }
 
   @Override
@@ -231,7 +231,7 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
     TypedHandler handler = Reference.of(update).handler(Kind.UPDATE);
     return Futures.<String, R>map(
         asyncMessages().updateJson(handler.name(), requestId, json(handler, argument)),
-        json -> this.<R>answer(handler, json));
+        json -> this.<R>decodeResult(handler, json));
   }
 
   @Override
@@ -239,7 +239,7 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
     TypedHandler handler = Reference.of(query).handler(Kind.QUERY);
     return Futures.<String, R>map(
         asyncMessages().queryJson(handler.name(), json(handler)),
-        json -> this.<R>answer(handler, json));
+        json -> this.<R>decodeResult(handler, json));
   }
 
   private AsyncMessages asyncMessages() {
@@ -249,22 +249,22 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
     throw new UnsupportedOperationException("this handle does not support asynchronous calls");
   }
 
-  private void send(Serializable method, String requestId, @Nullable Object... arguments) {
+  private void sendSignal(Serializable method, String requestId, @Nullable Object... arguments) {
     TypedHandler signal = Reference.of(method).handler(Kind.SIGNAL);
     client().signal(id(), signal.name(), requestId, json(signal, arguments));
   }
 
-  @SuppressWarnings("TypeParameterUnusedInFormals") // likewise
-  private <R extends @Nullable Object> R ask(Serializable method, @Nullable Object... arguments) {
+  @SuppressWarnings("TypeParameterUnusedInFormals") // the method reference determines R
+  private <R extends @Nullable Object> R sendQuery(Serializable method, @Nullable Object... arguments) {
     TypedHandler query = Reference.of(method).handler(Kind.QUERY);
-    return answer(query, client().query(id(), query.name(), json(query, arguments)));
+    return decodeResult(query, client().query(id(), query.name(), json(query, arguments)));
   }
 
-  @SuppressWarnings("TypeParameterUnusedInFormals") // likewise
-  private <R extends @Nullable Object> R change(
+  @SuppressWarnings("TypeParameterUnusedInFormals") // the method reference determines R
+  private <R extends @Nullable Object> R sendUpdate(
       Serializable method, String requestId, @Nullable Object... arguments) {
     TypedHandler update = Reference.of(method).handler(Kind.UPDATE);
-    return answer(update, client().update(id(), update.name(), requestId, json(update, arguments)));
+    return decodeResult(update, client().update(id(), update.name(), requestId, json(update, arguments)));
   }
 
   private String json(TypedHandler method, @Nullable Object... arguments) {
@@ -272,7 +272,7 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   }
 
   @SuppressWarnings("TypeParameterUnusedInFormals") // the reference's type says what it returns
-  private <R extends @Nullable Object> R answer(TypedHandler method, String json) {
+  private <R extends @Nullable Object> R decodeResult(TypedHandler method, String json) {
     return method.<R>decodeResult(id(), json);
   }
 

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
 
 /** The validated metadata of a {@code @DistributedWorkflow} class, for nodes and clients. */
 final class WorkflowClass {
-  private static final ClassValue<WorkflowClass> KNOWN =
+  private static final ClassValue<WorkflowClass> CACHE =
       new ClassValue<>() {
         @Override
         protected WorkflowClass computeValue(Class<?> type) {
@@ -34,14 +34,14 @@ final class WorkflowClass {
 
   private WorkflowClass(Class<?> type) {
     this.type = type;
-    WorkflowShape read = JavaRelease.RUNS_NODES ? ShapeReader.ofLoaded(type) : LoadedShape.of(type);
-    if (read == null) {
+    WorkflowShape parsedShape = JavaRelease.RUNS_NODES ? ShapeReader.ofLoaded(type) : LoadedShape.of(type);
+    if (parsedShape == null) {
       throw new ConfigurationException(
           "the class file of " + type.getName() + " is not on the class path");
     }
-    shape = read;
-    WorkflowShape.Method found = shape.entry();
-    if (!shape.problems().isEmpty() || found == null) {
+    shape = parsedShape;
+    WorkflowShape.Method entryMethod = shape.entry();
+    if (!shape.problems().isEmpty() || entryMethod == null) {
       throw new ConfigurationException(
           "workflow class "
               + type.getName()
@@ -50,20 +50,20 @@ final class WorkflowClass {
                   .map(each -> "  - " + each)
                   .collect(Collectors.joining("\n")));
     }
-    entry = method(type, found);
+    entry = method(type, entryMethod);
     arguments = new Arguments(type, entry);
     returned = ReturnValue.of(type, entry);
     handlers = shape.handlers().stream().map(each -> TypedHandler.of(type, each)).toList();
   }
 
   /**
-   * Checks a class.
+   * Returns the metadata of a class, which is validated on first use.
    *
    * @throws ConfigurationException listing everything that is wrong with it, each with the fix
    */
   public static WorkflowClass of(Class<?> type) {
-    // Inside woven code, references to the workflow class name its twin, which has no class file.
-    return KNOWN.get(JavaRelease.RUNS_NODES ? Twin.original(type) : type);
+    // Inside woven code, references to the workflow class name its woven copy, which has no class file.
+    return CACHE.get(JavaRelease.RUNS_NODES ? Twin.original(type) : type);
   }
 
   Class<?> type() {
@@ -78,7 +78,7 @@ final class WorkflowClass {
     return arguments;
   }
 
-  /** The name and version under which it is registered. */
+  /** Returns the workflow's name and version, for messages. */
   public String shown() {
     return shape.name() + " version " + shape.version();
   }
@@ -109,20 +109,20 @@ final class WorkflowClass {
   }
 
   /** Finds a method by its owner, name and descriptor. */
-  static Method method(Class<?> in, WorkflowShape.Method wanted) {
-    for (Class<?> each = in; each != null; each = each.getSuperclass()) {
+  static Method method(Class<?> workflowClass, WorkflowShape.Method target) {
+    for (Class<?> each = workflowClass; each != null; each = each.getSuperclass()) {
       for (Method method : each.getDeclaredMethods()) {
-        if (method.getName().equals(wanted.name())
-            && descriptor(method).equals(wanted.descriptor())) {
+        if (method.getName().equals(target.name())
+            && descriptor(method).equals(target.descriptor())) {
           return method;
         }
       }
     }
     throw new ConfigurationException(
         "workflow class "
-            + in.getName()
+            + workflowClass.getName()
             + " was loaded from a different file than the one on the class path: "
-            + wanted.name()
+            + target.name()
             + " is missing");
   }
 

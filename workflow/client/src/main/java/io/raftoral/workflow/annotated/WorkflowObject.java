@@ -39,7 +39,7 @@ final class WorkflowObject {
   private record Variable(String name, Type type, Field field) {}
 
   /**
-   * Finds constructor and fields.
+   * Finds the matching constructor and the replicated fields.
    *
    * @param type the original class, before weaving
    * @throws ConfigurationException if no constructor takes the dependencies
@@ -56,7 +56,7 @@ final class WorkflowObject {
         if (annotation != null) {
           field.setAccessible(true);
           String name = annotation.name().isEmpty() ? field.getName() : annotation.name();
-          variables.add(new Variable(name, Arguments.boxed(declared(field)), field));
+          variables.add(new Variable(name, Arguments.boxed(declaredType(field)), field));
         } else if (field.getType() == ReplicatedList.class
             || field.getType() == ReplicatedMap.class) {
           field.setAccessible(true);
@@ -70,7 +70,7 @@ final class WorkflowObject {
    * Returns a field's type in the original class, because woven classes lose their superclass's
    * type arguments.
    */
-  private Type declared(Field field) {
+  private Type declaredType(Field field) {
     try {
       Field original = Twin.original(field.getDeclaringClass()).getDeclaredField(field.getName());
       return Generics.resolve(type, original.getGenericType());
@@ -82,7 +82,7 @@ final class WorkflowObject {
 
   /**
    * The types of the replicated fields. A collection is listed under its field's name, which is
-   * usually its variable's.
+   * usually also the name of its variable.
    */
   Map<String, Type> variableTypes() {
     Map<String, Type> types = new TreeMap<>();
@@ -94,7 +94,7 @@ final class WorkflowObject {
   Object create() throws Exception {
     Object[] arguments =
         Arrays.stream(dependencies)
-            .map(each -> each instanceof PerRun<?> own ? own.supplier().get() : each)
+            .map(each -> each instanceof PerRun<?> perRun ? perRun.supplier().get() : each)
             .toArray();
     return Invocation.call(() -> constructor.newInstance(arguments));
   }
@@ -133,7 +133,7 @@ final class WorkflowObject {
   /** The type of what a replicated collection keeps in its variable. */
   private Type type(Field field) {
     Class<?> plain = field.getType() == ReplicatedMap.class ? Map.class : List.class;
-    return declared(field) instanceof ParameterizedType generic
+    return declaredType(field) instanceof ParameterizedType generic
         ? new Generics.Parameterized(plain, List.of(generic.getActualTypeArguments()), null)
         : plain;
   }
@@ -187,21 +187,21 @@ final class WorkflowObject {
   }
 
   private static Constructor<?> constructor(Class<?> type, Class<?> woven, Object[] dependencies) {
-    List<Constructor<?>> fitting =
+    List<Constructor<?>> candidates =
         Arrays.stream(woven.getDeclaredConstructors())
             .filter(each -> !each.isSynthetic() && fits(each.getParameterTypes(), dependencies))
             .<Constructor<?>>map(each -> each)
             .toList();
-    if (fitting.size() == 1) {
-      return fitting.getFirst();
+    if (candidates.size() == 1) {
+      return candidates.getFirst();
     }
     String given =
         Arrays.stream(dependencies)
             .map(
                 each ->
-                    (each instanceof PerRun<?> own ? own.type() : each.getClass()).getSimpleName())
+                    (each instanceof PerRun<?> perRun ? perRun.type() : each.getClass()).getSimpleName())
             .collect(Collectors.joining(", "));
-    String there =
+    String signatures =
         Arrays.stream(type.getDeclaredConstructors())
             .map(
                 each ->
@@ -213,11 +213,11 @@ final class WorkflowObject {
     throw new ConfigurationException(
         "workflow class "
             + type.getName()
-            + (fitting.isEmpty() ? " has no constructor" : " has several constructors")
+            + (candidates.isEmpty() ? " has no constructor" : " has several constructors")
             + " for ("
             + given
             + "): its constructors are "
-            + there
+            + signatures
             + "; pass the constructor arguments when you register it: register("
             + type.getSimpleName()
             + ".class, …)");
@@ -228,8 +228,8 @@ final class WorkflowObject {
     for (int i = 0; fits && i < given.length; i++) {
       Class<?> parameter = Arguments.boxed(parameters[i]);
       fits =
-          given[i] instanceof PerRun<?> own
-              ? parameter.isAssignableFrom(own.type())
+          given[i] instanceof PerRun<?> perRun
+              ? parameter.isAssignableFrom(perRun.type())
               : parameter.isInstance(given[i]);
     }
     return fits;

@@ -17,7 +17,7 @@ final class Wrappers {
   private static final String KOTLIN = "kotlin/jvm/internal/";
 
   /** Marks a stack value that is not a parameter. */
-  private static final int OTHER = -1;
+  private static final int NOT_A_PARAMETER = -1;
 
   private Wrappers() {}
 
@@ -33,11 +33,11 @@ final class Wrappers {
    * Returns the call to which a method forwards its parameters in order, or null if it does
    * anything else.
    *
-   * @param in the internal name of the method's class
+   * @param className the internal name of the method's class
    */
   static @Nullable Call wrapped(
-      @Nullable ClassLoader loader, String in, String method, String descriptor) {
-    byte[] bytes = ClassSource.of(loader).bytes(in);
+      @Nullable ClassLoader loader, String className, String method, String descriptor) {
+    byte[] bytes = ClassSource.of(loader).bytes(className);
     if (bytes == null) {
       return null;
     }
@@ -52,36 +52,36 @@ final class Wrappers {
   }
 
   private static @Nullable Call call(ClassBytes file, ByteBuffer code, List<Integer> parameters) {
-    Call found = null;
-    List<Integer> loaded = new ArrayList<>();
+    Call targetCall = null;
+    List<Integer> loadedSlots = new ArrayList<>();
     while (code.hasRemaining()) {
       int opcode = code.get() & 0xFF;
       switch (Instruction.of(opcode)) {
-        case LOAD -> loaded.add(code.get() & 0xFF);
-        case SHORT_LOAD -> loaded.add((opcode - Instruction.FIRST_SHORT_LOAD) % 4);
+        case LOAD -> loadedSlots.add(code.get() & 0xFF);
+        case SHORT_LOAD -> loadedSlots.add((opcode - Instruction.FIRST_SHORT_LOAD) % 4);
         case CONSTANT -> {
-          loaded.add(OTHER);
+          loadedSlots.add(NOT_A_PARAMETER);
           code.position(code.position() + Instruction.operands(opcode));
         }
         case CALL -> {
           Call call = file.call(code.getShort() & 0xFFFF);
           code.position(code.position() + Instruction.operands(opcode) - Short.BYTES);
           if (call.owner.startsWith(KOTLIN)) {
-            loaded.clear();
+            loadedSlots.clear();
           } else if (!call.isBoxing()) {
-            if (found != null || !loaded.equals(parameters)) {
+            if (targetCall != null || !loadedSlots.equals(parameters)) {
               return null;
             }
-            found = call;
+            targetCall = call;
           }
         }
-        case PASSING -> code.position(code.position() + Instruction.operands(opcode));
-        case ANOTHER -> {
+        case PASS_THROUGH -> code.position(code.position() + Instruction.operands(opcode));
+        case UNSUPPORTED -> {
           return null;
         }
       }
     }
-    return found;
+    return targetCall;
   }
 
   /** The slots of a method's parameters. */
@@ -101,9 +101,9 @@ final class Wrappers {
     SHORT_LOAD,
     CONSTANT,
     CALL,
-    /** Casts, drops or returns what is there, or returns Kotlin's {@code Unit}. */
-    PASSING,
-    ANOTHER;
+    /** Casts, drops or returns the value on the stack, or returns Kotlin's {@code Unit}. */
+    PASS_THROUGH,
+    UNSUPPORTED;
 
     /** The opcode of {@code iload_0}, the first load with an implicit slot. */
     static final int FIRST_SHORT_LOAD = 0x1A;
@@ -120,12 +120,12 @@ final class Wrappers {
       }
       return switch (opcode) {
         case 0xB6, 0xB7, 0xB8, 0xB9 -> CALL;
-        case 0x57, 0x58, 0xAC, 0xAD, 0xAE, 0xAF, 0xB0, 0xB1, 0xB2, 0xC0 -> PASSING;
-        default -> ANOTHER;
+        case 0x57, 0x58, 0xAC, 0xAD, 0xAE, 0xAF, 0xB0, 0xB1, 0xB2, 0xC0 -> PASS_THROUGH;
+        default -> UNSUPPORTED;
       };
     }
 
-    /** How many bytes follow a constant, a call or a passing instruction. */
+    /** How many bytes follow a constant, a call or a pass-through instruction. */
     static int operands(int opcode) {
       return switch (opcode) {
         case 0x10, 0x12 -> 1;

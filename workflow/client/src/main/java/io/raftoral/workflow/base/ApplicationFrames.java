@@ -6,12 +6,11 @@ import java.util.regex.Pattern;
 
 /** Finds the application's frames in a stack trace, for error messages. */
 public final class ApplicationFrames {
-  /** The name suffix of a woven copy of a class. */
+  /** The name suffix of a <em>twin</em>: the copy of a workflow class whose bytecode is woven (rewritten) at registration. */
   public static final String TWIN = "$$Woven";
 
   /**
-   * Replaces {@link #TWIN}, whose length it has, for classes with OpenTelemetry's annotations: its
-   * agent ignores names with two dollar signs. Other classes keep their suffix, because journals
+   * The suffix for classes with OpenTelemetry's annotations, which is as long as {@link #TWIN}. The OpenTelemetry agent ignores names with two dollar signs. Other classes keep their suffix, because journals
    * may contain it.
    */
   public static final String TRACED_TWIN = "$_Woven";
@@ -29,7 +28,7 @@ public final class ApplicationFrames {
    * if there is none.
    */
   public static String line() {
-    List<StackFrame> own =
+    List<StackFrame> applicationFrames =
         StackWalker.getInstance()
             .walk(
                 frames ->
@@ -37,10 +36,10 @@ public final class ApplicationFrames {
                         .filter(frame -> !LIBRARY.matcher(frame.getClassName()).matches())
                         .toList());
     // Generated methods have no line numbers.
-    return own.stream()
+    return applicationFrames.stream()
         .filter(frame -> frame.getLineNumber() > 0)
         .findFirst()
-        .or(() -> own.stream().findFirst())
+        .or(() -> applicationFrames.stream().findFirst())
         .map(frame -> shown(frame.toStackTraceElement()))
         .orElse("");
   }

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 public final class ChangingFile<T> implements Callable<T> {
   private final Path file;
   private final Reader<T> reader;
-  private volatile @Nullable Read<T> last;
+  private volatile @Nullable CacheEntry<T> cachedEntry;
 
   /** The file key detects a replacement that preserves time and size. */
   private record Stamp(FileTime modified, long size, @Nullable Object fileKey) {}
 
-  private record Read<T>(Stamp stamp, T content) {}
+  private record CacheEntry<T>(Stamp stamp, T content) {}
 
   /** Reads a file. */
   @FunctionalInterface
@@ -38,12 +38,12 @@ public final class ChangingFile<T> implements Callable<T> {
   public T call() throws Exception {
     // Lock-free, because workflow and request threads call this for every value.
     BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-    Stamp now = new Stamp(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());
-    Read<T> known = last;
-    if (known == null || !now.equals(known.stamp)) {
-      known = new Read<>(now, reader.read(file));
-      last = known;
+    Stamp currentStamp = new Stamp(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());
+    CacheEntry<T> entry = cachedEntry;
+    if (entry == null || !currentStamp.equals(entry.stamp)) {
+      entry = new CacheEntry<>(currentStamp, reader.read(file));
+      cachedEntry = entry;
     }
-    return known.content;
+    return entry.content;
   }
 }

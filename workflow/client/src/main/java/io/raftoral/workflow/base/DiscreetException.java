@@ -3,8 +3,7 @@ package io.raftoral.workflow.base;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A redacted exception for logs and traces, used if values are encrypted, because messages can
- * contain them. It keeps the class name, the stack trace and the redacted causes.
+ * A redacted exception for logs and traces, used if values are encrypted, because messages can contain those values in plaintext. It keeps the class name, the stack trace and the redacted causes.
  */
 public final class DiscreetException extends Exception {
   private static final long serialVersionUID = 1L;
@@ -21,11 +20,11 @@ public final class DiscreetException extends Exception {
     return of(thrown, MAX_CAUSES);
   }
 
-  private static DiscreetException of(Throwable thrown, int causes) {
-    if (thrown instanceof DiscreetException already) {
-      return already;
+  private static DiscreetException of(Throwable thrown, int maxCauses) {
+    if (thrown instanceof DiscreetException redacted) {
+      return redacted;
     }
-    Throwable cause = causes == 0 ? null : thrown.getCause();
-    return new DiscreetException(thrown, cause == null ? null : of(cause, causes - 1));
+    Throwable cause = maxCauses == 0 ? null : thrown.getCause();
+    return new DiscreetException(thrown, cause == null ? null : of(cause, maxCauses - 1));
   }
 }

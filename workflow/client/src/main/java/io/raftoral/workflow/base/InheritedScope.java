@@ -1,6 +1,6 @@
 package io.raftoral.workflow.base;
 
-/** Holds the scoped value for {@link InheritedVariables}, which must also load on Java 21. */
+/** Holds the scoped value for {@link InheritedVariables}. That class must also load on Java 21, where {@link ScopedValue} is only a preview API. */
 final class InheritedScope {
   private static final ScopedValue<InheritedVariables> CURRENT = ScopedValue.newInstance();
 
@@ -14,7 +14,7 @@ final class InheritedScope {
     return CURRENT.get();
   }
 
-  static void run(InheritedVariables seen, Runnable body) {
-    ScopedValue.where(CURRENT, seen).run(body);
+  static void run(InheritedVariables snapshot, Runnable body) {
+    ScopedValue.where(CURRENT, snapshot).run(body);
   }
 }

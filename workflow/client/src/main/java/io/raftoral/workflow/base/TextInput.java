@@ -17,7 +17,7 @@ import java.util.HexFormat;
  * cannot be distinguished, so they are rejected with the position of the first invalid byte.
  */
 public final class TextInput {
-  private static final char MARK = '\ufeff';
+  private static final char BYTE_ORDER_MARK = '\ufeff';
 
   private TextInput() {}
 
@@ -49,7 +49,7 @@ public final class TextInput {
     if (result.isError()) {
       throw new NotTextException(out.toString(), bytes[in.position()], charset);
     }
-    return !out.isEmpty() && out.charAt(0) == MARK
+    return !out.isEmpty() && out.charAt(0) == BYTE_ORDER_MARK
         ? out.subSequence(1, out.length()).toString()
         : out.toString();
   }
@@ -76,23 +76,23 @@ public final class TextInput {
   public static final class NotTextException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    private final String place;
+    private final String position;
     private final String problem;
 
-    private NotTextException(String before, byte wrong, Charset charset) {
+    private NotTextException(String validPrefix, byte invalidByte, Charset charset) {
       this(
-          1 + before.chars().filter(each -> each == '\n').count(),
-          before.length() - before.lastIndexOf('\n'),
+          1 + validPrefix.chars().filter(each -> each == '\n').count(),
+          validPrefix.length() - validPrefix.lastIndexOf('\n'),
           "not valid "
               + charset.name()
               + " (byte 0x"
-              + HexFormat.of().withUpperCase().toHexDigits(wrong)
+              + HexFormat.of().withUpperCase().toHexDigits(invalidByte)
               + "): save it as UTF-8");
     }
 
     private NotTextException(long line, long character, String problem) {
       super("line " + line + ", character " + character + " is " + problem);
-      place = line + ":" + character;
+      position = line + ":" + character;
       this.problem = problem;
     }
 
@@ -100,7 +100,7 @@ public final class TextInput {
      * Formats the problem like a compiler error, with {@code LINE:CHARACTER} after the file name.
      */
     public String in(String file) {
-      return file + ":" + place + ": " + problem;
+      return file + ":" + position + ": " + problem;
     }
   }
 }

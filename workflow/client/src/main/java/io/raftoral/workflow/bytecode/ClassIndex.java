@@ -28,13 +28,13 @@ public final class ClassIndex {
 
   /** The class of this name (with slashes), or null if there is no such file. */
   public @Nullable ClassModel find(String name) {
-    Optional<ClassModel> known = models.get(name);
-    if (known == null) {
+    Optional<ClassModel> cached = models.get(name);
+    if (cached == null) {
       byte[] bytes = name.startsWith("[") ? null : source.bytes(name);
-      known = bytes == null ? Optional.empty() : Optional.of(ClassFile.of().parse(bytes));
-      models.put(name, known);
+      cached = bytes == null ? Optional.empty() : Optional.of(ClassFile.of().parse(bytes));
+      models.put(name, cached);
     }
-    return known.orElse(null);
+    return cached.orElse(null);
   }
 
   /** The name of a class, with slashes. */
@@ -80,12 +80,12 @@ public final class ClassIndex {
   /** Resolves a call of {@code owner.name} to a declared, inherited or default method. */
   public @Nullable Declared resolve(String owner, String name, String descriptor) {
     String key = owner + "." + name + descriptor;
-    Optional<Declared> known = methods.get(key);
-    if (known == null) {
-      known = Optional.ofNullable(findMethod(owner, name, descriptor));
-      methods.put(key, known);
+    Optional<Declared> cached = methods.get(key);
+    if (cached == null) {
+      cached = Optional.ofNullable(findMethod(owner, name, descriptor));
+      methods.put(key, cached);
     }
-    return known.orElse(null);
+    return cached.orElse(null);
   }
 
   private @Nullable Declared findMethod(String owner, String name, String descriptor) {
@@ -120,12 +120,12 @@ public final class ClassIndex {
     return null;
   }
 
-  /** The class that {@link #field} found it in. */
+  /** Returns the class that declares a field. */
   public static ClassModel ownerOf(FieldModel field) {
     return field.parent().orElseThrow();
   }
 
-  /** Whether a method or field is static. */
+  /** Whether a method is static. */
   public static boolean isStatic(MethodModel method) {
     return method.flags().has(AccessFlag.STATIC);
   }

@@ -24,7 +24,7 @@ public final class CodeFingerprint {
   private static final int MAX_CLASSES = 200;
 
   /** The number of package segments that identify an application, as in {@code com.example}. */
-  private static final int COMMON_NAMES = 2;
+  private static final int PREFIX_SEGMENTS = 2;
 
   /**
    * A class name in a descriptor or a generic signature. The type of a payload that the code only
@@ -32,7 +32,7 @@ public final class CodeFingerprint {
    */
   private static final Pattern TYPE_IN_SIGNATURE = Pattern.compile("L([^;<>():.\\[ ]{1,512}+)[;<]");
 
-  private static final ClassValue<Integer> KNOWN =
+  private static final ClassValue<Integer> CACHE =
       new ClassValue<>() {
         @Override
         protected Integer computeValue(Class<?> type) {
@@ -50,28 +50,28 @@ public final class CodeFingerprint {
 
   /** The hash of the code that an object runs. Reads the class files on the first call. */
   public static int of(Object code) {
-    return KNOWN.get(code instanceof Written written ? written.type() : code.getClass());
+    return CACHE.get(code instanceof Written written ? written.type() : code.getClass());
   }
 
   /** The hash of a class's code. */
   static int ofClass(Class<?> type) {
-    return KNOWN.get(type);
+    return CACHE.get(type);
   }
 
   private static int compute(Class<?> type) {
     // A lambda has no class file, so use its enclosing class.
     String name = type.getName();
     int lambda = name.indexOf("$$Lambda");
-    String first = (lambda < 0 ? name : name.substring(0, lambda)).replace('.', '/');
-    String common = common(first);
+    String rootClass = (lambda < 0 ? name : name.substring(0, lambda)).replace('.', '/');
+    String packagePrefix = common(rootClass);
     ClassSource source = ClassSource.of(type.getClassLoader());
     CRC32C hash = new CRC32C();
-    Set<String> seen = new TreeSet<>(Set.of(first));
-    Deque<String> left = new ArrayDeque<>(seen);
-    while (!left.isEmpty()) {
-      for (String other : referred(source, left.remove(), hash)) {
-        if (other.startsWith(common) && seen.size() < MAX_CLASSES && seen.add(other)) {
-          left.add(other);
+    Set<String> seen = new TreeSet<>(Set.of(rootClass));
+    Deque<String> pendingClasses = new ArrayDeque<>(seen);
+    while (!pendingClasses.isEmpty()) {
+      for (String other : hashAndListReferences(source, pendingClasses.remove(), hash)) {
+        if (other.startsWith(packagePrefix) && seen.size() < MAX_CLASSES && seen.add(other)) {
+          pendingClasses.add(other);
         }
       }
     }
@@ -79,7 +79,7 @@ public final class CodeFingerprint {
   }
 
   /** Adds a class file to the hash, and returns the classes that it references. */
-  private static List<String> referred(ClassSource source, String name, CRC32C hash) {
+  private static List<String> hashAndListReferences(ClassSource source, String name, CRC32C hash) {
     List<String> names = new ArrayList<>();
     List<String> inSignatures = new ArrayList<>();
     try {
@@ -87,8 +87,8 @@ public final class CodeFingerprint {
       if (bytes != null) {
         hash.update(bytes);
         for (PoolEntry entry : ClassFile.of().parse(bytes).constantPool()) {
-          if (entry instanceof ClassEntry named) {
-            names.add(named.asInternalName());
+          if (entry instanceof ClassEntry classEntry) {
+            names.add(classEntry.asInternalName());
           } else if (entry instanceof Utf8Entry text) {
             TYPE_IN_SIGNATURE
                 .matcher(text.stringValue())
@@ -108,7 +108,7 @@ public final class CodeFingerprint {
   /** Returns the package prefix of the application's classes. */
   static String common(String name) {
     String[] names = name.split("/", -1);
-    int count = Math.min(COMMON_NAMES, names.length - 1);
+    int count = Math.min(PREFIX_SEGMENTS, names.length - 1);
     return count == 0 ? "" : String.join("/", Arrays.copyOf(names, count)) + "/";
   }
 }

@@ -28,10 +28,10 @@ public final class CodeRelease {
   private static final Pattern MAVEN =
       Pattern.compile("META-INF/maven/[^/]+/[^/]+/pom\\.properties");
 
-  /** {@code shop-1.4.2-SNAPSHOT.jar} */
-  private static final Pattern IN_NAME = Pattern.compile(".*?-(\\d[\\w.+-]*)\\.jar");
+  /** Captures the version in a name such as {@code shop-1.4.2-SNAPSHOT.jar}. */
+  private static final Pattern VERSION_IN_FILE_NAME = Pattern.compile(".*?-(\\d[\\w.+-]*)\\.jar");
 
-  private static final ClassValue<String> KNOWN =
+  private static final ClassValue<String> CACHE =
       new ClassValue<>() {
         @Override
         protected String computeValue(Class<?> type) {
@@ -44,14 +44,14 @@ public final class CodeRelease {
   /** The release of the code that an object runs; never empty. Reads files on the first call. */
   public static String of(Object code) {
     if (code instanceof LibraryCode supplied) {
-      return KNOWN.get(supplied.definedBy());
+      return CACHE.get(supplied.definedBy());
     }
-    return KNOWN.get(
+    return CACHE.get(
         code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 
   private static String compute(Class<?> type) {
-    String version = known(type.getPackage().getImplementationVersion());
+    String version = stripOrEmpty(type.getPackage().getImplementationVersion());
     if (version.isEmpty()) {
       version =
           type.getModule().isNamed()
@@ -59,14 +59,14 @@ public final class CodeRelease {
               : "";
     }
     if (version.isEmpty()) {
-      version = known(ofJar(type.getProtectionDomain().getCodeSource()));
+      version = stripOrEmpty(ofJar(type.getProtectionDomain().getCodeSource()));
     }
     return version.isEmpty()
         ? "code " + HexFormat.of().toHexDigits(CodeFingerprint.ofClass(type))
         : Texts.storable(Texts.start(version, MAX_CHARS));
   }
 
-  private static String known(@Nullable String version) {
+  private static String stripOrEmpty(@Nullable String version) {
     return version == null ? "" : version.strip();
   }
 
@@ -87,19 +87,19 @@ public final class CodeRelease {
 
   static @Nullable String ofJar(Path file) throws IOException {
     try (JarFile jar = new JarFile(file.toFile())) {
-      List<String> built =
+      List<String> pomProperties =
           jar.stream()
               .map(ZipEntry::getName)
               .filter(name -> MAVEN.matcher(name).matches())
               .limit(2)
               .toList();
-      if (built.size() == 1) {
+      if (pomProperties.size() == 1) {
         Properties properties = new Properties();
-        properties.load(jar.getInputStream(jar.getEntry(built.getFirst())));
+        properties.load(jar.getInputStream(jar.getEntry(pomProperties.getFirst())));
         return properties.getProperty("version");
       }
     }
-    Matcher name = IN_NAME.matcher(String.valueOf(file.getFileName()));
+    Matcher name = VERSION_IN_FILE_NAME.matcher(String.valueOf(file.getFileName()));
     return name.matches() ? name.group(1) : null;
   }
 }

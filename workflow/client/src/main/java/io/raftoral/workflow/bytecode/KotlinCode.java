@@ -27,7 +27,7 @@ public final class KotlinCode {
   }
 
   /**
-   * Whether a method of such a class looks like the getter or setter of a property.
+   * Whether a method of a Kotlin class looks like the getter or setter of a property.
    *
    * @param signature its name and descriptor
    */

@@ -42,8 +42,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MarkerScanner {
   /**
-   * The number of markers that a workflow type announces. Further ones are treated like computed
-   * IDs.
+   * The maximum number of markers that a workflow type announces to the cluster. Further markers are omitted, like those whose IDs are computed at run time.
    */
   static final int MAX_MARKERS = 256;
 
@@ -55,7 +54,7 @@ public final class MarkerScanner {
   static final Set<String> MARKER_OWNERS =
       Set.of("io/raftoral/workflow/Workflow", "io/raftoral/workflow/WorkflowContext");
 
-  private static final ClassValue<SortedMap<String, Integer>> KNOWN =
+  private static final ClassValue<SortedMap<String, Integer>> CACHE =
       new ClassValue<>() {
         @Override
         protected SortedMap<String, Integer> computeValue(Class<?> type) {
@@ -82,7 +81,7 @@ public final class MarkerScanner {
    * first call.
    */
   public static SortedMap<String, Integer> markers(Object code) {
-    return KNOWN.get(
+    return CACHE.get(
         code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 
@@ -105,7 +104,7 @@ public final class MarkerScanner {
   }
 
   /**
-   * The instruction that created the lambda or, if that is unknown, all in its class that create
+   * Returns the instruction that created the lambda or, if that is unknown, all instructions in its class that create
    * workflow code.
    */
   public static List<InvokeDynamicInstruction> lambdaCandidates(ClassModel host, Class<?> lambda) {

@@ -41,7 +41,7 @@ public final class PayloadScanner {
       Set<String> variables,
       List<Type> types) {}
 
-  private static final ClassValue<Uses> KNOWN =
+  private static final ClassValue<Uses> CACHE =
       new ClassValue<>() {
         @Override
         protected Uses computeValue(Class<?> type) {
@@ -63,7 +63,7 @@ public final class PayloadScanner {
 
   /** Scans a workflow's code. Reads the class files on the first call. */
   public static Uses uses(Object code) {
-    return KNOWN.get(
+    return CACHE.get(
         code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 

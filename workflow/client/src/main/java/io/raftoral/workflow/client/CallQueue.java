@@ -9,15 +9,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many asynchronous calls are in flight, and queues the others. A call's timeout starts
- * when it is sent, so a large burst does not time out. A queued call fails only if no call has got
- * through for a whole timeout. Thread-safe.
+ * when it is sent, so a large burst does not time out. A queued call fails only if no call has made progress for a whole timeout. Thread-safe.
  */
 final class CallQueue {
   private final Semaphore permits;
   private final Duration timeout;
 
-  /** Is over when no call has got through for the length of the timeout. */
-  private volatile Deadline stalled = Deadline.afterMs(0);
+  /** Expires when no call has succeeded or been promptly rejected for the length of the timeout. */
+  private volatile Deadline stallDeadline = Deadline.afterMs(0);
 
   CallQueue(int maxInFlight, Duration timeout) {
     permits = new Semaphore(maxInFlight, true);
@@ -27,11 +26,11 @@ final class CallQueue {
   /** Blocks until the call may be sent, and then runs {@code exchange}. */
   <T extends @Nullable Object> T run(ClientCall call, Supplier<T> exchange)
       throws InterruptedException {
-    Deadline queued = Deadline.after(timeout);
-    boolean waits = permits.availablePermits() == 0 || permits.hasQueuedThreads();
+    Deadline queueDeadline = Deadline.after(timeout);
+    boolean mustWait = permits.availablePermits() == 0 || permits.hasQueuedThreads();
     permits.acquire();
     try {
-      if (waits && queued.isOver() && stalled.isOver()) {
+      if (mustWait && queueDeadline.isOver() && stallDeadline.isOver()) {
         throw new RefusedException(
             RefusedException.Code.OVERLOADED,
             call
@@ -47,15 +46,15 @@ final class CallQueue {
 
   private <T extends @Nullable Object> T send(Supplier<T> exchange) {
     // A prompt rejection, such as of an ID in use, is progress too.
-    Deadline prompt = Deadline.after(timeout.dividedBy(2));
+    Deadline promptResponseDeadline = Deadline.after(timeout.dividedBy(2));
     boolean succeeded = false;
     try {
       T result = exchange.get();
       succeeded = true;
       return result;
     } finally {
-      if (succeeded || !prompt.isOver()) {
-        stalled = Deadline.after(timeout);
+      if (succeeded || !promptResponseDeadline.isOver()) {
+        stallDeadline = Deadline.after(timeout);
       }
     }
   }

@@ -15,11 +15,11 @@ public final class Certificates {
   private Certificates() {}
 
   /**
-   * Reads the certificates if there are any.
+   * Returns the TLS configuration with its certificates loaded, or a plaintext configuration.
    *
-   * @param source where they are, null for plaintext
+   * @param source the source of the certificates; null for plaintext
    * @param insecure whether plaintext may leave this machine
-   * @throws ConfigurationException if they cannot be used
+   * @throws ConfigurationException if the certificates cannot be used
    */
   public static Security security(@Nullable TlsSource source, boolean insecure) {
     if (source == null) {

@@ -29,7 +29,7 @@ public final class ClientCodec {
   /**
    * A request with its transport flags.
    *
-   * @param forwarded whether a node sent it on: it is not forwarded again
+   * @param forwarded whether a node has forwarded the request, which is then not forwarded again
    * @param relayed whether a node sent it to the leader because it cannot reach the workflow's
    *     owner
    * @param knowsReferences whether the sender recognizes references to the payload store
@@ -63,33 +63,33 @@ public final class ClientCodec {
             .setKnowsReferences(call.knowsReferences());
     out.setStrict(call.request() instanceof Request.Strict);
     switch (call.request().plain()) {
-      case Request.Strict twice ->
-          throw new IllegalArgumentException("a request that is strict twice: " + twice);
+      case Request.Strict nested ->
+          throw new IllegalArgumentException("a request that is strict twice: " + nested);
       case Request.Start start -> out.setStart(start(start));
-      case Request.StartAgain again -> {
-        ClientProto.StartAgain.Builder sent =
+      case Request.StartAgain startAgain -> {
+        ClientProto.StartAgain.Builder body =
             ClientProto.StartAgain.newBuilder()
-                .setStart(start(again.start()))
-                .setRequestId(again.requestId())
-                .setReuse(WireCodec.encode(again.reuse()))
-                .setSignal(again.signal())
-                .setSignalJson(wrap(again.signalJson()));
-        QueueEntry queue = again.queue();
+                .setStart(start(startAgain.start()))
+                .setRequestId(startAgain.requestId())
+                .setReuse(WireCodec.encode(startAgain.reuse()))
+                .setSignal(startAgain.signal())
+                .setSignalJson(wrap(startAgain.signalJson()));
+        QueueEntry queue = startAgain.queue();
         if (queue != null) {
-          sent.setQueue(QueueCodec.encode(queue));
+          body.setQueue(QueueCodec.encode(queue));
         }
-        if (again.update()) {
-          out.setStartAndUpdate(sent);
+        if (startAgain.update()) {
+          out.setStartAndUpdate(body);
         } else if (queue != null) {
-          out.setStartQueued(sent);
-        } else if (again.start().delayMs() != 0) {
-          out.setStartLater(sent);
+          out.setStartQueued(body);
+        } else if (startAgain.start().delayMs() != 0) {
+          out.setStartLater(body);
         } else {
-          out.setStartAgain(sent);
+          out.setStartAgain(body);
         }
       }
       case Request.Signal signal -> {
-        ClientProto.Signal.Builder sent =
+        ClientProto.Signal.Builder body =
             ClientProto.Signal.newBuilder()
                 .setWorkflowId(signal.workflowId())
                 .setRequestId(signal.requestId())
@@ -99,10 +99,10 @@ public final class ClientCodec {
                 .setRun(signal.run())
                 .setBy(signal.by());
         var ignored =
-            signal.run() == Request.Command.ANY_RUN ? out.setSignal(sent) : out.setSignalRun(sent);
+            signal.run() == Request.Command.ANY_RUN ? out.setSignal(body) : out.setSignalRun(body);
       }
       case Request.Cancel cancel -> {
-        ClientProto.Cancel.Builder sent =
+        ClientProto.Cancel.Builder body =
             ClientProto.Cancel.newBuilder()
                 .setWorkflowId(cancel.workflowId())
                 .setRequestId(cancel.requestId())
@@ -111,10 +111,10 @@ public final class ClientCodec {
                 .setRun(cancel.run())
                 .setBy(cancel.by());
         var ignored =
-            cancel.run() == Request.Command.ANY_RUN ? out.setCancel(sent) : out.setCancelRun(sent);
+            cancel.run() == Request.Command.ANY_RUN ? out.setCancel(body) : out.setCancelRun(body);
       }
       case Request.Restart restart -> {
-        ClientProto.Restart.Builder sent =
+        ClientProto.Restart.Builder body =
             ClientProto.Restart.newBuilder()
                 .setWorkflowId(restart.workflowId())
                 .setPosition(restart.position())
@@ -124,7 +124,7 @@ public final class ClientCodec {
                 .setBy(restart.by())
                 .setDropsSignals(restart.dropsSignals());
         boolean plain = restart.run() == Request.Command.ANY_RUN && !restart.dropsSignals();
-        var ignored = plain ? out.setRestart(sent) : out.setRestartRun(sent);
+        var ignored = plain ? out.setRestart(body) : out.setRestartRun(body);
       }
       case Request.ChangeExporter change -> out.setChangeExporter(WireCodec.encode(change));
       case Request.Delete delete ->
@@ -272,7 +272,7 @@ public final class ClientCodec {
         in.getDelayMs());
   }
 
-  private static Request.StartAgain again(ClientProto.StartAgain in, boolean update)
+  private static Request.StartAgain startAgain(ClientProto.StartAgain in, boolean update)
       throws InvalidProtocolBufferException {
     return new Request.StartAgain(
         start(in.getStart()),
@@ -333,10 +333,10 @@ public final class ClientCodec {
     Request request =
         switch (in.getBodyCase()) {
           case START -> start(in.getStart());
-          case START_AGAIN -> again(in.getStartAgain(), false);
-          case START_LATER -> again(in.getStartLater(), false);
-          case START_QUEUED -> again(in.getStartQueued(), false);
-          case START_AND_UPDATE -> again(in.getStartAndUpdate(), true);
+          case START_AGAIN -> startAgain(in.getStartAgain(), false);
+          case START_LATER -> startAgain(in.getStartLater(), false);
+          case START_QUEUED -> startAgain(in.getStartQueued(), false);
+          case START_AND_UPDATE -> startAgain(in.getStartAndUpdate(), true);
           case SIGNAL -> signal(in.getSignal());
           case SIGNAL_RUN -> signal(in.getSignalRun());
           case CANCEL -> cancel(in.getCancel());
@@ -514,11 +514,11 @@ public final class ClientCodec {
       case Answer.EndedWaits ended -> out.setEndedWaits(WaitCodec.encode(ended));
       case Answer.ExtensionAge age -> out.setExtensionAgeMs(age.ageMs());
       case Answer.Replayed replayed -> out.setReplayed(BuildCodec.encode(replayed));
-      case Answer.BundleReceipt taken ->
+      case Answer.BundleReceipt receipt ->
           out.setTaken(
               ClientProto.Taken.newBuilder()
-                  .addAllIndexes(taken.indexes())
-                  .setRefusal(taken.refusal()));
+                  .addAllIndexes(receipt.indexes())
+                  .setRefusal(receipt.refusal()));
     }
     return out.build().toByteArray();
   }

@@ -85,9 +85,9 @@ final class ClusterCodec {
     return new Answer.Members(new Roster(in.getRevision(), nodes), founders, in.getOrigin());
   }
 
-  /** Decodes a standing. A member with an unknown one is not treated as a voter. */
+  /** Decodes a member's standing, such as voter or learner. A member with an unknown standing is not treated as a voter. */
   private static Roster.Standing standing(String name) {
-    return known(Roster.Standing.class, name, Roster.Standing.LEARNER);
+    return enumConstant(Roster.Standing.class, name, Roster.Standing.LEARNER);
   }
 
   static WorkflowProto.Announce encode(Request.Announce announce) {
@@ -191,8 +191,8 @@ final class ClusterCodec {
       throws InvalidProtocolBufferException {
     try {
       return Schedule.decode(in);
-    } catch (ConfigurationException | UnknownCommandException nonsense) {
-      throw new InvalidProtocolBufferException(String.valueOf(nonsense.getMessage()));
+    } catch (ConfigurationException | UnknownCommandException invalid) {
+      throw new InvalidProtocolBufferException(String.valueOf(invalid.getMessage()));
     }
   }
 
@@ -349,9 +349,9 @@ final class ClusterCodec {
         || in.getEffectsCount() != seconds) {
       throw new InvalidProtocolBufferException("statistics whose columns differ in length");
     }
-    List<RunStatistics.Second> found = new ArrayList<>(seconds);
+    List<RunStatistics.Second> samples = new ArrayList<>(seconds);
     for (int i = 0; i < seconds; i++) {
-      found.add(
+      samples.add(
           new RunStatistics.Second(
               in.getStarts(i), in.getEnds(i), in.getFailures(i), in.getEffects(i)));
     }
@@ -360,7 +360,7 @@ final class ClusterCodec {
         decode(in.getIndex()),
         Instant.ofEpochMilli(in.getSinceMs()),
         Instant.ofEpochMilli(in.getFromMs()),
-        found,
+        samples,
         counts(in.getCountsWorkflows() ? in.getWorkflowsList() : in.getCountsList()));
   }
 
@@ -395,14 +395,14 @@ final class ClusterCodec {
         .toList();
   }
 
-  /** The constant of that name, or {@code other} if this release has none. */
-  static <E extends Enum<E>> E known(Class<E> type, String name, E other) {
-    E known = known(type, name);
-    return known == null ? other : known;
+  /** The constant of that name, or {@code fallback} if this release has none. */
+  static <E extends Enum<E>> E enumConstant(Class<E> type, String name, E fallback) {
+    E known = enumConstant(type, name);
+    return known == null ? fallback : known;
   }
 
   /** The constant of that name, null if this release has none. */
-  static <E extends Enum<E>> @Nullable E known(Class<E> type, String name) {
+  static <E extends Enum<E>> @Nullable E enumConstant(Class<E> type, String name) {
     return Arrays.stream(type.getEnumConstants())
         .filter(constant -> constant.name().equals(name))
         .findFirst()

@@ -51,7 +51,7 @@ final class NetworkRequester implements Requester {
   private static final long CHANNEL_GRACE_MS = 200;
 
   /** The problem to report before the first attempt. */
-  private static final String NOTHING_YET = "no node was contacted";
+  private static final String NO_ATTEMPT_YET = "no node was contacted";
 
   private static final Logger log = QueuedLog.of(NetworkRequester.class);
 
@@ -142,15 +142,15 @@ final class NetworkRequester implements Requester {
     RequestChannel channel =
         pool.computeIfAbsent(address, to -> new WatchedChannel(connector.apply(to)));
     if (closed.getCount() == 0) {
-      // Opened while this was being closed, and not shared yet.
+      // A concurrent close() may have missed this channel.
       channel.close();
     }
     return channel;
   }
 
   /** Remembers which node to ask first next time: the leader, or else the one that answered. */
-  private void prefer(HostPort answered, String leaderAddress) {
-    preferred = answered;
+  private void prefer(HostPort responder, String leaderAddress) {
+    preferred = responder;
     if (!leaderAddress.isEmpty()) {
       try {
         HostPort leader = HostPort.parse("leader", leaderAddress);
@@ -159,7 +159,7 @@ final class NetworkRequester implements Requester {
         }
       } catch (ConfigurationException e) {
         // Ignore a malformed hint. The response itself is valid.
-        log.debug("{} named a leader address that cannot be read", answered, e);
+        log.debug("{} named a leader address that cannot be read", responder, e);
       }
     }
   }
@@ -183,10 +183,10 @@ final class NetworkRequester implements Requester {
     private String refusal = "";
 
     /** Whether a node has responded that the awaited result is not ready. */
-    private boolean waited;
+    private boolean sawStillRunning;
 
     /** What went wrong last, for the message. */
-    private String problem = NOTHING_YET;
+    private String problem = NO_ATTEMPT_YET;
 
     Attempts(Request request, Deadline deadline) {
       this.request = request.plain();
@@ -196,24 +196,24 @@ final class NetworkRequester implements Requester {
 
     Answer run() {
       HostPort target = preferred;
-      for (int asked = 1; ; asked++) {
+      for (int attemptCount = 1; ; attemptCount++) {
         if (closed.getCount() == 0) {
-          throw over("the client was closed");
+          throw finalFailure("the client was closed");
         }
         Answer answer = attempt(target);
         if (answer != null) {
           return answer;
         }
         if (deadline.isOver()) {
-          if (waited) {
+          if (sawStillRunning) {
             return new Answer.StillRunning();
           }
-          throw over("no response in time");
+          throw finalFailure("no response in time");
         }
         target = next(target);
         // Back off only after trying every node: a dead one fails fast, and the next may be
         // healthy.
-        if (asked % addresses.size() == 0) {
+        if (attemptCount % addresses.size() == 0) {
           pause();
         }
       }
@@ -232,8 +232,8 @@ final class NetworkRequester implements Requester {
         Throwable cause = e.getCause() == null ? e : e.getCause();
         maybeExecuted |=
             !(cause instanceof RequestFailedException failure) || failure.maybeExecuted();
-        if (problem.equals(NOTHING_YET) || !saysNothingNew(cause)) {
-          problem = at(target, cause);
+        if (problem.equals(NO_ATTEMPT_YET) || !timedOutBeforeSending(cause)) {
+          problem = describeFailure(target, cause);
         }
         if (cause instanceof RequestFailedException failure
             && failure.reason() == RequestFailedException.Reason.TOO_LARGE) {
@@ -244,24 +244,24 @@ final class NetworkRequester implements Requester {
         maybeExecuted = true;
         // An attempt that the deadline has cut short is the last one, and must not hide why those
         // before it failed.
-        boolean follows = timeoutMs < ATTEMPT_MS && !problem.equals(NOTHING_YET);
-        problem = (follows ? problem + "; then " : "") + target + " did not respond";
+        boolean keepPreviousProblem = timeoutMs < ATTEMPT_MS && !problem.equals(NO_ATTEMPT_YET);
+        problem = (keepPreviousProblem ? problem + "; then " : "") + target + " did not respond";
       } catch (InvalidProtocolBufferException e) {
         maybeExecuted = true;
         problem = target + " sent a response that this client cannot decode: " + e.getMessage();
       } catch (TransportException e) {
         // A hinted address may be forbidden, such as a remote host without TLS.
-        problem = at(target, e);
+        problem = describeFailure(target, e);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         maybeExecuted = true;
-        throw over("the waiting thread was interrupted");
+        throw finalFailure("the waiting thread was interrupted");
       }
       return null;
     }
 
     /** Describes a failure, and adds the address unless the message contains it. */
-    private static String at(HostPort target, Throwable cause) {
+    private static String describeFailure(HostPort target, Throwable cause) {
       String message = String.valueOf(cause.getMessage());
       return message.contains(target.toString()) ? message : target + ": " + message;
     }
@@ -269,7 +269,7 @@ final class NetworkRequester implements Requester {
     /**
      * Whether the attempt timed out before sending, so that the previous failure is the real cause.
      */
-    private static boolean saysNothingNew(Throwable cause) {
+    private static boolean timedOutBeforeSending(Throwable cause) {
       return cause instanceof RequestFailedException failure
           && failure.reason() == RequestFailedException.Reason.TIMED_OUT
           && !failure.maybeExecuted();
@@ -277,20 +277,20 @@ final class NetworkRequester implements Requester {
 
     private @Nullable Answer accept(HostPort target, ClientCodec.Reply reply) {
       Answer answer = reply.answer();
-      if (answer instanceof Answer.Refused no) {
-        if (!no.refusal().retryable()) {
-          throw no.refusal().toException(no.message());
+      if (answer instanceof Answer.Refused rejection) {
+        if (!rejection.refusal().retryable()) {
+          throw rejection.refusal().toException(rejection.message());
         }
-        maybeExecuted |= no.refusal() == Refusal.OUTCOME_UNKNOWN;
-        refused = no;
-        refusal = target + ": " + no.message();
+        maybeExecuted |= rejection.refusal() == Refusal.OUTCOME_UNKNOWN;
+        refused = rejection;
+        refusal = target + ": " + rejection.message();
         problem = refusal;
         return null;
       }
       prefer(target, reply.leaderAddress());
       if (answer instanceof Answer.StillRunning && !deadline.isOver()) {
         pauses = 0;
-        waited = true;
+        sawStillRunning = true;
         problem = target + " reports that it is still running";
         return null;
       }
@@ -305,11 +305,11 @@ final class NetworkRequester implements Requester {
     private void pause() {
       try {
         if (closed.await(deadline.pauseLeftMs(pauses++), TimeUnit.MILLISECONDS)) {
-          throw over("the client was closed");
+          throw finalFailure("the client was closed");
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw over("the waiting thread was interrupted");
+        throw finalFailure("the waiting thread was interrupted");
       }
     }
 
@@ -317,7 +317,7 @@ final class NetworkRequester implements Requester {
      * Returns the exception to throw after the last attempt. Reads and waits cannot have changed
      * anything.
      */
-    private RaftoralException over(String why) {
+    private RaftoralException finalFailure(String why) {
       String before = refusal.isEmpty() || refusal.equals(problem) ? "" : "; before: " + refusal;
       String details = why + " (nodes " + addresses + "; last: " + problem + before + ")";
       return switch (request) {

@@ -69,7 +69,7 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client API over the client protocol. The embedded and the remote client differ in their
+ * Implements the client API over the client protocol. The embedded and the remote client differ in their
  * {@link Requester} alone.
  */
 public final class ProtocolClient implements RaftoralClient {
@@ -90,9 +90,9 @@ public final class ProtocolClient implements RaftoralClient {
   private final long run;
 
   /** The caller identity to record; empty for none. */
-  private final String by;
+  private final String callerIdentity;
 
-  /** The first one is the outermost. */
+  /** The client's interceptors, outermost first. */
   private final List<ClientInterceptor> interceptors;
 
   /** Shared with the clients derived from this one, like the connections. */
@@ -104,7 +104,7 @@ public final class ProtocolClient implements RaftoralClient {
   /**
    * Creates a client that owns {@code requester}; the first interceptor is the outermost.
    *
-   * @param codec of the cluster's values, null if there is none
+   * @param codec encrypts and decrypts the cluster's values; null if there is none
    */
   public ProtocolClient(
       Requester requester,
@@ -134,7 +134,7 @@ public final class ProtocolClient implements RaftoralClient {
         options,
         strict,
         run,
-        by,
+        callerIdentity,
         interceptors,
         async);
   }
@@ -150,7 +150,7 @@ public final class ProtocolClient implements RaftoralClient {
       StartOptions options,
       boolean strict,
       long run,
-      String by,
+      String callerIdentity,
       List<ClientInterceptor> interceptors,
       AsyncCalls async) {
     this.async = async;
@@ -159,7 +159,7 @@ public final class ProtocolClient implements RaftoralClient {
     this.options = options;
     this.strict = strict;
     this.run = run;
-    this.by = by;
+    this.callerIdentity = callerIdentity;
     this.interceptors = interceptors;
     waitDiagnosis = new WaitDiagnosis(requester);
     tasks = new ProtocolTasks(requester(), envelopes(), timeout);
@@ -167,12 +167,12 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public RaftoralClient with(StartOptions changed) {
-    return new ProtocolClient(requester, timeout, changed, strict, run, by, interceptors, async);
+    return new ProtocolClient(requester, timeout, changed, strict, run, callerIdentity, interceptors, async);
   }
 
   @Override
   public RaftoralClient strict() {
-    return new ProtocolClient(requester, timeout, options, true, run, by, interceptors, async);
+    return new ProtocolClient(requester, timeout, options, true, run, callerIdentity, interceptors, async);
   }
 
   @Override
@@ -180,7 +180,7 @@ public final class ProtocolClient implements RaftoralClient {
     if (meant < 1) {
       throw new ConfigurationException("a run number must be at least 1, but is " + meant);
     }
-    return new ProtocolClient(requester, timeout, options, strict, meant, by, interceptors, async);
+    return new ProtocolClient(requester, timeout, options, strict, meant, callerIdentity, interceptors, async);
   }
 
   @Override
@@ -206,7 +206,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public void signal(String id, String signal, String requestId, String json) {
-    accepted(new Request.Signal(id, requestId, signal, bytes(json), false, run, false, by));
+    sendCommand(new Request.Signal(id, requestId, signal, bytes(json), false, run, false, callerIdentity));
   }
 
   @Override
@@ -240,7 +240,7 @@ public final class ProtocolClient implements RaftoralClient {
     String id = token.workflowId();
     Request signal =
         new Request.Signal(
-            id, token.requestId(), token.signal(), bytes(json), false, run, false, by);
+            id, token.requestId(), token.signal(), bytes(json), false, run, false, callerIdentity);
     try {
       var ignored =
           intercepted(
@@ -264,7 +264,7 @@ public final class ProtocolClient implements RaftoralClient {
   @Override
   public String update(String id, String update, String requestId, String json) {
     Request.Signal request =
-        new Request.Signal(id, requestId, update, bytes(json), true, run, false, by);
+        new Request.Signal(id, requestId, update, bytes(json), true, run, false, callerIdentity);
     return intercepted(request, () -> update(request));
   }
 
@@ -318,7 +318,7 @@ public final class ProtocolClient implements RaftoralClient {
         Objects.requireNonNullElseGet(options.requestId(), ProtocolClient::requestId);
     StartCall start = prepareStart(type, version, id, inputJson, options.withRequestId(requestId));
     Request.Signal message =
-        new Request.Signal(id, requestId, update, bytes(json), true, run, false, by);
+        new Request.Signal(id, requestId, update, bytes(json), true, run, false, callerIdentity);
     Supplier<Long> send =
         () ->
             sendStart(
@@ -383,7 +383,7 @@ public final class ProtocolClient implements RaftoralClient {
   CompletableFuture<@Nullable Void> signalAsync(
       String id, String signal, String requestId, String json) {
     return this.<Request, @Nullable Void>submit(
-        new Request.Signal(id, requestId, signal, bytes(json), false, run, false, by),
+        new Request.Signal(id, requestId, signal, bytes(json), false, run, false, callerIdentity),
         request -> {
           var ignored = expected(Answer.Accepted.class, send(request));
           return null;
@@ -392,7 +392,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   CompletableFuture<String> updateAsync(String id, String update, String requestId, String json) {
     return submit(
-        new Request.Signal(id, requestId, update, bytes(json), true, run, false, by), this::update);
+        new Request.Signal(id, requestId, update, bytes(json), true, run, false, callerIdentity), this::update);
   }
 
   CompletableFuture<String> queryAsync(String id, String query, String json) {
@@ -416,12 +416,12 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public void cancel(String id, String reason, String requestId) {
-    accepted(new Request.Cancel(id, requestId, reason, false, run, by));
+    sendCommand(new Request.Cancel(id, requestId, reason, false, run, callerIdentity));
   }
 
   @Override
   public void terminate(String id, String reason, String requestId) {
-    accepted(new Request.Cancel(id, requestId, reason, true, run, by));
+    sendCommand(new Request.Cancel(id, requestId, reason, true, run, callerIdentity));
   }
 
   @Override
@@ -436,7 +436,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public void restart(String id, long position, LaterSignals later, String requestId) {
-    accepted(new Request.Restart(id, position, 0, requestId, run, by, later == LaterSignals.DROP));
+    sendCommand(new Request.Restart(id, position, 0, requestId, run, callerIdentity, later == LaterSignals.DROP));
   }
 
   @Override
@@ -490,7 +490,7 @@ public final class ProtocolClient implements RaftoralClient {
       throw refused;
     }
     if (number != Request.Describe.NEWEST && found.run() != number) {
-      throw older("describes only the newest run of an id");
+      throw nodeTooOld("describes only the newest run of an id");
     }
     return found;
   }
@@ -505,12 +505,12 @@ public final class ProtocolClient implements RaftoralClient {
     changeMember(Request.ChangeMember.Kind.MOVE, name, memberAddress(name, address), false);
   }
 
-  /** Resolves the name first, so that a late retry cannot affect a successor with the same name. */
+  /** Resolves the name to a member ID first, so that a late retry cannot affect a replacement member with the same name. */
   private void changeMember(
       Request.ChangeMember.Kind kind, String name, String address, boolean vote) {
     long id =
         expected(Answer.Members.class, send(new Request.AskMembers(true))).roster().latestId(name);
-    accepted(new Request.ChangeMember(kind, name, address, vote, id));
+    sendCommand(new Request.ChangeMember(kind, name, address, vote, id));
   }
 
   private static String memberAddress(String name, String address) {
@@ -523,7 +523,7 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public void promoteNode(String name) {
-    accepted(new Request.ChangeMember(Request.ChangeMember.Kind.PROMOTE, name, "", true));
+    sendCommand(new Request.ChangeMember(Request.ChangeMember.Kind.PROMOTE, name, "", true));
   }
 
   @Override
@@ -538,23 +538,23 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public void detachExporter(String name) {
-    accepted(
+    sendCommand(
         new Request.ChangeExporter(name, Request.ChangeExporter.Kind.DETACH, "", 0, requestId()));
   }
 
   @Override
   public void attachExporter(String name) {
-    accepted(
+    sendCommand(
         new Request.ChangeExporter(name, Request.ChangeExporter.Kind.ATTACH, "", 0, requestId()));
   }
 
   @Override
   public void skipExport(String name, String id, long run) {
-    accepted(
+    sendCommand(
         new Request.ChangeExporter(name, Request.ChangeExporter.Kind.SKIP, id, run, requestId()));
   }
 
-  private void accepted(Request.Command command) {
+  private void sendCommand(Request.Command command) {
     var ignored = ask(command, Answer.Accepted.class);
   }
 
@@ -576,7 +576,7 @@ public final class ProtocolClient implements RaftoralClient {
     return handleOf(id, Request.AwaitEnd.ANY, result.type());
   }
 
-  @SuppressWarnings("TypeParameterUnusedInFormals") // the callers know it by the type
+  @SuppressWarnings("TypeParameterUnusedInFormals") // callers pass a resultType that matches O
   private <O extends @Nullable Object> WorkflowHandle<O> handleOf(
       String id, long run, Type resultType) {
     return handle(id, run, json -> ProtocolClient.<O>result(id, resultType, json));
@@ -596,7 +596,7 @@ public final class ProtocolClient implements RaftoralClient {
   public RunDescription describe(String id, long run) {
     RunDescription found = ask(new Request.Describe(id, run), Answer.Described.class).description();
     if (found.summary().run() != run) {
-      throw older("describes only the newest run of an id");
+      throw nodeTooOld("describes only the newest run of an id");
     }
     return found;
   }
@@ -656,10 +656,10 @@ public final class ProtocolClient implements RaftoralClient {
     return listed.page();
   }
 
-  private static RefusedException older(String lacks) {
+  private static RefusedException nodeTooOld(String limitation) {
     return new RefusedException(
         RefusedException.Code.UNAVAILABLE,
-        "the responding node runs an older release, which " + lacks + ": upgrade it");
+        "the responding node runs an older release, which " + limitation + ": upgrade it");
   }
 
   @Override
@@ -713,8 +713,8 @@ public final class ProtocolClient implements RaftoralClient {
     return replicas(new Request.Replicas(id, decision));
   }
 
-  private List<RunReplica> replicas(Request.Replicas question) {
-    return ask(question, Answer.Replicas.class).replicas();
+  private List<RunReplica> replicas(Request.Replicas request) {
+    return ask(request, Answer.Replicas.class).replicas();
   }
 
   @Override
@@ -744,12 +744,12 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public Backup backup(Path file, boolean stale) {
-    return BackupFile.fetch(file, stale, wanted -> ask(wanted, Answer.BackupPart.class));
+    return BackupFile.fetch(file, stale, request -> ask(request, Answer.BackupPart.class));
   }
 
   /** Writes an exported run; {@code selection} reduces each part of the state to that run. */
   public void export(Path file, UnaryOperator<Answer.BackupPart> selection) {
-    BackupFile.fetchExport(file, wanted -> selection.apply(ask(wanted, Answer.BackupPart.class)));
+    BackupFile.fetchExport(file, request -> selection.apply(ask(request, Answer.BackupPart.class)));
   }
 
   /**
@@ -846,8 +846,8 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   /** Starts a run and returns its number. */
-  private long start(String type, int version, String id, byte[] inputJson, StartOptions own) {
-    StartCall start = prepareStart(type, version, id, inputJson, own);
+  private long start(String type, int version, String id, byte[] inputJson, StartOptions callOptions) {
+    StartCall start = prepareStart(type, version, id, inputJson, callOptions);
     return intercepted(0, start.call(), () -> sendStart(start.request().get()));
   }
 
@@ -859,38 +859,38 @@ public final class ProtocolClient implements RaftoralClient {
   private record StartCall(ClientCall call, Supplier<Request> request) {}
 
   private StartCall prepareStart(
-      String type, int version, String id, byte[] inputJson, StartOptions own) {
-    StartOptions wanted = own.equals(StartOptions.DEFAULT) ? options : own;
-    Duration limit = wanted.timeout();
+      String type, int version, String id, byte[] inputJson, StartOptions callOptions) {
+    StartOptions effectiveOptions = callOptions.equals(StartOptions.DEFAULT) ? options : callOptions;
+    Duration limit = effectiveOptions.timeout();
     long limitMs = limit == null ? Request.Start.NO_TIMEOUT : limit.toMillis();
     // Round up, so that the run never starts early.
-    long delayMs = wanted.delay().plusNanos(999_999).toMillis();
-    boolean plain = wanted.equals(new StartOptions(limit));
+    long delayMs = effectiveOptions.delay().plusNanos(999_999).toMillis();
+    boolean plain = effectiveOptions.equals(new StartOptions(limit));
     // Generated once, so that an interceptor's retries share the ID.
-    String requestId = wanted.requestId() != null ? wanted.requestId() : plain ? "" : requestId();
-    ClientCall call = new ClientCall("start", id, type, wanted.headers());
+    String requestId = effectiveOptions.requestId() != null ? effectiveOptions.requestId() : plain ? "" : requestId();
+    ClientCall call = new ClientCall("start", id, type, effectiveOptions.headers());
     return new StartCall(
         call,
         () -> {
           Request.Start start =
               new Request.Start(type, version, id, inputJson, limitMs, call.headers(), delayMs);
-          return plain ? start : again(start, wanted, requestId);
+          return plain ? start : startWithOptions(start, effectiveOptions, requestId);
         });
   }
 
-  private static Request.StartAgain again(
-      Request.Start start, StartOptions wanted, String requestId) {
-    StartSignal signal = wanted.signal();
+  private static Request.StartAgain startWithOptions(
+      Request.Start start, StartOptions effectiveOptions, String requestId) {
+    StartSignal signal = effectiveOptions.signal();
     if (signal == null) {
       return new Request.StartAgain(
-          start, requestId, wanted.idReuse(), "", new byte[0], false, wanted.queue());
+          start, requestId, effectiveOptions.idReuse(), "", new byte[0], false, effectiveOptions.queue());
     }
     String json =
         signal.json()
             ? String.valueOf(signal.value())
             : json("the value of signal " + signal.name(), signal.value());
     return new Request.StartAgain(
-        start, requestId, wanted.idReuse(), signal.name(), bytes(json), false, wanted.queue());
+        start, requestId, effectiveOptions.idReuse(), signal.name(), bytes(json), false, effectiveOptions.queue());
   }
 
   static String json(String what, @Nullable Object value) {

@@ -9,35 +9,35 @@ import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
 import java.util.List;
 import java.util.function.Function;
 
-/** Queues over the client protocol. */
+/** Implements {@link Queues} over the client protocol. */
 final class ProtocolQueues implements Queues {
-  private final Function<Request, Answer> asking;
+  private final Function<Request, Answer> sender;
 
-  /** The revision that a queue has to have; empty for any. */
-  private final String seen;
+  /** The revision that a queue must have for a change to be accepted; empty for any. */
+  private final String expectedRevision;
 
-  ProtocolQueues(Function<Request, Answer> asking) {
-    this(asking, "");
+  ProtocolQueues(Function<Request, Answer> sender) {
+    this(sender, "");
   }
 
-  private ProtocolQueues(Function<Request, Answer> asking, String seen) {
-    this.asking = asking;
-    this.seen = seen;
+  private ProtocolQueues(Function<Request, Answer> sender, String expectedRevision) {
+    this.sender = sender;
+    this.expectedRevision = expectedRevision;
   }
 
   @Override
   public Queues ifUnchanged(String revision) {
-    return new ProtocolQueues(asking, revision);
+    return new ProtocolQueues(sender, revision);
   }
 
   @Override
   public void put(String name, QueueLimits limits) {
-    accepted(new Request.PutQueue(name, limits, false, ProtocolClient.requestId(), seen));
+    sendCommand(new Request.PutQueue(name, limits, false, ProtocolClient.requestId(), expectedRevision));
   }
 
   @Override
   public void declare(String name, QueueLimits limits) {
-    accepted(new Request.PutQueue(name, limits, true, ProtocolClient.requestId(), seen));
+    sendCommand(new Request.PutQueue(name, limits, true, ProtocolClient.requestId(), expectedRevision));
   }
 
   @Override
@@ -62,7 +62,7 @@ final class ProtocolQueues implements Queues {
 
   @Override
   public void purge(String name, String requestId) {
-    accepted(new Request.ChangeQueue(name, Kind.PURGE, requestId, seen));
+    sendCommand(new Request.ChangeQueue(name, Kind.PURGE, requestId, expectedRevision));
   }
 
   @Override
@@ -73,25 +73,25 @@ final class ProtocolQueues implements Queues {
   }
 
   private void change(String name, Kind kind) {
-    accepted(new Request.ChangeQueue(name, kind, ProtocolClient.requestId(), seen));
+    sendCommand(new Request.ChangeQueue(name, kind, ProtocolClient.requestId(), expectedRevision));
   }
 
-  private void accepted(Request.Command command) {
-    var ignored = ProtocolClient.expected(Answer.Accepted.class, asking.apply(command));
+  private void sendCommand(Request.Command command) {
+    var ignored = ProtocolClient.expected(Answer.Accepted.class, sender.apply(command));
   }
 
   @Override
   public QueueDescription describe(String name) {
-    return ask(name).getFirst();
+    return fetchDescriptions(name).getFirst();
   }
 
   @Override
   public List<QueueDescription> list() {
-    return ask("");
+    return fetchDescriptions("");
   }
 
-  private List<QueueDescription> ask(String name) {
-    return ProtocolClient.expected(Answer.Queues.class, asking.apply(new Request.AskQueues(name)))
+  private List<QueueDescription> fetchDescriptions(String name) {
+    return ProtocolClient.expected(Answer.Queues.class, sender.apply(new Request.AskQueues(name)))
         .queues();
   }
 }

@@ -18,27 +18,27 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Schedules over the client protocol. */
+/** Implements {@link Schedules} over the client protocol. */
 final class ProtocolSchedules implements Schedules {
-  private final Function<Request, Answer> asking;
+  private final Function<Request, Answer> sender;
   private final Payloads payloads;
 
-  /** The revision that a schedule has to have; empty for any. */
-  private final String seen;
+  /** The revision that a schedule must have for a change to be accepted; empty for any. */
+  private final String expectedRevision;
 
-  ProtocolSchedules(Function<Request, Answer> asking, Payloads payloads) {
-    this(asking, payloads, "");
+  ProtocolSchedules(Function<Request, Answer> sender, Payloads payloads) {
+    this(sender, payloads, "");
   }
 
-  private ProtocolSchedules(Function<Request, Answer> asking, Payloads payloads, String seen) {
-    this.asking = asking;
+  private ProtocolSchedules(Function<Request, Answer> sender, Payloads payloads, String expectedRevision) {
+    this.sender = sender;
     this.payloads = payloads;
-    this.seen = seen;
+    this.expectedRevision = expectedRevision;
   }
 
   @Override
   public Schedules ifUnchanged(String revision) {
-    return new ProtocolSchedules(asking, payloads, revision);
+    return new ProtocolSchedules(sender, payloads, revision);
   }
 
   @Override
@@ -96,7 +96,7 @@ final class ProtocolSchedules implements Schedules {
                 0,
                 Schedule.Progress.NONE)
             .withQueue(options.queue());
-    accepted(new Request.CreateSchedule(schedule, ProtocolClient.requestId(), replace, seen));
+    sendCommand(new Request.CreateSchedule(schedule, ProtocolClient.requestId(), replace, expectedRevision));
   }
 
   @Override
@@ -128,30 +128,30 @@ final class ProtocolSchedules implements Schedules {
   }
 
   private void change(String id, Kind kind, long fromMs, long toMs) {
-    accepted(new Request.ChangeSchedule(id, kind, fromMs, toMs, ProtocolClient.requestId(), seen));
+    sendCommand(new Request.ChangeSchedule(id, kind, fromMs, toMs, ProtocolClient.requestId(), expectedRevision));
   }
 
-  private void accepted(Request.Command command) {
-    var ignored = ProtocolClient.expected(Answer.Accepted.class, asking.apply(command));
+  private void sendCommand(Request.Command command) {
+    var ignored = ProtocolClient.expected(Answer.Accepted.class, sender.apply(command));
   }
 
   @Override
   public ScheduleDescription describe(String id) {
-    return ask(id).getFirst();
+    return fetchDescriptions(id).getFirst();
   }
 
   @Override
   public List<ScheduleDescription> list() {
-    return ask("");
+    return fetchDescriptions("");
   }
 
-  private List<ScheduleDescription> ask(String id) {
-    Answer answer = asking.apply(new Request.AskSchedules(id));
+  private List<ScheduleDescription> fetchDescriptions(String id) {
+    Answer answer = sender.apply(new Request.AskSchedules(id));
     List<Schedule> found = ProtocolClient.expected(Answer.Schedules.class, answer).schedules();
-    return found.stream().map(ProtocolSchedules::described).toList();
+    return found.stream().map(ProtocolSchedules::toDescription).toList();
   }
 
-  private static ScheduleDescription described(Schedule schedule) {
+  private static ScheduleDescription toDescription(Schedule schedule) {
     Schedule.Progress progress = schedule.progress();
     return new ScheduleDescription(
         schedule.id(),
@@ -171,11 +171,11 @@ final class ProtocolSchedules implements Schedules {
         progress.started(),
         progress.skipped(),
         progress.waiting().size(),
-        progress.ends().stream().map(end -> ended(schedule.id(), end)).toList(),
+        progress.ends().stream().map(end -> toScheduledRun(schedule.id(), end)).toList(),
         schedule.revision());
   }
 
-  private static ScheduledRun ended(String schedule, Schedule.End end) {
+  private static ScheduledRun toScheduledRun(String schedule, Schedule.End end) {
     Instant due = Instant.ofEpochMilli(end.dueMs());
     return new ScheduledRun(
         due, schedule + "@" + due, end.status(), Instant.ofEpochMilli(end.endedMs()));

@@ -42,7 +42,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link Tasks} on the worker protocol. */
+/** Implements {@link Tasks} on the worker protocol. A <em>take</em> long-polls all nodes and leases tasks from one that has some. A <em>report</em> sends the heartbeat or outcome of a leased task. Leases and reports both use the {@link Request.ExchangeTasks} request, called an <em>exchange</em>. */
 final class ProtocolTasks implements Tasks {
   /**
    * The timeout of one request to one node. It exceeds the time for which a node holds a response.
@@ -82,7 +82,7 @@ final class ProtocolTasks implements Tasks {
   /** How many takes are in progress, for each worker that has any. */
   private final Map<String, Integer> activeTakes = new ConcurrentHashMap<>();
 
-  private volatile @Nullable KnownNodes known;
+  private volatile @Nullable KnownNodes cachedNodes;
 
   private record KnownNodes(SortedMap<String, String> addresses, Deadline refreshAt) {}
 
@@ -93,14 +93,14 @@ final class ProtocolTasks implements Tasks {
   }
 
   private SortedMap<String, String> nodes(boolean refresh) {
-    KnownNodes current = known;
+    KnownNodes current = cachedNodes;
     if (current == null || refresh || current.refreshAt().isOver()) {
       Answer answer = requester.ask(new Request.AskMembers(false), Deadline.after(timeout));
       current =
           new KnownNodes(
               ProtocolClient.expected(Answer.Members.class, answer).addresses(),
               Deadline.afterMs(MEMBERS_REFRESH_MS));
-      known = current;
+      cachedNodes = current;
     }
     return current.addresses();
   }
@@ -145,7 +145,7 @@ final class ProtocolTasks implements Tasks {
   @Override
   public void reportAbandoned(String worker, List<String> names, int handlers, boolean hung) {
     Names.check("worker", worker);
-    List<String> sorted = TaskProtocol.checkNames(names);
+    List<String> taskNames = TaskProtocol.checkNames(names);
     int count = Math.clamp(handlers, 0, TaskProtocol.MAX_CONCURRENCY);
     nodes(false)
         .forEach(
@@ -153,7 +153,7 @@ final class ProtocolTasks implements Tasks {
               var ignored =
                   requester.askNode(
                       address,
-                      new Request.ReportAbandoned(node, worker, sorted, count, hung),
+                      new Request.ReportAbandoned(node, worker, taskNames, count, hung),
                       REQUEST_MS);
             });
   }
@@ -200,7 +200,7 @@ final class ProtocolTasks implements Tasks {
       Duration wait,
       BooleanSupplier wanted) {
     Names.check("worker", worker);
-    List<String> sorted = TaskProtocol.checkNames(names);
+    List<String> taskNames = TaskProtocol.checkNames(names);
     TaskProtocol.checkLease(lease);
     if (max < 1) {
       throw new ConfigurationException(
@@ -210,7 +210,7 @@ final class ProtocolTasks implements Tasks {
         Deadline.after(Collections.max(List.of(wait, Duration.ofMillis(MIN_WAIT_MS))));
     activeTakes.merge(worker, 1, Integer::sum);
     try {
-      return pollAndTake(worker, sorted, max, lease, deadline, wanted);
+      return pollAndTake(worker, taskNames, max, lease, deadline, wanted);
     } finally {
       activeTakes.computeIfPresent(worker, (key, count) -> count == 1 ? null : count - 1);
     }
@@ -218,33 +218,33 @@ final class ProtocolTasks implements Tasks {
 
   private List<Execution> pollAndTake(
       String worker,
-      List<String> sorted,
+      List<String> taskNames,
       int max,
       Duration lease,
       Deadline deadline,
-      BooleanSupplier wanted) {
-    Map<String, CompletableFuture<Boolean>> open = new TreeMap<>();
+      BooleanSupplier isCallerWaiting) {
+    Map<String, CompletableFuture<Boolean>> pollsByNode = new TreeMap<>();
     do {
       SortedMap<String, String> nodes = nodes(false);
-      open.keySet().retainAll(nodes.keySet());
+      pollsByNode.keySet().retainAll(nodes.keySet());
       nodes.forEach(
           (node, address) ->
-              open.computeIfAbsent(
-                  node, key -> poll(address, new Request.AwaitTasks(node, worker, sorted))));
+              pollsByNode.computeIfAbsent(
+                  node, key -> poll(address, new Request.AwaitTasks(node, worker, taskNames))));
       var ignored =
           await(
-              CompletableFuture.anyOf(open.values().toArray(CompletableFuture<?>[]::new)),
+              CompletableFuture.anyOf(pollsByNode.values().toArray(CompletableFuture<?>[]::new)),
               deadline.leftMs());
       // The nodes that responded first would otherwise always be served first.
       List<String> order = new ArrayList<>(nodes.keySet());
       Collections.shuffle(order);
       for (String node : order) {
-        CompletableFuture<Boolean> poll = open.get(node);
+        CompletableFuture<Boolean> poll = pollsByNode.get(node);
         if (poll == null || !poll.isDone()) {
           continue;
         }
-        open.remove(node);
-        if (!wanted.getAsBoolean()) {
+        pollsByNode.remove(node);
+        if (!isCallerWaiting.getAsBoolean()) {
           return List.of();
         }
         if (poll.isCompletedExceptionally()) {
@@ -256,7 +256,7 @@ final class ProtocolTasks implements Tasks {
               new Request.ExchangeTasks(
                   node,
                   worker,
-                  sorted,
+                  taskNames,
                   List.of(),
                   ProtocolClient.requestId(),
                   Math.min(max, TaskProtocol.MAX_BATCH),

@@ -19,18 +19,18 @@ final class QueueMessages {
   private QueueMessages() {}
 
   /** Decodes untrusted input, and reports invalid values as protocol errors. */
-  static <T> T checked(Supplier<T> decoded) throws InvalidProtocolBufferException {
+  static <T> T checked(Supplier<T> decoder) throws InvalidProtocolBufferException {
     try {
-      return decoded.get();
-    } catch (ConfigurationException | UnknownCommandException nonsense) {
-      throw new InvalidProtocolBufferException(String.valueOf(nonsense.getMessage()));
+      return decoder.get();
+    } catch (ConfigurationException | UnknownCommandException invalid) {
+      throw new InvalidProtocolBufferException(String.valueOf(invalid.getMessage()));
     }
   }
 
   static ClientProto.Queues encode(Answer.Queues queues) {
     ClientProto.Queues.Builder out = ClientProto.Queues.newBuilder();
     for (QueueDescription queue : queues.queues()) {
-      ClientProto.Queues.Queue.Builder one =
+      ClientProto.Queues.Queue.Builder queueBuilder =
           ClientProto.Queues.Queue.newBuilder()
               .setName(queue.name())
               .setLimits(QueueCodec.encode(queue.limits()))
@@ -44,19 +44,19 @@ final class QueueMessages {
               .setRevision(queue.revision());
       Instant oldest = queue.oldest();
       if (oldest != null) {
-        one.setOldestMs(oldest.toEpochMilli());
+        queueBuilder.setOldestMs(oldest.toEpochMilli());
       }
-      for (QueuePlace place : queue.places()) {
-        one.addPlaces(
+      for (QueuePlace permit : queue.places()) {
+        queueBuilder.addPlaces(
             ClientProto.Queues.Place.newBuilder()
-                .setWorkflowId(place.workflowId())
-                .setRun(place.run())
-                .setEffect(place.effect())
-                .setKey(place.key())
-                .setSinceMs(place.since().toEpochMilli()));
+                .setWorkflowId(permit.workflowId())
+                .setRun(permit.run())
+                .setEffect(permit.effect())
+                .setKey(permit.key())
+                .setSinceMs(permit.since().toEpochMilli()));
       }
       for (QueueWait wait : queue.waits()) {
-        one.addWaits(
+        queueBuilder.addWaits(
             ClientProto.Queues.Wait.newBuilder()
                 .setWorkflowId(wait.workflowId())
                 .setRun(wait.run())
@@ -65,7 +65,7 @@ final class QueueMessages {
                 .setPriority(wait.priority())
                 .setSinceMs(wait.since().toEpochMilli()));
       }
-      out.addQueues(one);
+      out.addQueues(queueBuilder);
     }
     return out.build();
   }
@@ -87,13 +87,13 @@ final class QueueMessages {
               queue.hasOldestMs() ? Instant.ofEpochMilli(queue.getOldestMs()) : null,
               queue.getPlacesList().stream()
                   .map(
-                      place ->
+                      permit ->
                           new QueuePlace(
-                              place.getWorkflowId(),
-                              place.getRun(),
-                              place.getEffect(),
-                              place.getKey(),
-                              Instant.ofEpochMilli(place.getSinceMs())))
+                              permit.getWorkflowId(),
+                              permit.getRun(),
+                              permit.getEffect(),
+                              permit.getKey(),
+                              Instant.ofEpochMilli(permit.getSinceMs())))
                   .toList(),
               queue.getWaitsList().stream()
                   .map(

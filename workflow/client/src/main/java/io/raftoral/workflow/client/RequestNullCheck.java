@@ -11,7 +11,7 @@ import java.util.List;
  * on a node would not show the caller's stack.
  */
 final class RequestNullCheck {
-  private static final ClassValue<List<RecordComponent>> TEXTS =
+  private static final ClassValue<List<RecordComponent>> STRING_COMPONENTS =
       new ClassValue<>() {
         @Override
         protected List<RecordComponent> computeValue(Class<?> type) {
@@ -32,7 +32,7 @@ final class RequestNullCheck {
     if (request instanceof Request.StartAgain again) {
       check(again.start());
     }
-    for (RecordComponent text : TEXTS.get(request.getClass())) {
+    for (RecordComponent text : STRING_COMPONENTS.get(request.getClass())) {
       if (isNull(text, request)) {
         throw new NullPointerException(
             text.getName()

@@ -31,7 +31,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes and decodes the run filters and descriptions of the client protocol. */
+/** Encodes and decodes the run filters and descriptions of the client protocol. The {@code knows} field of a response says which {@link SearchConditions} the responding node supports. */
 final class RunCodec {
   private RunCodec() {}
 
@@ -160,7 +160,7 @@ final class RunCodec {
     for (ClientProto.RunStatus status : in.getStatusesList()) {
       statuses.add(status(status));
     }
-    RunSearch.@Nullable Order order = ClusterCodec.known(RunSearch.Order.class, in.getOrder());
+    RunSearch.@Nullable Order order = ClusterCodec.enumConstant(RunSearch.Order.class, in.getOrder());
     if (order == null) {
       throw new InvalidProtocolBufferException(
           "an order of runs that this version does not know: " + in.getOrder());
@@ -191,7 +191,7 @@ final class RunCodec {
     page.matches()
         .forEach(
             match -> {
-              ClientProto.Match.Builder found =
+              ClientProto.Match.Builder matchBuilder =
                   ClientProto.Match.newBuilder()
                       .setRun(encode(match.run()))
                       .setParent(match.parent())
@@ -200,9 +200,9 @@ final class RunCodec {
                   .values()
                   .forEach(
                       (name, json) ->
-                          found.addValues(
+                          matchBuilder.addValues(
                               ClientProto.Variable.newBuilder().setName(name).setValueJson(json)));
-              out.addMatches(found);
+              out.addMatches(matchBuilder);
             });
     for (RunMatches.Group group : page.groups()) {
       out.addGroups(
@@ -280,7 +280,7 @@ final class RunCodec {
         in.getRun(),
         in.getType(),
         in.getVersion(),
-        shown(in),
+        statusOrFallback(in),
         Instant.ofEpochMilli(in.getStartedAtMs()),
         in.hasEndedAtMs() ? Instant.ofEpochMilli(in.getEndedAtMs()) : null,
         in.getCheckpoints(),
@@ -292,7 +292,7 @@ final class RunCodec {
    * Decodes a status. An unknown one maps to running or unsuccessful, because {@link RunStatus}
    * cannot gain constants.
    */
-  private static RunStatus shown(ClientProto.RunSummary in) {
+  private static RunStatus statusOrFallback(ClientProto.RunSummary in) {
     try {
       return status(in.getStatus());
     } catch (InvalidProtocolBufferException unknown) {
@@ -415,9 +415,9 @@ final class RunCodec {
     for (ClientProto.RunSummary run : in.getRunsList()) {
       runs.add(decode(run));
     }
-    int least = in.getKnowsAll() ? SearchConditions.SECOND : SearchConditions.FIRST;
+    int minConditionLevel = in.getKnowsAll() ? SearchConditions.SECOND : SearchConditions.FIRST;
     return new Answer.Listed(
-        new RunPage(runs, in.getNextPageToken()), Math.max(in.getKnows(), least));
+        new RunPage(runs, in.getNextPageToken()), Math.max(in.getKnows(), minConditionLevel));
   }
 
   static ClientProto.RunStatus status(RunStatus status) {
@@ -493,14 +493,14 @@ final class RunCodec {
   static ClientProto.RunReplicas encode(List<RunReplica> replicas) {
     ClientProto.RunReplicas.Builder out = ClientProto.RunReplicas.newBuilder();
     for (RunReplica replica : replicas) {
-      ClientProto.RunReplica.Builder one =
+      ClientProto.RunReplica.Builder replicaBuilder =
           ClientProto.RunReplica.newBuilder()
               .setNode(replica.node())
               .setState(replica.state().name())
               .setPosition(replica.position());
       RunProblem problem = replica.problem();
       if (problem != null) {
-        one.setProblem(
+        replicaBuilder.setProblem(
             ClientProto.RunProblem.newBuilder()
                 .setKind(problem.kind().name())
                 .setMessage(problem.message())
@@ -511,12 +511,12 @@ final class RunCodec {
                 .addAllStack(problem.stack()));
       }
       for (RunThread thread : replica.threads()) {
-        one.addThreads(
+        replicaBuilder.addThreads(
             ClientProto.RunThread.newBuilder()
                 .setActivity(WireCodec.encode(thread.activity()))
                 .addAllStack(thread.stack()));
       }
-      out.addReplicas(one);
+      out.addReplicas(replicaBuilder);
     }
     return out.build();
   }
@@ -527,7 +527,7 @@ final class RunCodec {
       replicas.add(
           new RunReplica(
               replica.getNode(),
-              ClusterCodec.known(
+              ClusterCodec.enumConstant(
                   RunReplica.State.class, replica.getState(), RunReplica.State.UNKNOWN),
               replica.hasProblem() ? problem(replica.getProblem()) : null,
               replica.getThreadsList().stream()
@@ -543,7 +543,7 @@ final class RunCodec {
 
   private static RunProblem problem(ClientProto.RunProblem in) {
     RunProblem.Kind kind =
-        ClusterCodec.known(RunProblem.Kind.class, in.getKind(), RunProblem.Kind.ENGINE_FAILURE);
+        ClusterCodec.enumConstant(RunProblem.Kind.class, in.getKind(), RunProblem.Kind.ENGINE_FAILURE);
     return new RunProblem(
         kind,
         kind.name().equals(in.getKind()) ? in.getMessage() : in.getKind() + ": " + in.getMessage(),

@@ -50,15 +50,15 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
 
   @Override
   public O result(Duration wait) {
-    return results.apply(checked(wait));
+    return results.apply(requireNonNegative(wait));
   }
 
   @Override
   public CompletableFuture<O> resultAsync(Duration wait) {
-    return asyncResults.apply(checked(wait));
+    return asyncResults.apply(requireNonNegative(wait));
   }
 
-  private static Duration checked(Duration wait) {
+  private static Duration requireNonNegative(Duration wait) {
     if (wait.isNegative()) {
       throw new ConfigurationException(
           "the time to wait for a result must not be negative, but is " + wait);
@@ -189,7 +189,7 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
     "unchecked",
     "NullAway",
     "TypeParameterUnusedInFormals"
-  }) // null only if R may be
+  }) // the result is null only if R is nullable
   private <R extends @Nullable Object> R decoded(String what, Type type, String json) {
     return (R)
         ProtocolClient.PAYLOADS.decode(

@@ -33,7 +33,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Seals the values of requests in {@link Envelopes}, and opens those of responses. A result that
+ * Seals the values of requests in {@link Envelopes}, and opens those of responses. Sealing encrypts a value or moves it to the payload store, and opening reverses that. A result that
  * cannot be opened stays sealed, so that decoding it reports the reason. Values for display are
  * marked as encrypted instead.
  */
@@ -51,7 +51,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
                     why -> new RefusedException(RefusedException.Code.UNAVAILABLE, why))
                 : request,
             deadline);
-    // An update has been executed by now, so this is no refusal.
+    // The request may have taken effect by now, so a timeout must not be reported as a refusal.
     return retrying(deadline, () -> opened(answer), RequestOutcomeUnknownException::new);
   }
 
@@ -155,10 +155,10 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
 
   private Answer opened(Answer answer) {
     return switch (answer) {
-      case Answer.Completed completed when opens(completed.resultJson()) ->
+      case Answer.Completed completed when needsOpening(completed.resultJson()) ->
           new Answer.Completed(
               envelopes.open("the result", completed.resultJson()), completed.rejectsRenames());
-      case Answer.Answered answered when opens(answered.json()) ->
+      case Answer.Answered answered when needsOpening(answered.json()) ->
           new Answer.Answered(envelopes.open("the answer", answered.json()));
       case Answer.Failed failed -> {
         Result.Failure failure =
@@ -183,13 +183,13 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
           new Answer.Replicas(
               replicas.replicas().stream()
                   .map(
-                      one ->
+                      replica ->
                           new RunReplica(
-                              one.node(),
-                              one.state(),
-                              shown(envelopes, one.problem()),
-                              one.threads(),
-                              one.position()))
+                              replica.node(),
+                              replica.state(),
+                              shown(envelopes, replica.problem()),
+                              replica.threads(),
+                              replica.position()))
                   .toList());
       case Answer.Schedules schedules ->
           new Answer.Schedules(schedules.schedules().stream().map(this::shown).toList());
@@ -197,7 +197,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
     };
   }
 
-  private boolean opens(byte[] stored) {
+  private boolean needsOpening(byte[] stored) {
     return envelopes.areSecret() && Envelopes.isSealed(stored) || ValueReference.is(stored);
   }
 

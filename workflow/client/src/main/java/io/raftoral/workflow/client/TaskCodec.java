@@ -49,10 +49,10 @@ final class TaskCodec {
       case Request.AwaitTasks await ->
           out.setWorker(await.worker()).addAllNames(await.names()).setAwait(true).build();
       case Request.ExchangeTasks exchange -> {
-        boolean ofIssuer =
+        boolean allIssuedByTarget =
             exchange.reports().stream()
                 .allMatch(report -> TaskExecution.isIssuedBy(report.execution(), exchange.node()));
-        (ofIssuer ? out.getExchangeBuilder() : out.getReattachBuilder())
+        (allIssuedByTarget ? out.getExchangeBuilder() : out.getReattachBuilder())
             .addAllReports(exchange.reports().stream().map(TaskCodec::encode).toList())
             .setTakeId(exchange.takeId())
             .setMax(exchange.max())
@@ -185,7 +185,7 @@ final class TaskCodec {
     return receipt.equals(Tasks.STOP_REQUESTED) ? "STOP" : receipt.verdict().name();
   }
 
-  /** A verdict of a newer release also means that the execution has ended. */
+  /** Decodes a verdict. An unknown one, from a newer release, is taken to mean that the execution has ended. */
   private static Tasks.Verdict verdict(String name) {
     for (Tasks.Verdict verdict : Tasks.Verdict.values()) {
       if (verdict.name().equals(name)) {

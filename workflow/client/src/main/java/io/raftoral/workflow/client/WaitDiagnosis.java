@@ -17,12 +17,12 @@ import java.util.stream.Collectors;
  */
 final class WaitDiagnosis {
   /** Shorter waits are treated as polls, and are not diagnosed. */
-  private static final Duration MIN_WAIT_TO_ASK_WHY = Duration.ofSeconds(1);
+  private static final Duration MIN_DIAGNOSED_WAIT = Duration.ofSeconds(1);
 
-  private static final Duration MAX_TO_ASK_WHY = Duration.ofSeconds(2);
+  private static final Duration MAX_DIAGNOSIS_TIME = Duration.ofSeconds(2);
 
   /** Thousands of waits can time out together, and each diagnosis asks every node. */
-  private static final Semaphore CONCURRENT = new Semaphore(64);
+  private static final Semaphore DIAGNOSIS_PERMITS = new Semaphore(64);
 
   private final Requester requester;
 
@@ -40,7 +40,7 @@ final class WaitDiagnosis {
             + waited
             + (problem.isEmpty()
                 ? "; it is still running: wait longer (awaitResult(), --timeout), or see what it does now (describe)"
-                : nobody(problem)),
+                : blockedSuffix(problem)),
         problem);
   }
 
@@ -48,10 +48,10 @@ final class WaitDiagnosis {
    * Returns a suffix for other timeout messages; empty if some node may be running the workflow.
    */
   String reason(String id, Duration waited) {
-    return nobody(problem(id, waited));
+    return blockedSuffix(problem(id, waited));
   }
 
-  private static String nobody(String problem) {
+  private static String blockedSuffix(String problem) {
     return problem.isEmpty() ? "" : "; no node can run it at present: " + problem;
   }
 
@@ -60,37 +60,37 @@ final class WaitDiagnosis {
    * respond within a fraction of {@code waited}.
    */
   private String problem(String id, Duration waited) {
-    if (waited.compareTo(MIN_WAIT_TO_ASK_WHY) < 0 || !CONCURRENT.tryAcquire()) {
+    if (waited.compareTo(MIN_DIAGNOSED_WAIT) < 0 || !DIAGNOSIS_PERMITS.tryAcquire()) {
       return "";
     }
     try {
       Duration tenth = waited.dividedBy(10);
       Deadline deadline =
-          Deadline.after(tenth.compareTo(MAX_TO_ASK_WHY) < 0 ? tenth : MAX_TO_ASK_WHY);
+          Deadline.after(tenth.compareTo(MAX_DIAGNOSIS_TIME) < 0 ? tenth : MAX_DIAGNOSIS_TIME);
       if (!(requester.ask(new Request.Replicas(id, Decision.NONE), deadline)
-          instanceof Answer.Replicas all)) {
+          instanceof Answer.Replicas response)) {
         return "";
       }
-      boolean goesOn =
-          all.replicas().stream()
+      boolean isRunnableOrEnded =
+          response.replicas().stream()
               .anyMatch(
-                  one ->
-                      switch (one.state()) {
+                  replica ->
+                      switch (replica.state()) {
                         case ACTIVE, ASLEEP, ENDED -> true;
                         case BLOCKED, SHADOW, COLD, UNKNOWN, UNREACHABLE -> false;
                       });
-      return goesOn
+      return isRunnableOrEnded
           ? ""
-          : all.replicas().stream()
+          : response.replicas().stream()
               .map(RunReplica::problem)
               .filter(Objects::nonNull)
               .map(RunProblem::message)
               .distinct()
               .collect(Collectors.joining("; "));
-    } catch (RaftoralException nobodyAnswers) {
+    } catch (RaftoralException noResponse) {
       return "";
     } finally {
-      CONCURRENT.release();
+      DIAGNOSIS_PERMITS.release();
     }
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 final class WaitMultiplexer {
   private static final int MAX_DIRECT_WAITS = 256;
 
-  /** Further requests, for large results and for nodes of release 0.4.0, which have no sessions. */
+  /** The limit on waits that fall back from the session to a request of their own. That is needed for large results and for nodes of release 0.4.0, which have no sessions. */
   private static final int MAX_FALLBACK_WAITS = 650;
 
   /** Longer IDs could make a batch too large. */
@@ -68,12 +68,12 @@ final class WaitMultiplexer {
   }
 
   private Answer attempt(Request.Wait wait, Deadline deadline) throws InterruptedException {
-    Answer shared = wait.idChars() <= MAX_ID_CHARS ? awaitInSession(wait, deadline) : null;
-    if (shared != null) {
-      return shared;
+    Answer sessionResponse = wait.idChars() <= MAX_ID_CHARS ? awaitInSession(wait, deadline) : null;
+    if (sessionResponse != null) {
+      return sessionResponse;
     }
-    long patienceMs = Math.min(deadline.leftMs(), NetworkRequester.ATTEMPT_MS);
-    return fallbackPermits.tryAcquire(patienceMs, TimeUnit.MILLISECONDS)
+    long permitTimeoutMs = Math.min(deadline.leftMs(), NetworkRequester.ATTEMPT_MS);
+    return fallbackPermits.tryAcquire(permitTimeoutMs, TimeUnit.MILLISECONDS)
         ? askAndRelease(wait, deadline, fallbackPermits)
         : new Answer.Refused(
             Answer.Refusal.OVERLOADED,
@@ -99,11 +99,11 @@ final class WaitMultiplexer {
     }
   }
 
-  private Answer askAndRelease(Request.Wait wait, Deadline deadline, Semaphore acquired) {
+  private Answer askAndRelease(Request.Wait wait, Deadline deadline, Semaphore permits) {
     try {
       return direct.apply(wait, deadline);
     } finally {
-      acquired.release();
+      permits.release();
     }
   }
 

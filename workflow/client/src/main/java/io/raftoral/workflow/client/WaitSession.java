@@ -23,7 +23,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers waits with one node in batches, and collects their results with one long poll. After
+ * Registers a client's waits for run and update results with one node in batches, and collects their results with one long poll. After
  * any failure it registers all waits again, in a new session on the next node. A lost request or
  * response therefore loses no result.
  *
@@ -56,8 +56,8 @@ final class WaitSession {
   @GuardedBy("this")
   private boolean running;
 
-  /** Until when the nodes are assumed to have no sessions. */
-  private volatile Deadline unsupported = Deadline.afterMs(0);
+  /** Until when the nodes are assumed not to support sessions. */
+  private volatile Deadline unsupportedUntil = Deadline.afterMs(0);
 
   private volatile String lastProblem = "no request has failed";
 
@@ -103,7 +103,7 @@ final class WaitSession {
   /** Adds a wait, which the caller must {@link #remove} in the end. */
   synchronized Entry add(Request.Wait request, Deadline deadline) {
     Entry entry = new Entry(++lastNumber, request, deadline);
-    if (closed.getAsBoolean() || !unsupported.isOver()) {
+    if (closed.getAsBoolean() || !unsupportedUntil.isOver()) {
       entry.reply.complete(ASK_DIRECTLY);
       return entry;
     }
@@ -142,7 +142,7 @@ final class WaitSession {
 
   /** Prepares a new session. Returns false if none is needed, and this thread must end. */
   private synchronized boolean resetOrStop() {
-    if (closed.getAsBoolean() || !unsupported.isOver()) {
+    if (closed.getAsBoolean() || !unsupportedUntil.isOver()) {
       entries.values().forEach(entry -> entry.reply.complete(ASK_DIRECTLY));
       entries.clear();
     }
@@ -163,19 +163,19 @@ final class WaitSession {
           TimeUnit.MILLISECONDS.toNanos(Deadline.pauseMs(failures - addresses.size())));
     } else {
       failures = 0;
-      unsupported = Deadline.afterMs(NetworkRequester.ATTEMPT_MS);
+      unsupportedUntil = Deadline.afterMs(NetworkRequester.ATTEMPT_MS);
     }
   }
 
   /** Runs a session until it fails or has been idle for a whole poll. Returns the last response. */
   private Answer runSession(HostPort target) {
     long id = UUID.randomUUID().getLeastSignificantBits();
-    long replaces = lastSessions.getOrDefault(target, 0L);
+    long previousSessionId = lastSessions.getOrDefault(target, 0L);
     lastSessions.put(target, id);
     CompletableFuture<Answer> poll = null;
     while (true) {
       wakeUps.drainPermits();
-      Request.UpdateWaits update = nextUpdate(id, poll == null, replaces);
+      Request.UpdateWaits update = nextUpdate(id, poll == null, previousSessionId);
       if (update != null) {
         if (send(target, update).join() instanceof Answer.Refused refused) {
           return refused;
@@ -212,7 +212,7 @@ final class WaitSession {
   }
 
   private synchronized Request.@Nullable UpdateWaits nextUpdate(
-      long id, boolean opens, long replaces) {
+      long id, boolean opens, long previousSessionId) {
     if (!opens && unsent.isEmpty() && abandoned.isEmpty()) {
       return null;
     }
@@ -223,7 +223,7 @@ final class WaitSession {
                     new Request.UpdateWaits.Added(
                         entry.number, entry.request, entry.deadline.leftMs()))
             .toList();
-    return new Request.UpdateWaits(id, opens, replaces, added, takeBatch(abandoned));
+    return new Request.UpdateWaits(id, opens, previousSessionId, added, takeBatch(abandoned));
   }
 
   private synchronized void markRegistered(Request.UpdateWaits update) {

@@ -40,7 +40,7 @@ public final class WatchedChannel implements RequestChannel {
 
   private final RequestChannel channel;
   private final ProbeTiming timing;
-  private final AtomicLong numbers = new AtomicLong();
+  private final AtomicLong requestCounter = new AtomicLong();
 
   /** The pending requests, by number. */
   private final Map<Long, CompletableFuture<byte[]>> pending = new ConcurrentHashMap<>();
@@ -60,7 +60,7 @@ public final class WatchedChannel implements RequestChannel {
     this.timing = timing;
   }
 
-  /** Whether this is the channel that is watched. */
+  /** Whether {@code other} is the channel that this one wraps. */
   public boolean watches(RequestChannel other) {
     return channel.equals(other);
   }
@@ -72,7 +72,7 @@ public final class WatchedChannel implements RequestChannel {
       lastResponseNanos = System.nanoTime();
     }
     CompletableFuture<byte[]> result = new CompletableFuture<>();
-    long number = numbers.incrementAndGet();
+    long number = requestCounter.incrementAndGet();
     pending.put(number, result);
     Futures.whenDone(
         channel.request(body, timeout),
@@ -109,10 +109,10 @@ public final class WatchedChannel implements RequestChannel {
     if (pending.isEmpty()) {
       return;
     }
-    long begunNanos = System.nanoTime();
-    long silentMs = TimeUnit.NANOSECONDS.toMillis(begunNanos - lastResponseNanos);
-    if (silentMs < timing.idleMs()) {
-      scheduleCheck(timing.idleMs() - silentMs);
+    long checkStartNanos = System.nanoTime();
+    long sinceResponseMs = TimeUnit.NANOSECONDS.toMillis(checkStartNanos - lastResponseNanos);
+    if (sinceResponseMs < timing.idleMs()) {
+      scheduleCheck(timing.idleMs() - sinceResponseMs);
       return;
     }
     Map<Long, CompletableFuture<byte[]>> waiting = Map.copyOf(pending);
@@ -123,11 +123,11 @@ public final class WatchedChannel implements RequestChannel {
           scheduleCheck(timing.probeIntervalMs());
         },
         failure -> {
-          boolean silent =
+          boolean unresponsive =
               failure instanceof RequestFailedException failed
                   && failed.reason() == RequestFailedException.Reason.TIMED_OUT
-                  && lastResponseNanos - begunNanos < 0;
-          if (silent) {
+                  && lastResponseNanos - checkStartNanos < 0;
+          if (unresponsive) {
             waiting.forEach(this::failAsHung);
           }
           scheduleCheck(timing.probeIntervalMs());

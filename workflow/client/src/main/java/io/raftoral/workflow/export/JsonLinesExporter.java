@@ -84,7 +84,7 @@ public final class JsonLinesExporter implements HistoryExporter {
   }
 
   /**
-   * Names both ends and the count, so that a former leader's late write cannot replace a file with
+   * Returns a file name that includes the first run, the last run and the number of runs, so that a former leader's late write cannot replace a file with
    * fewer runs.
    */
   private static String name(List<FinishedRun> runs) {

@@ -38,6 +38,8 @@ final class RunRow {
   private final PreparedStatement insert;
   private int index = HISTORY;
   private long chars;
+
+/** Whether a character was replaced. The column {@code original} then gets the unaltered run as JSON. */
   private boolean altered;
 
   private RunRow(PreparedStatement insert) {

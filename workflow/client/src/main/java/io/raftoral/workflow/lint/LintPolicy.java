@@ -82,12 +82,12 @@ public record LintPolicy(Map<Rule, Severity> severities, Set<Rule> strict) {
   public LintPolicy with(Rule rule, Severity severity) {
     EnumMap<Rule, Severity> changed = new EnumMap<>(severities);
     changed.put(rule, severity);
-    Set<Rule> asked = new HashSet<>(strict);
-    asked.remove(rule);
+    Set<Rule> strictRules = new HashSet<>(strict);
+    strictRules.remove(rule);
     if (severity == Severity.ERROR) {
-      asked.add(rule);
+      strictRules.add(rule);
     }
-    return new LintPolicy(changed, asked);
+    return new LintPolicy(changed, strictRules);
   }
 
   /**

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
  * cannot be compared.
  *
  * @param site the method, or null for a task
- * @param prints must not be modified
+ * @param prints the concatenated hashes, which must not be modified
  */
 public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
   /** The placeholder for unknown arguments. */
   public static final byte[] UNKNOWN = {};
 
-  private static final int HEAD = 2;
-  private static final int EACH = 3;
+  private static final int HEADER_BYTES = 2;
+  private static final int BYTES_PER_ARGUMENT = 3;
 
   /** The maximum number of arguments hashed. */
   private static final int MAX_ARGUMENTS = 16;
@@ -72,20 +72,20 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
     }
   }
 
-  /** Hashes a task's input. It reveals shifted calls, but a mere difference is not reported. */
+  /** Hashes a task's input. The hash reveals calls that changed code has moved to another journal position. A different input alone is not reported. */
   public static ArgumentFingerprints ofTask(@Nullable Object input) {
     return new ArgumentFingerprints(null, hash(0, new @Nullable Object[] {input}));
   }
 
   private static byte[] hash(int code, @Nullable Object[] arguments) {
     int count = Math.min(arguments.length, MAX_ARGUMENTS);
-    byte[] prints = new byte[HEAD + count * EACH];
+    byte[] prints = new byte[HEADER_BYTES + count * BYTES_PER_ARGUMENT];
     prints[0] = (byte) (code >> Byte.SIZE);
     prints[1] = (byte) code;
     for (int i = 0; i < count; i++) {
       int print = ValueFingerprint.of(arguments[i]);
-      for (int at = 0; at < EACH; at++) {
-        prints[HEAD + i * EACH + at] = (byte) (print >> at * Byte.SIZE);
+      for (int at = 0; at < BYTES_PER_ARGUMENT; at++) {
+        prints[HEADER_BYTES + i * BYTES_PER_ARGUMENT + at] = (byte) (print >> at * Byte.SIZE);
       }
     }
     return prints;
@@ -94,7 +94,7 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
   /** Returns the first comparable argument that differs from the recorded call, or null. */
   public @Nullable String difference(byte[] recorded) {
     int index = firstDifference(recorded);
-    return site != null && index >= 0 && Arrays.equals(recorded, 0, HEAD, prints, 0, HEAD)
+    return site != null && index >= 0 && Arrays.equals(recorded, 0, HEADER_BYTES, prints, 0, HEADER_BYTES)
         ? site.argument(index)
         : null;
   }
@@ -106,16 +106,16 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
 
   /** Returns a key that is equal for calls with equal arguments, whichever code made them. */
   public static String key(byte[] prints) {
-    return HexFormat.of().formatHex(prints, HEAD, prints.length);
+    return HexFormat.of().formatHex(prints, HEADER_BYTES, prints.length);
   }
 
   private int firstDifference(byte[] recorded) {
-    for (int from = HEAD; recorded.length == prints.length && from < prints.length; from += EACH) {
-      int to = from + EACH;
+    for (int from = HEADER_BYTES; recorded.length == prints.length && from < prints.length; from += BYTES_PER_ARGUMENT) {
+      int to = from + BYTES_PER_ARGUMENT;
       if (!Arrays.equals(recorded, from, to, prints, from, to)
           && isKnown(recorded, from)
           && isKnown(prints, from)) {
-        return (from - HEAD) / EACH;
+        return (from - HEADER_BYTES) / BYTES_PER_ARGUMENT;
       }
     }
     return -1;

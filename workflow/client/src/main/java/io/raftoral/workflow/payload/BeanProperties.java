@@ -42,7 +42,7 @@ public record BeanProperties(
   private static final BeanProperties NONE =
       new BeanProperties(Map.of(), Map.of(), Set.of(), List.of());
 
-  private static final ClassValue<BeanProperties> KNOWN =
+  private static final ClassValue<BeanProperties> CACHE =
       new ClassValue<>() {
         @Override
         protected BeanProperties computeValue(Class<?> type) {
@@ -64,7 +64,7 @@ public record BeanProperties(
       };
 
   static BeanProperties of(Class<?> type) {
-    return KNOWN.get(type);
+    return CACHE.get(type);
   }
 
   /**

@@ -15,11 +15,10 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonPointer;
 
 /**
- * Finds data that was silently lost when stored JSON was decoded into classes that have changed
- * since.
+ * Finds data that was silently lost when stored JSON was decoded into classes that have changed since. It encodes the decoded value again, and compares the result with the stored JSON.
  */
 public final class DecodingLoss {
-  /** For JSON that was encoded from a class, which therefore declared every name in it. */
+  /** Confirms every suspected change. Use it for JSON that was encoded from a class, which therefore declared every name in it. */
   public static final Predicate<Change> ALL_DECLARED = change -> true;
 
   /** A change of a class that would explain a difference between stored and decoded JSON. */
@@ -75,17 +74,17 @@ public final class DecodingLoss {
       return null;
     }
     try {
-      byte[] kept = decoded.payloads().encode("a value", decoded.type(), value);
-      if (Arrays.equals(kept, stored)) {
+      byte[] reencoded = decoded.payloads().encode("a value", decoded.type(), value);
+      if (Arrays.equals(reencoded, stored)) {
         return null;
       }
       DecodingLoss search = new DecodingLoss(decoded.beans(), wasDeclared);
       Object storedTree = JsonTrees.parse(stored);
-      Object keptTree = JsonTrees.parse(kept);
+      Object reencodedTree = JsonTrees.parse(reencoded);
       if (!(decoded.type() instanceof Payloads.Parts)) {
-        search.checkConversion(new Conversion("", ""), decoded.type(), storedTree, keptTree);
+        search.checkConversion(new Conversion("", ""), decoded.type(), storedTree, reencodedTree);
       }
-      search.compare(JsonPointer.empty(), storedTree, keptTree);
+      search.compare(JsonPointer.empty(), storedTree, reencodedTree);
       return search.problem != null ? search.problem : search.findMove();
     } catch (PayloadException | JacksonException readOnly) {
       // A class that can only be decoded does not reveal what it has kept.
@@ -96,55 +95,55 @@ public final class DecodingLoss {
   /** Whether a stored boolean, at any depth, was decoded as the string "true" or "false". */
   public static boolean readsBooleanAsString(TypedValue decoded, byte[] stored) {
     try {
-      byte[] kept = decoded.payloads().encode("a value", decoded.type(), decoded.value());
-      return !Arrays.equals(kept, stored)
-          && isQuotedBoolean(JsonTrees.parse(stored), JsonTrees.parse(kept));
+      byte[] reencoded = decoded.payloads().encode("a value", decoded.type(), decoded.value());
+      return !Arrays.equals(reencoded, stored)
+          && isQuotedBoolean(JsonTrees.parse(stored), JsonTrees.parse(reencoded));
     } catch (PayloadException | JacksonException readOnly) {
       return false;
     }
   }
 
-  private static boolean isQuotedBoolean(Object stored, @Nullable Object kept) {
-    if (stored instanceof Map<?, ?> before && kept instanceof Map<?, ?> after) {
+  private static boolean isQuotedBoolean(Object stored, @Nullable Object reencoded) {
+    if (stored instanceof Map<?, ?> before && reencoded instanceof Map<?, ?> after) {
       return before.entrySet().stream()
           .anyMatch(each -> isQuotedBoolean(each.getValue(), after.get(each.getKey())));
     }
-    if (stored instanceof List<?> before && kept instanceof List<?> after) {
+    if (stored instanceof List<?> before && reencoded instanceof List<?> after) {
       return IntStream.range(0, Math.min(before.size(), after.size()))
           .anyMatch(i -> isQuotedBoolean(before.get(i), after.get(i)));
     }
-    return kept instanceof String text
+    return reencoded instanceof String text
         && (text.equals("true") || text.equals("false"))
         && stored.equals(JsonTrees.parse(Payloads.bytes(text)));
   }
 
-  private void compare(JsonPointer at, Object stored, @Nullable Object kept) {
+  private void compare(JsonPointer pointer, Object stored, @Nullable Object reencoded) {
     if (problem != null) {
       return;
     }
     Map<String, Object> properties = JsonTrees.properties(stored);
-    Map<String, Object> keptProperties = JsonTrees.properties(kept);
-    if (properties != null && keptProperties != null) {
-      compareObjects(at, properties, keptProperties);
-    } else if (stored instanceof List<?> elements && kept instanceof List<?> keptElements) {
-      for (int i = 0; i < Math.min(elements.size(), keptElements.size()); i++) {
-        compare(at.appendIndex(i), elements.get(i), keptElements.get(i));
+    Map<String, Object> reencodedProperties = JsonTrees.properties(reencoded);
+    if (properties != null && reencodedProperties != null) {
+      compareObjects(pointer, properties, reencodedProperties);
+    } else if (stored instanceof List<?> elements && reencoded instanceof List<?> reencodedElements) {
+      for (int i = 0; i < Math.min(elements.size(), reencodedElements.size()); i++) {
+        compare(pointer.appendIndex(i), elements.get(i), reencodedElements.get(i));
       }
     }
   }
 
   private void compareObjects(
-      JsonPointer at, Map<String, Object> stored, Map<String, Object> kept) {
+      JsonPointer pointer, Map<String, Object> stored, Map<String, Object> reencoded) {
     Object subtype = stored.get(ImpliedAnnotations.PROPERTY);
     if (subtype != null
-        && !subtype.equals(kept.getOrDefault(ImpliedAnnotations.PROPERTY, subtype))) {
+        && !subtype.equals(reencoded.getOrDefault(ImpliedAnnotations.PROPERTY, subtype))) {
       // These are different elements of a set that encoding has sorted.
       return;
     }
-    Class<?> bean = beans.get(at);
+    Class<?> bean = beans.get(pointer);
     Map<String, Object> resolved = bean == null ? stored : BeanProperties.of(bean).resolve(stored);
     if (bean != null) {
-      compareNames(at, bean, resolved, kept);
+      compareNames(pointer, bean, resolved, reencoded);
       BeanProperties.of(bean)
           .types()
           .forEach(
@@ -153,17 +152,17 @@ public final class DecodingLoss {
                       new Conversion(BeanProperties.nameOf(bean), name),
                       type,
                       resolved.get(name),
-                      kept.get(name)));
+                      reencoded.get(name)));
     }
-    resolved.forEach((name, value) -> compare(at.appendProperty(name), value, kept.get(name)));
+    resolved.forEach((name, value) -> compare(pointer.appendProperty(name), value, reencoded.get(name)));
   }
 
   private void checkConversion(
-      Conversion change, Type type, @Nullable Object stored, @Nullable Object kept) {
+      Conversion change, Type type, @Nullable Object stored, @Nullable Object reencoded) {
     if (NumberMeaning.of(type) == NumberMeaning.TIME_OR_BOOLEAN
         && hasNumber(stored)
-        && kept != null
-        && !hasNumber(kept)
+        && reencoded != null
+        && !hasNumber(reencoded)
         && wasDeclared.test(change)) {
       problem =
           (change.property.isEmpty()
@@ -182,22 +181,22 @@ public final class DecodingLoss {
   }
 
   private void compareNames(
-      JsonPointer at, Class<?> bean, Map<String, Object> stored, Map<String, Object> kept) {
+      JsonPointer pointer, Class<?> bean, Map<String, Object> stored, Map<String, Object> reencoded) {
     Set<String> declared = BeanProperties.of(bean).types().keySet();
     List<String> absent = declared.stream().filter(name -> !stored.containsKey(name)).toList();
-    absent.forEach(name -> remember(missing, new Property(at + "/", bean, name)));
+    absent.forEach(name -> remember(missing, new Property(pointer + "/", bean, name)));
     stored.forEach(
         (name, value) -> {
           boolean survives =
               declared.contains(name)
-                  || kept.containsKey(name)
+                  || reencoded.containsKey(name)
                   || name.equals(ImpliedAnnotations.PROPERTY)
                   || value.equals(JsonTrees.NULL)
-                  || absent.stream().anyMatch(other -> value.equals(kept.get(other)));
+                  || absent.stream().anyMatch(other -> value.equals(reencoded.get(other)));
           if (survives) {
             return;
           }
-          remember(lost, new Property(at + "/", bean, name));
+          remember(lost, new Property(pointer + "/", bean, name));
           List<String> candidates =
               absent.stream()
                   .filter(

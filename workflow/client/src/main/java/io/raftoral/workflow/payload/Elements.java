@@ -42,10 +42,10 @@ final class Elements extends ValueSerializerModifier {
   static final Object STABLE = "raftoral.stable";
 
   /** Whether to use the encoding of release 0.1.0. */
-  private final boolean first;
+  private final boolean legacyFormat;
 
-  Elements(boolean first) {
-    this.first = first;
+  Elements(boolean legacyFormat) {
+    this.legacyFormat = legacyFormat;
   }
 
   @Override
@@ -72,7 +72,7 @@ final class Elements extends ValueSerializerModifier {
       ValueSerializer<?> serializer) {
     boolean untyped = isUntyped(type.getContentType());
     Class<?> key = type.getKeyType().getRawClass();
-    boolean lostKeys = !first && RoundTripCheck.isLostAsKey(key);
+    boolean lostKeys = !legacyFormat && RoundTripCheck.isLostAsKey(key);
     return untyped || lostKeys
         ? new Prepared(
             serializer,
@@ -100,7 +100,7 @@ final class Elements extends ValueSerializerModifier {
   @SuppressWarnings("unchecked") // a serializer of decimals takes objects that are decimals
   public ValueSerializer<?> modifySerializer(
       SerializationConfig config, BeanDescription.Supplier bean, ValueSerializer<?> serializer) {
-    if (first) {
+    if (legacyFormat) {
       return serializer;
     }
     Class<?> type = bean.getBeanClass();
@@ -120,16 +120,16 @@ final class Elements extends ValueSerializerModifier {
   }
 
   private boolean isUntyped(@Nullable JavaType type) {
-    return !first && type != null && ExactNumbers.isUntyped(type);
+    return !legacyFormat && type != null && ExactNumbers.isUntyped(type);
   }
 
-  private static @Nullable Object marked(@Nullable Object element) {
+  private static @Nullable Object markIfDecimal(@Nullable Object element) {
     return element instanceof BigDecimal decimal ? new ExactNumbers.Decimal(decimal) : element;
   }
 
   private static Object prepared(Object[] elements) {
     return Arrays.stream(elements).anyMatch(BigDecimal.class::isInstance)
-        ? Arrays.stream(elements).map(Elements::marked).toArray()
+        ? Arrays.stream(elements).map(Elements::markIfDecimal).toArray()
         : elements;
   }
 
@@ -138,7 +138,7 @@ final class Elements extends ValueSerializerModifier {
       return map;
     }
     Map<@Nullable Object, @Nullable Object> changed = new LinkedHashMap<>();
-    map.forEach((key, value) -> changed.put(key, marked(value)));
+    map.forEach((key, value) -> changed.put(key, markIfDecimal(value)));
     return changed;
   }
 
@@ -148,7 +148,7 @@ final class Elements extends ValueSerializerModifier {
         !(elements instanceof Set) || elements instanceof SortedSet || elements instanceof EnumSet;
     Collection<?> ordered = isOrdered || elements.isEmpty() ? elements : ordered(elements, context);
     return untyped && ordered.stream().anyMatch(BigDecimal.class::isInstance)
-        ? ordered.stream().map(Elements::marked).toList()
+        ? ordered.stream().map(Elements::markIfDecimal).toList()
         : ordered;
   }
 
@@ -163,11 +163,11 @@ final class Elements extends ValueSerializerModifier {
             (Comparator<@Nullable Object>)
                 (Comparator<?>) Comparator.nullsLast(Comparator.naturalOrder()));
         return sorted;
-      } catch (ClassCastException ofSeveralKinds) {
+      } catch (ClassCastException incomparable) {
         // Ordered below.
       }
     }
-    if (!first) {
+    if (!legacyFormat) {
       sorted = new ArrayList<>(elements);
       sorted.sort(Comparator.comparing(each -> each == null ? "" : Mappers.text(each)));
       return sorted;
@@ -184,6 +184,8 @@ final class Elements extends ValueSerializerModifier {
 
   /** Transforms or rejects a value before serializing it. */
   static class Prepared extends ValueSerializer<Object> {
+
+/** The serializer that Jackson would otherwise use, to which this one delegates. */
     final ValueSerializer<Object> usual;
     private final BiFunction<Object, SerializationContext, Object> preparation;
 

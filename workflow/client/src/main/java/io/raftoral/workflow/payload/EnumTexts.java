@@ -20,7 +20,7 @@ import tools.jackson.databind.deser.DeserializationProblemHandler;
  * still accepted when reading.
  */
 final class EnumTexts extends DeserializationProblemHandler {
-  private static final Map<Type, Boolean> OCCUR = new ConcurrentHashMap<>();
+  private static final Map<Type, Boolean> OCCURRENCE_CACHE = new ConcurrentHashMap<>();
 
   @Override
   public @Nullable Object handleWeirdStringValue(
@@ -56,9 +56,9 @@ final class EnumTexts extends DeserializationProblemHandler {
     return found;
   }
 
-  /** Whether values of a type may hold a constant whose text is not its name. */
+  /** Whether values of a type may hold a constant whose {@code toString()} is not its name. */
   static boolean mayOccurIn(Type type) {
-    return OCCUR.computeIfAbsent(type, any -> occurs(any, new HashSet<>()));
+    return OCCURRENCE_CACHE.computeIfAbsent(type, any -> occurs(any, new HashSet<>()));
   }
 
   private static boolean occurs(Type type, Set<Type> seen) {
@@ -101,8 +101,8 @@ final class EnumTexts extends DeserializationProblemHandler {
     }
     for (Enum<?> constant : constants) {
       String text = String.valueOf(constant);
-      boolean misleads = !text.equals(constant.name()) && names.contains(text);
-      if (misleads || !text.strip().equals(text) || text.isEmpty() || !texts.add(text)) {
+      boolean isNameOfAnother = !text.equals(constant.name()) && names.contains(text);
+      if (isNameOfAnother || !text.strip().equals(text) || text.isEmpty() || !texts.add(text)) {
         return false;
       }
     }

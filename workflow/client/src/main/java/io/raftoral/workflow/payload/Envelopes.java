@@ -33,11 +33,11 @@ public final class Envelopes {
   private static final String CANNOT_ENCRYPT = " cannot be encrypted: ";
   private static final String CANNOT_DECRYPT = " cannot be decrypted: ";
 
-  private static final String BEGIN = "encrypted(";
-  private static final byte[] MARK = BEGIN.getBytes(StandardCharsets.US_ASCII);
+  private static final String PREFIX = "encrypted(";
+  private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
 
   /** Matches an embedded envelope, which may be truncated. */
-  private static final Pattern IN_TEXT =
+  private static final Pattern EMBEDDED_ENVELOPE =
       Pattern.compile(
           "encrypted\\(([A-Za-z0-9._-]{1,64}):([A-Za-z0-9_-]++)(?::([A-Za-z0-9_-]++))?+(\\)|…|$)");
 
@@ -113,12 +113,12 @@ public final class Envelopes {
 
   private byte[] upload(byte[] json) {
     TransferScope.admit(json.length);
-    LargeValues to = Objects.requireNonNull(large);
+    LargeValues destination = Objects.requireNonNull(large);
     if (!seal()) {
-      return to.upload(json, json.length, "").encode();
+      return destination.upload(json, json.length, "").encode();
     }
     Encoded encoded = encode(Objects.requireNonNull(codec), json);
-    return to.upload(encoded.bytes(), json.length, encoded.key()).encode();
+    return destination.upload(encoded.bytes(), json.length, encoded.key()).encode();
   }
 
   /**
@@ -147,7 +147,7 @@ public final class Envelopes {
     byte[] content = download(what, reference);
     return reference.keyId().isEmpty()
         ? content
-        : Payloads.bytes(BEGIN + reference.keyId() + ":" + ENCODER.encodeToString(content) + ")");
+        : Payloads.bytes(PREFIX + reference.keyId() + ":" + ENCODER.encodeToString(content) + ")");
   }
 
   /** Whether a codec is configured. Values are then confidential, and must not be logged. */
@@ -156,7 +156,7 @@ public final class Envelopes {
   }
 
   /**
-   * Whether values are sealed now.
+   * Whether new values are currently encrypted.
    *
    * @throws PayloadException if the codec cannot tell; the caller must not store the value
    */
@@ -203,29 +203,29 @@ public final class Envelopes {
   }
 
   private byte[] seal(byte[] json, boolean withDigest) {
-    ValueCodec by = codec;
-    return by == null || isSealed(json) || !seal()
+    ValueCodec valueCodec = codec;
+    return valueCodec == null || isSealed(json) || !seal()
         ? json
-        : Payloads.bytes(envelope(by, json, withDigest));
+        : Payloads.bytes(envelope(valueCodec, json, withDigest));
   }
 
-  private static Encoded encode(ValueCodec by, byte[] value) {
+  private static Encoded encode(ValueCodec valueCodec, byte[] value) {
     try {
-      return Objects.requireNonNull(by.encode(value), "the codec returned null");
+      return Objects.requireNonNull(valueCodec.encode(value), "the codec returned null");
     } catch (RuntimeException failed) {
       throw cannotEncrypt(failed);
     }
   }
 
-  private static String envelope(ValueCodec by, byte[] value, boolean withDigest) {
-    Encoded encoded = encode(by, value);
+  private static String envelope(ValueCodec valueCodec, byte[] value, boolean withDigest) {
+    Encoded encoded = encode(valueCodec, value);
     byte[] digest;
     try {
-      digest = withDigest ? by.digest(value) : new byte[0];
+      digest = withDigest ? valueCodec.digest(value) : new byte[0];
     } catch (RuntimeException failed) {
       throw cannotEncrypt(failed);
     }
-    return BEGIN
+    return PREFIX
         + encoded.key()
         + ":"
         + ENCODER.encodeToString(encoded.bytes())
@@ -238,10 +238,10 @@ public final class Envelopes {
    * sealed yet, because plain text can look like an envelope.
    */
   public String seal(String text) {
-    ValueCodec by = codec;
-    return by == null || text.isEmpty() || !seal()
+    ValueCodec valueCodec = codec;
+    return valueCodec == null || text.isEmpty() || !seal()
         ? text
-        : envelope(by, Payloads.bytes(text), false);
+        : envelope(valueCodec, Payloads.bytes(text), false);
   }
 
   /**
@@ -268,8 +268,8 @@ public final class Envelopes {
       String currentKey = keyId(seal(Payloads.bytes("null")));
       return currentKey.equals(reference.keyId()) ? stored : upload(open("a stored value", stored));
     }
-    byte[] fresh = seal(open("a stored value", stored), withDigest);
-    return !isSealed(fresh) || keyId(fresh).equals(keyId(stored)) ? stored : fresh;
+    byte[] resealed = seal(open("a stored value", stored), withDigest);
+    return !isSealed(resealed) || keyId(resealed).equals(keyId(stored)) ? stored : resealed;
   }
 
   /** The ID of the key that a stored value needs; empty if the value is not sealed. */
@@ -280,15 +280,15 @@ public final class Envelopes {
 
   /** Whether a value is in an envelope or in the payload store. */
   public static boolean isSealed(byte[] value) {
-    return value.length > MARK.length
-            && value[0] == MARK[0]
-            && Arrays.equals(value, 0, MARK.length, MARK, 0, MARK.length)
+    return value.length > PREFIX_BYTES.length
+            && value[0] == PREFIX_BYTES[0]
+            && Arrays.equals(value, 0, PREFIX_BYTES.length, PREFIX_BYTES, 0, PREFIX_BYTES.length)
         || ValueReference.is(value);
   }
 
   /** Whether a text is in an envelope, or begins with one. */
   public static boolean isSealed(String text) {
-    return text.startsWith(BEGIN);
+    return text.startsWith(PREFIX);
   }
 
   /**
@@ -325,9 +325,9 @@ public final class Envelopes {
     return decode(codec, what, new Encoded(reference.keyId(), download(what, reference)));
   }
 
-  private static byte[] decode(ValueCodec by, String what, Encoded value) {
+  private static byte[] decode(ValueCodec valueCodec, String what, Encoded value) {
     try {
-      return Objects.requireNonNull(by.decode(value), "the codec returned null");
+      return Objects.requireNonNull(valueCodec.decode(value), "the codec returned null");
     } catch (RuntimeException failed) {
       throw new PayloadException(what + CANNOT_DECRYPT + failed.getMessage(), failed);
     }
@@ -362,9 +362,9 @@ public final class Envelopes {
     int keyEnd = text.indexOf(':');
     int bytesEnd = text.indexOf(':', keyEnd + 1);
     int end = text.length() - 1;
-    return text.startsWith(BEGIN) && keyEnd > 0 && text.indexOf(')') == end
+    return text.startsWith(PREFIX) && keyEnd > 0 && text.indexOf(')') == end
         ? parts(
-            text.substring(BEGIN.length(), keyEnd),
+            text.substring(PREFIX.length(), keyEnd),
             text.substring(keyEnd + 1, bytesEnd < 0 ? end : bytesEnd),
             bytesEnd < 0 ? "" : text.substring(bytesEnd + 1, end))
         : null;
@@ -428,28 +428,28 @@ public final class Envelopes {
    * were cut off.
    */
   public static void forEachKeyId(String text, Consumer<String> action) {
-    Matcher found = KEY_ID.matcher(text);
-    while (found.find()) {
-      action.accept(found.group(1));
+    Matcher match = KEY_ID.matcher(text);
+    while (match.find()) {
+      action.accept(match.group(1));
     }
   }
 
   /** Prepares a string with embedded envelopes, such as a stack trace, for display. */
   public String showText(String text) {
-    return text.contains(BEGIN)
-        ? IN_TEXT.matcher(text).replaceAll(found -> Matcher.quoteReplacement(shown(found)))
+    return text.contains(PREFIX)
+        ? EMBEDDED_ENVELOPE.matcher(text).replaceAll(match -> Matcher.quoteReplacement(shown(match)))
         : text;
   }
 
-  private String shown(MatchResult found) {
-    boolean complete = found.group(4).equals(")");
-    Parts parts = complete ? parts(found.group(1), found.group(2), "") : null;
+  private String shown(MatchResult match) {
+    boolean complete = match.group(4).equals(")");
+    Parts parts = complete ? parts(match.group(1), match.group(2), "") : null;
     String value = parts == null ? null : opened(parts);
     return value != null
         ? value
         : parts == null
-            ? notice(found.group(1), "too long to be shown") + (complete ? "" : found.group(4))
-            : notice(found.group(1), parts.value.bytes().length + " bytes");
+            ? notice(match.group(1), "too long to be shown") + (complete ? "" : match.group(4))
+            : notice(match.group(1), parts.value.bytes().length + " bytes");
   }
 
   private static String notice(String key, String size) {

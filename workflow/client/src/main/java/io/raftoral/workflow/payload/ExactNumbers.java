@@ -41,13 +41,13 @@ final class ExactNumbers extends JsonParserDelegate {
     return delegate.currentToken() == JsonToken.VALUE_NUMBER_FLOAT;
   }
 
-  private BigInteger whole(int bits) {
+  private BigInteger exactInteger(int bits) {
     BigDecimal value = delegate.getDecimalValue();
     boolean isSmall = value.precision() - (long) value.scale() <= bits;
     try {
-      BigInteger whole = isSmall ? value.toBigIntegerExact() : BigInteger.ONE.shiftLeft(bits);
-      if (whole.bitLength() < bits) {
-        return whole;
+      BigInteger integer = isSmall ? value.toBigIntegerExact() : BigInteger.ONE.shiftLeft(bits);
+      if (integer.bitLength() < bits) {
+        return integer;
       }
     } catch (ArithmeticException fraction) {
       // Reported below.
@@ -59,59 +59,59 @@ final class ExactNumbers extends JsonParserDelegate {
 
   @Override
   public int getIntValue() {
-    return isFraction() ? whole(Integer.SIZE).intValue() : super.getIntValue();
+    return isFraction() ? exactInteger(Integer.SIZE).intValue() : super.getIntValue();
   }
 
   @Override
   public int getValueAsInt() {
-    return isFraction() ? whole(Integer.SIZE).intValue() : super.getValueAsInt();
+    return isFraction() ? exactInteger(Integer.SIZE).intValue() : super.getValueAsInt();
   }
 
   @Override
   public int getValueAsInt(int otherwise) {
-    return isFraction() ? whole(Integer.SIZE).intValue() : super.getValueAsInt(otherwise);
+    return isFraction() ? exactInteger(Integer.SIZE).intValue() : super.getValueAsInt(otherwise);
   }
 
   @Override
   public long getLongValue() {
-    return isFraction() ? whole(Long.SIZE).longValue() : super.getLongValue();
+    return isFraction() ? exactInteger(Long.SIZE).longValue() : super.getLongValue();
   }
 
   @Override
   public long getValueAsLong() {
-    return isFraction() ? whole(Long.SIZE).longValue() : super.getValueAsLong();
+    return isFraction() ? exactInteger(Long.SIZE).longValue() : super.getValueAsLong();
   }
 
   @Override
   public long getValueAsLong(long otherwise) {
-    return isFraction() ? whole(Long.SIZE).longValue() : super.getValueAsLong(otherwise);
+    return isFraction() ? exactInteger(Long.SIZE).longValue() : super.getValueAsLong(otherwise);
   }
 
   @Override
   public short getShortValue() {
-    return isFraction() ? whole(Short.SIZE).shortValue() : super.getShortValue();
+    return isFraction() ? exactInteger(Short.SIZE).shortValue() : super.getShortValue();
   }
 
   @Override
   public byte getByteValue() {
-    return isFraction() ? whole(Byte.SIZE).byteValue() : super.getByteValue();
+    return isFraction() ? exactInteger(Byte.SIZE).byteValue() : super.getByteValue();
   }
 
   @Override
   public BigInteger getBigIntegerValue() {
-    return isFraction() ? whole(MAX_BITS) : super.getBigIntegerValue();
+    return isFraction() ? exactInteger(MAX_BITS) : super.getBigIntegerValue();
   }
 
   @Override
   public NumberTypeFP getNumberTypeFP() {
-    return isFraction() && Decimal.isOne(delegate.getString())
+    return isFraction() && Decimal.hasMarker(delegate.getString())
         ? NumberTypeFP.BIG_DECIMAL
         : super.getNumberTypeFP();
   }
 
   @Override
   public Number getNumberValue() {
-    return isFraction() && Decimal.isOne(delegate.getString())
+    return isFraction() && Decimal.hasMarker(delegate.getString())
         ? delegate.getDecimalValue()
         : super.getNumberValue();
   }
@@ -145,7 +145,7 @@ final class ExactNumbers extends JsonParserDelegate {
      * Whether a number has this marker. Ordinary exponents are not zero, and do not start with two
      * zeros.
      */
-    static boolean isOne(String number) {
+    static boolean hasMarker(String number) {
       int exponent = number.lastIndexOf('e');
       return exponent > 0
           && (number.endsWith("e0")

@@ -43,18 +43,18 @@ public final class ExceptionFields {
       fields(thrown.getClass()).forEach((name, field) -> json.put(name, encode(field, thrown)));
       int chars = json.values().stream().mapToInt(String::length).sum();
       if (isSql(thrown.getClass())) {
-        json.put(SQL_STATE, text(String.class, get(thrown, "getSQLState")));
-        json.put(SQL_CODE, text(int.class, get(thrown, "getErrorCode")));
+        json.put(SQL_STATE, toJson(String.class, get(thrown, "getSQLState")));
+        json.put(SQL_CODE, toJson(int.class, get(thrown, "getErrorCode")));
       }
       return shrink(json, chars - MAX_CHARS);
-    } catch (ReflectiveOperationException | RuntimeException | Error closed) {
+    } catch (ReflectiveOperationException | RuntimeException | Error inaccessible) {
       return new TreeMap<>();
     }
   }
 
   private static String encode(Field field, Throwable thrown) {
     try {
-      return isStorable(field) ? text(field.getGenericType(), field.get(thrown)) : OMITTED;
+      return isStorable(field) ? toJson(field.getGenericType(), field.get(thrown)) : OMITTED;
     } catch (IllegalAccessException | RuntimeException | Error notSerializable) {
       return OMITTED;
     }
@@ -97,7 +97,7 @@ public final class ExceptionFields {
    * Returns an exception with this message and these fields, or null if its class does not allow
    * that.
    *
-   * @throws RestrictedJvmException if only this JVM does not
+   * @throws RestrictedJvmException if the class allows it, but this JVM's options do not
    */
   public static @Nullable Exception make(
       Class<? extends Exception> type, String message, Map<String, String> json) {
@@ -107,15 +107,15 @@ public final class ExceptionFields {
       while (!isPlatform(platform)) {
         platform = platform.getSuperclass();
       }
-      boolean lost = json.isEmpty() && !fields.isEmpty() || isPartial(json) || !areStorable(fields);
-      if (lost || platform == type && !isSql(type)) {
+      boolean hasLostFields = json.isEmpty() && !fields.isEmpty() || isPartial(json) || !areStorable(fields);
+      if (hasLostFields || platform == type && !isSql(type)) {
         return null;
       }
       Map<Field, Object> values = new LinkedHashMap<>();
       fields.forEach(
           (name, field) -> {
             String recorded = json.get(name);
-            Object value = recorded == null ? null : value(field.getGenericType(), recorded);
+            Object value = recorded == null ? null : fromJson(field.getGenericType(), recorded);
             if (value != null) {
               values.put(field, value);
             }
@@ -128,11 +128,11 @@ public final class ExceptionFields {
           values,
           platform.getDeclaredConstructor(String.class, String.class, int.class),
           message,
-          value(String.class, json.getOrDefault(SQL_STATE, "null")),
-          value(int.class, json.getOrDefault(SQL_CODE, "0")));
+          fromJson(String.class, json.getOrDefault(SQL_STATE, "null")),
+          fromJson(int.class, json.getOrDefault(SQL_CODE, "0")));
     } catch (RestrictedJvmException restricted) {
       throw restricted;
-    } catch (ReflectiveOperationException | RuntimeException | LinkageError otherwise) {
+    } catch (ReflectiveOperationException | RuntimeException | LinkageError notRebuildable) {
       return null;
     }
   }
@@ -161,7 +161,7 @@ public final class ExceptionFields {
         if (recorded.getValue().equals(OMITTED) || field != null && !isStorable(field)) {
           complete = false;
         } else if (field != null) {
-          assign(made, field, value(field.getGenericType(), recorded.getValue()));
+          assign(made, field, fromJson(field.getGenericType(), recorded.getValue()));
         }
       } catch (PayloadException unreadable) {
         complete = false;
@@ -173,8 +173,7 @@ public final class ExceptionFields {
   /**
    * Returns whether a recorded field would be lost, because the class has changed since.
    *
-   * @param strict whether every unreadable value counts, which requires that its writer checked it
-   *     too
+   * @param strict whether every unreadable value counts as lost. That is valid only if the node that recorded the value checked that it was readable
    */
   public static boolean losesField(
       Class<? extends Exception> type, Map<String, String> json, boolean strict) {
@@ -212,7 +211,7 @@ public final class ExceptionFields {
   private static boolean misreads(Field field, String json, boolean strict) {
     try {
       TypedValue decoded =
-          new TypedValue(PAYLOADS, field.getGenericType(), value(field.getGenericType(), json));
+          new TypedValue(PAYLOADS, field.getGenericType(), fromJson(field.getGenericType(), json));
       return DecodingLoss.find(decoded, Payloads.bytes(json), DecodingLoss.ALL_DECLARED) != null;
     } catch (PayloadException unreadable) {
       // A value of another type may have been just as unreadable for the build that recorded it.
@@ -224,17 +223,17 @@ public final class ExceptionFields {
   private static Exception create(
       Class<?> type,
       Map<Field, Object> values,
-      Constructor<?> ofPlatform,
+      Constructor<?> jdkConstructor,
       @Nullable Object... arguments)
       throws ReflectiveOperationException {
     try {
-      Exception base = (Exception) ofPlatform.newInstance(arguments);
+      Exception base = (Exception) jdkConstructor.newInstance(arguments);
       return base.getClass() == type ? base : ExceptionStream.create(type, base, values);
     } catch (IOException
         | ReflectiveOperationException
         | RuntimeException
         | LinkageError notDeserializable) {
-      Exception made = (Exception) without(type, ofPlatform).newInstance(arguments);
+      Exception made = (Exception) serializationConstructor(type, jdkConstructor).newInstance(arguments);
       values.forEach((field, value) -> assign(made, field, value));
       return made;
     }
@@ -253,10 +252,10 @@ public final class ExceptionFields {
    * Returns a constructor that instantiates {@code type} but runs only a superclass's constructor,
    * as deserialization does.
    */
-  private static Constructor<?> without(Class<?> type, Constructor<?> ofSuperclass)
+  private static Constructor<?> serializationConstructor(Class<?> type, Constructor<?> superConstructor)
       throws ReflectiveOperationException {
-    if (ofSuperclass.getDeclaringClass() == type) {
-      return ofSuperclass;
+    if (superConstructor.getDeclaringClass() == type) {
+      return superConstructor;
     }
     Class<?> factory;
     try {
@@ -269,7 +268,7 @@ public final class ExceptionFields {
     return (Constructor<?>)
         factory
             .getMethod("newConstructorForSerialization", Class.class, Constructor.class)
-            .invoke(instance, type, ofSuperclass);
+            .invoke(instance, type, superConstructor);
   }
 
   /** Returns the serializable fields that application and library classes declare. */
@@ -344,7 +343,7 @@ public final class ExceptionFields {
     return null;
   }
 
-  private static String text(java.lang.reflect.Type type, @Nullable Object value) {
+  private static String toJson(java.lang.reflect.Type type, @Nullable Object value) {
     return Payloads.text(PAYLOADS.encode("a field of an exception", type, value));
   }
 
@@ -353,7 +352,7 @@ public final class ExceptionFields {
    *
    * @throws PayloadException if the field's type has changed
    */
-  private static @Nullable Object value(java.lang.reflect.Type type, String json) {
+  private static @Nullable Object fromJson(java.lang.reflect.Type type, String json) {
     return PAYLOADS.decode("a field of an exception", type, json.getBytes(StandardCharsets.UTF_8));
   }
 }

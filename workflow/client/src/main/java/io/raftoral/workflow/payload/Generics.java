@@ -47,7 +47,7 @@ public final class Generics {
   }
 
   /**
-   * A type as a subclass sees it.
+   * Replaces the type variables in a type with the arguments that the class {@code in} gives them.
    *
    * @param type as it is declared in a superclass of {@code in}, or in the class itself
    */
@@ -55,30 +55,30 @@ public final class Generics {
     if (type instanceof Class<?>) {
       return type;
     }
-    Map<TypeVariable<?>, Type> known = new HashMap<>();
+    Map<TypeVariable<?>, Type> bindings = new HashMap<>();
     for (Class<?> each = in; each != null; each = each.getSuperclass()) {
       if (each.getGenericSuperclass() instanceof ParameterizedType generic) {
         TypeVariable<?>[] variables = ((Class<?>) generic.getRawType()).getTypeParameters();
         for (int i = 0; i < variables.length; i++) {
-          known.put(variables[i], substitute(known, generic.getActualTypeArguments()[i]));
+          bindings.put(variables[i], substitute(bindings, generic.getActualTypeArguments()[i]));
         }
       }
     }
-    return substitute(known, type);
+    return substitute(bindings, type);
   }
 
-  private static Type substitute(Map<TypeVariable<?>, Type> known, Type type) {
+  private static Type substitute(Map<TypeVariable<?>, Type> bindings, Type type) {
     return switch (type) {
-      case TypeVariable<?> variable -> known.getOrDefault(variable, Object.class);
-      case WildcardType wildcard -> substitute(known, wildcard.getUpperBounds()[0]);
+      case TypeVariable<?> variable -> bindings.getOrDefault(variable, Object.class);
+      case WildcardType wildcard -> substitute(bindings, wildcard.getUpperBounds()[0]);
       case GenericArrayType array
-          when substitute(known, array.getGenericComponentType()) instanceof Class<?> component ->
+          when substitute(bindings, array.getGenericComponentType()) instanceof Class<?> component ->
           Array.newInstance(component, 0).getClass();
       case ParameterizedType generic ->
           new Parameterized(
               (Class<?>) generic.getRawType(),
               Arrays.stream(generic.getActualTypeArguments())
-                  .map(each -> substitute(known, each))
+                  .map(each -> substitute(bindings, each))
                   .toList(),
               generic.getOwnerType());
       default -> type;

@@ -26,8 +26,7 @@ import tools.jackson.databind.jsontype.NamedType;
  * Supplies default Jackson annotations. Explicit annotations take precedence.
  *
  * <p>A value that is declared as a sealed type is written with its simple class name in the
- * property {@value #PROPERTY}, and only permitted subclasses can be read. That is all that applies
- * to runs of release 0.1.0. Newer formats name a permitted subclass wherever it is written, because
+ * property {@value #PROPERTY}, and only permitted subclasses can be read. Runs of release 0.1.0 use only this rule. Newer formats name a permitted subclass wherever it is written, because
  * the reader may declare only the sealed type. They also serialize a class without visible
  * properties by its fields.
  */
@@ -55,14 +54,14 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
       };
 
   /** Whether to use the encoding of release 0.1.0. */
-  private final boolean first;
+  private final boolean legacyFormat;
 
   /** Whether enums are written for readers of every release; see {@link EnumTexts}. */
-  private final boolean clearTexts;
+  private final boolean compatibleEnums;
 
-  ImpliedAnnotations(boolean first, boolean clearTexts) {
-    this.first = first;
-    this.clearTexts = clearTexts;
+  ImpliedAnnotations(boolean legacyFormat, boolean compatibleEnums) {
+    this.legacyFormat = legacyFormat;
+    this.compatibleEnums = compatibleEnums;
   }
 
   @Override
@@ -76,21 +75,21 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
     if (isNamed(raw)) {
       return BY_NAME;
     }
-    return first || Enum.class.isAssignableFrom(raw) || NAMES.get(raw).isEmpty()
+    return legacyFormat || Enum.class.isAssignableFrom(raw) || NAMES.get(raw).isEmpty()
         ? null
         : BY_NAME.withDefaultImpl(raw);
   }
 
   @Override
   public @Nullable List<NamedType> findSubtypes(MapperConfig<?> config, Annotated annotated) {
-    if (!first && Enum.class.isAssignableFrom(annotated.getRawType())) {
+    if (!legacyFormat && Enum.class.isAssignableFrom(annotated.getRawType())) {
       // Enum constants with bodies are subclasses, but need no type name.
       return null;
     }
     if (!(annotated instanceof AnnotatedClass type) || !isNamed(type.getRawType())) {
       return super.findSubtypes(config, annotated);
     }
-    if (!first
+    if (!legacyFormat
         && !_hasAnnotation(type, JsonTypeInfo.class)
         && !_hasAnnotation(type, JsonSubTypes.class)) {
       return leaves(type.getRawType()).stream()
@@ -109,7 +108,7 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   public @Nullable String findTypeName(MapperConfig<?> config, AnnotatedClass type) {
     String declared = super.findTypeName(config, type);
     Class<?> raw = type.getRawType();
-    if (first
+    if (legacyFormat
         || declared != null
         || _hasAnnotation(type, JsonTypeInfo.class)
         || _hasAnnotation(type, JsonSubTypes.class)
@@ -217,14 +216,14 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   @Override
   public VisibilityChecker findAutoDetectVisibility(
       MapperConfig<?> config, AnnotatedClass type, VisibilityChecker checker) {
-    VisibilityChecker known = super.findAutoDetectVisibility(config, type, checker);
-    return !first && isClosed(type.getRawType())
-        ? known.withFieldVisibility(JsonAutoDetect.Visibility.ANY)
-        : known;
+    VisibilityChecker visibility = super.findAutoDetectVisibility(config, type, checker);
+    return !legacyFormat && hasOnlyHiddenFields(type.getRawType())
+        ? visibility.withFieldVisibility(JsonAutoDetect.Visibility.ANY)
+        : visibility;
   }
 
   /** Whether Jackson would find nothing to write, although there are fields. */
-  private static boolean isClosed(Class<?> type) {
+  private static boolean hasOnlyHiddenFields(Class<?> type) {
     if (type.isRecord()
         || type.isInterface()
         || type.isEnum()
@@ -261,7 +260,7 @@ final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   public String[] findEnumValues(
       MapperConfig<?> config, AnnotatedClass type, Enum<?>[] constants, String[] names) {
     String[] declared = super.findEnumValues(config, type, constants, names);
-    if (clearTexts && EnumTexts.areClear(constants)) {
+    if (compatibleEnums && EnumTexts.areClear(constants)) {
       for (int i = 0; i < constants.length; i++) {
         if (declared[i] == null) {
           declared[i] = constants[i].toString();

@@ -27,23 +27,23 @@ public final class JsonMatch {
           .build()
           .reader();
 
-  /** 0 for values that are the same; says nothing about their order. */
-  private static final Comparator<JsonNode> SAME =
+  /** Returns 0 for equal values. Any other result means only that they differ, and defines no order. */
+  private static final Comparator<JsonNode> EQUALITY =
       (one, other) ->
           one.isNumber() && other.isNumber()
               ? one.decimalValue().compareTo(other.decimalValue())
               : one.equals(other) ? 0 : 1;
 
   /** Parsers for strings, such as timestamps, that are not ordered lexicographically. */
-  private static final List<Function<String, Comparable<?>>> ORDERS =
+  private static final List<Function<String, Comparable<?>>> ORDERED_TYPE_PARSERS =
       List.of(text -> OffsetDateTime.parse(text).toInstant(), Duration::parse);
 
   private final Comparison comparison;
-  private final JsonNode wanted;
+  private final JsonNode operand;
 
-  private JsonMatch(Comparison comparison, JsonNode wanted) {
+  private JsonMatch(Comparison comparison, JsonNode operand) {
     this.comparison = comparison;
-    this.wanted = wanted;
+    this.operand = operand;
   }
 
   /**
@@ -53,25 +53,25 @@ public final class JsonMatch {
    *     it lacks
    */
   public static JsonMatch of(Comparison comparison, String json) {
-    JsonNode wanted;
+    JsonNode operand;
     try {
-      wanted = READER.readTree(json);
+      operand = READER.readTree(json);
     } catch (JacksonException malformed) {
       throw new IllegalArgumentException(
           json + " is not valid JSON; a string needs quotes", malformed);
     }
-    if (wanted.isMissingNode()) {
+    if (operand.isMissingNode()) {
       throw new IllegalArgumentException("an empty value is not valid JSON; a string needs quotes");
     }
     boolean ordered = comparison != Comparison.EQUAL && comparison != Comparison.NOT_EQUAL;
-    if (ordered && !wanted.isNumber() && !wanted.isString()) {
+    if (ordered && !operand.isNumber() && !operand.isString()) {
       throw new IllegalArgumentException(
           json
               + " cannot be ordered; "
               + comparison.sign()
               + " compares numbers, times, durations and strings");
     }
-    return new JsonMatch(comparison, wanted);
+    return new JsonMatch(comparison, operand);
   }
 
   /** Whether a value satisfies the comparison. */
@@ -88,26 +88,26 @@ public final class JsonMatch {
   }
 
   private boolean isSame(JsonNode value) {
-    return wanted.equals(SAME, value) || isOrdered(value, order -> order == 0);
+    return operand.equals(EQUALITY, value) || isOrdered(value, order -> order == 0);
   }
 
-  private boolean isOrdered(JsonNode value, IntPredicate wantedOrder) {
-    if (wanted.isNumber() && value.isNumber()) {
-      return wantedOrder.test(value.decimalValue().compareTo(wanted.decimalValue()));
+  private boolean isOrdered(JsonNode value, IntPredicate orderTest) {
+    if (operand.isNumber() && value.isNumber()) {
+      return orderTest.test(value.decimalValue().compareTo(operand.decimalValue()));
     }
-    return wanted.isString()
+    return operand.isString()
         && value.isString()
-        && wantedOrder.test(compare(value.asString(), wanted.asString()));
+        && orderTest.test(compare(value.asString(), operand.asString()));
   }
 
   /** Compares two strings by their parsed values if possible, and otherwise lexicographically. */
   private static int compare(String one, String other) {
-    for (Function<String, Comparable<?>> order : ORDERS) {
+    for (Function<String, Comparable<?>> order : ORDERED_TYPE_PARSERS) {
       try {
         @SuppressWarnings("unchecked") // both are made by the same function
         Comparable<Object> first = (Comparable<Object>) order.apply(one);
         return first.compareTo(order.apply(other));
-      } catch (DateTimeParseException another) {
+      } catch (DateTimeParseException notThisType) {
         // Try the next parser.
       }
     }

@@ -100,47 +100,47 @@ final class CompilationLint implements TaskListener {
   private void check() {
     ClassIndex index = new ClassIndex(classes);
     KnownCalls rules = classes.rules();
-    SourceDiagnostics places = new SourceDiagnostics(environment, classes);
+    SourceDiagnostics diagnostics = new SourceDiagnostics(environment, classes);
     Map<String, String> types = new TreeMap<>();
     Set<String> reported = new HashSet<>();
-    List<String> refused = new ArrayList<>();
+    List<String> rejectedClasses = new ArrayList<>();
     for (String name : classes.workflows()) {
       ClassModel model = index.find(name);
       if (model != null && ShapeReader.isWorkflow(model)) {
-        if (check(index, model, rules, places, types, reported)) {
-          refused.add(name);
+        if (check(index, model, rules, diagnostics, types, reported)) {
+          rejectedClasses.add(name);
         }
       }
     }
     for (String name : classes.users()) {
       ClassModel model = index.find(name);
-      if (model != null && report(LostValues.in(index, model), places, reported)) {
-        refused.add(name);
+      if (model != null && report(LostValues.in(index, model), diagnostics, reported)) {
+        rejectedClasses.add(name);
       }
     }
     for (String name : classes.plainWorkflows()) {
       ClassModel model = index.find(name);
-      if (model != null && checkPlain(index, model, rules, places, reported)) {
-        refused.add(name);
+      if (model != null && checkPlain(index, model, rules, diagnostics, reported)) {
+        rejectedClasses.add(name);
       }
     }
-    refused.forEach(classes::delete);
+    rejectedClasses.forEach(classes::delete);
   }
 
-  /** Checks the plain API workflows in a class. */
+  /** Checks the plain API workflows in a class, and returns whether there is an error. */
   private boolean checkPlain(
       ClassIndex index,
       ClassModel model,
       KnownCalls rules,
-      SourceDiagnostics places,
+      SourceDiagnostics diagnostics,
       Set<String> reported) {
     boolean isRefused = false;
     for (PlainCode code : PlainCode.in(index, model)) {
       Predicate<String> application = Application.of(ClassIndex.name(model), classes::isOwn);
       StateLint state = StateLint.of(index, List.of(code), declaredScheduling(model), application);
-      isRefused |= advise(state, places, reported);
+      isRefused |= advise(state, diagnostics, reported);
       for (Finding finding : state.withoutSafeSharing(Scan.of(index, code, application, rules))) {
-        isRefused |= report(finding, finding.plainMessage(), places, reported);
+        isRefused |= report(finding, finding.plainMessage(), diagnostics, reported);
       }
     }
     return isRefused;
@@ -148,30 +148,30 @@ final class CompilationLint implements TaskListener {
 
   /** Reports a finding unless it is a duplicate, and returns whether it is an error. */
   private boolean report(
-      Finding finding, String message, SourceDiagnostics places, Set<String> reported) {
+      Finding finding, String message, SourceDiagnostics diagnostics, Set<String> reported) {
     Severity severity = policy.severity(finding.rule());
     if (severity != Severity.OFF
         && reported.add(finding.owner() + finding.line() + finding.what())) {
-      places.report(severity, finding.owner(), finding.line(), finding.member(), message);
+      diagnostics.report(severity, finding.owner(), finding.line(), finding.member(), message);
     }
     return severity == Severity.ERROR;
   }
 
   /** Reports API misuse, and returns whether there is an error. */
-  private boolean report(List<Misuse> found, SourceDiagnostics places, Set<String> reported) {
+  private boolean report(List<Misuse> misuses, SourceDiagnostics diagnostics, Set<String> reported) {
     Severity severity = severityOfErrors();
     if (severity == Severity.OFF) {
       return false;
     }
-    for (Misuse each : found) {
+    for (Misuse each : misuses) {
       if (reported.add(each.message())) {
-        places.report(severity, each.owner(), each.line(), each.member(), each.message());
+        diagnostics.report(severity, each.owner(), each.line(), each.member(), each.message());
       }
     }
-    return severity == Severity.ERROR && !found.isEmpty();
+    return severity == Severity.ERROR && !misuses.isEmpty();
   }
 
-  /** Errors unless all errors are switched off. */
+  /** Returns the severity of API misuse, which has no rule of its own: the highest severity of any rule. */
   private Severity severityOfErrors() {
     Collection<Severity> severities = policy.severities().values();
     return severities.contains(Severity.ERROR)
@@ -183,7 +183,7 @@ final class CompilationLint implements TaskListener {
       ClassIndex index,
       ClassModel model,
       KnownCalls rules,
-      SourceDiagnostics places,
+      SourceDiagnostics diagnostics,
       Map<String, String> types,
       Set<String> reported) {
     String name = ClassIndex.name(model);
@@ -191,12 +191,12 @@ final class CompilationLint implements TaskListener {
     List<WorkflowShape.Problem> problems = new ArrayList<>(shape.problems());
     problems.addAll(PayloadTypes.of(index, model));
     problems.forEach(
-        each -> places.report(Severity.ERROR, each.owner(), 0, each.member(), each.message()));
+        each -> diagnostics.report(Severity.ERROR, each.owner(), 0, each.member(), each.message()));
     boolean isRefused = !problems.isEmpty();
     String other = types.putIfAbsent(shape.name() + " version " + shape.version(), name);
     if (other != null) {
       isRefused = true;
-      places.report(
+      diagnostics.report(
           Severity.ERROR,
           name,
           0,
@@ -211,20 +211,20 @@ final class CompilationLint implements TaskListener {
     }
     Scan.Result scanned = Scan.of(index, model, Application.of(name, classes::isOwn), rules);
     StateLint state = StateLint.of(index, model, Application.of(name, classes::isOwn));
-    isRefused |= advise(state, places, reported);
+    isRefused |= advise(state, diagnostics, reported);
     for (Finding finding : state.withoutSafeSharing(scanned.findings())) {
-      isRefused |= report(finding, finding.message(), places, reported);
+      isRefused |= report(finding, finding.message(), diagnostics, reported);
     }
-    return report(scanned.catches(), places, reported) || isRefused;
+    return report(scanned.catches(), diagnostics, reported) || isRefused;
   }
 
   /** Reports findings about shared state, and returns whether one is an error. */
-  private boolean advise(StateLint state, SourceDiagnostics places, Set<String> reported) {
+  private boolean advise(StateLint state, SourceDiagnostics diagnostics, Set<String> reported) {
     boolean hasError = false;
     for (StateLint.Advisory each : state.advisories()) {
       Severity severity = each.severity(policy);
       if (severity != Severity.OFF && reported.add(each.message())) {
-        places.report(severity, each.owner(), each.line(), "", each.message());
+        diagnostics.report(severity, each.owner(), each.line(), "", each.message());
       }
       hasError |= severity == Severity.ERROR;
     }

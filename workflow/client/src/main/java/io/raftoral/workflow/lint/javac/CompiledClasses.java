@@ -46,12 +46,12 @@ final class CompiledClasses implements ClassSource {
     this.filer = filer;
   }
 
-  /** A class was written. */
+  /** Records that javac has written a class file. */
   void add(String name, JavaFileObject source) {
     sources.put(name, source);
   }
 
-  /** Whether there are classes, and all of these are among them. */
+  /** Whether javac has written at least one class, and all of the named classes. */
   boolean isCompiled(Collection<String> names) {
     return !sources.isEmpty() && sources.keySet().containsAll(names);
   }
@@ -81,15 +81,15 @@ final class CompiledClasses implements ClassSource {
       return written;
     }
     // Without -d, javac puts classes beside their sources.
-    Path beside = beside(name);
+    Path siblingFile = classFileNextToSource(name);
     try {
-      return beside == null ? null : Files.readAllBytes(beside);
+      return siblingFile == null ? null : Files.readAllBytes(siblingFile);
     } catch (IOException e) {
       return null;
     }
   }
 
-  private @Nullable Path beside(String name) {
+  private @Nullable Path classFileNextToSource(String name) {
     JavaFileObject source = sources.get(name);
     if (source == null || !"file".equals(source.toUri().getScheme())) {
       return null;
@@ -164,21 +164,21 @@ final class CompiledClasses implements ClassSource {
     return mentioning(PLAIN);
   }
 
-  private SortedSet<String> mentioning(String mentioned) {
+  private SortedSet<String> mentioning(String referencedName) {
     SortedSet<String> found = new TreeSet<>();
     for (String name : sources.keySet()) {
       byte[] file = output(name);
-      if (file != null && mentions(file, mentioned)) {
+      if (file != null && mentions(file, referencedName)) {
         found.add(name);
       }
     }
-    Path written = directory();
-    if (written != null) {
-      try (Stream<Path> all = Files.walk(written)) {
+    Path outputDirectory = directory();
+    if (outputDirectory != null) {
+      try (Stream<Path> all = Files.walk(outputDirectory)) {
         for (Path file : all.filter(each -> each.toString().endsWith(".class")).toList()) {
-          if (mentions(Files.readAllBytes(file), mentioned)) {
+          if (mentions(Files.readAllBytes(file), referencedName)) {
             String name =
-                written
+                outputDirectory
                     .relativize(file)
                     .toString()
                     .replace(file.getFileSystem().getSeparator(), "/");
@@ -186,7 +186,7 @@ final class CompiledClasses implements ClassSource {
           }
         }
       } catch (IOException e) {
-        throw new UncheckedIOException("class files below " + written + " cannot be read", e);
+        throw new UncheckedIOException("class files below " + outputDirectory + " cannot be read", e);
       }
     }
     return found;
@@ -223,12 +223,12 @@ final class CompiledClasses implements ClassSource {
   /** Deletes the class file of a class, so that it counts as not compiled. */
   void delete(String name) {
     try {
-      Path beside = beside(name);
-      Path written = directory();
-      if (written != null) {
-        Files.deleteIfExists(written.resolve(name + ".class"));
-      } else if (beside != null) {
-        Files.deleteIfExists(beside);
+      Path siblingFile = classFileNextToSource(name);
+      Path outputDirectory = directory();
+      if (outputDirectory != null) {
+        Files.deleteIfExists(outputDirectory.resolve(name + ".class"));
+      } else if (siblingFile != null) {
+        Files.deleteIfExists(siblingFile);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(

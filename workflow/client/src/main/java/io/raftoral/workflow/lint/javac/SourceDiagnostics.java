@@ -51,7 +51,7 @@ final class SourceDiagnostics {
    * compilation.
    *
    * @param line 0 for the declaration of the member, or of the class if there is none
-   * @param member what is called, or declared; may be empty
+   * @param member the name of the called or declared member; may be empty
    */
   void report(Severity severity, String owner, int line, String member, String message) {
     Diagnostic.Kind kind =
@@ -61,11 +61,11 @@ final class SourceDiagnostics {
         source == null
             ? null
             : parsed.computeIfAbsent(source, SourceDiagnostics::parse).orElse(null);
-    Tree place = file == null ? null : place(file, owner, line, member);
-    if (file == null || place == null) {
+    Tree node = file == null ? null : findNode(file, owner, line, member);
+    if (file == null || node == null) {
       messager.printMessage(kind, message);
     } else {
-      trees.printMessage(kind, message, place, file.unit);
+      trees.printMessage(kind, message, node, file.unit);
     }
   }
 
@@ -82,24 +82,24 @@ final class SourceDiagnostics {
     }
   }
 
-  private static @Nullable Tree place(Parsed file, String owner, int line, String member) {
+  private static @Nullable Tree findNode(Parsed file, String owner, int line, String member) {
     return line > 0
-        ? new Call(file, line, member).find()
-        : new Declaration(owner, member).find(file.unit);
+        ? new CallFinder(file, line, member).find()
+        : new DeclarationFinder(owner, member).find(file.unit);
   }
 
   /** Finds the node to highlight on a line: the named call, or else the smallest node. */
-  private static final class Call extends TreeScanner<@Nullable Void, @Nullable Void> {
-    private static final long OTHER = 1L << 40;
+  private static final class CallFinder extends TreeScanner<@Nullable Void, @Nullable Void> {
+    private static final long NAME_MISMATCH_PENALTY = 1L << 40;
 
     private final Parsed file;
     private final LineMap lines;
     private final int line;
     private final String name;
     private @Nullable Tree found;
-    private long best = Long.MAX_VALUE;
+    private long lowestWeight = Long.MAX_VALUE;
 
-    Call(Parsed file, int line, String name) {
+    CallFinder(Parsed file, int line, String name) {
       this.file = file;
       this.line = line;
       this.name = name;
@@ -116,10 +116,10 @@ final class SourceDiagnostics {
       if (tree != null) {
         long start = file.positions.getStartPosition(file.unit, tree);
         long end = file.positions.getEndPosition(file.unit, tree);
-        if (start >= 0 && end > start && (isHere(start) || isHere(end - 1))) {
-          long weight = end - start + (isCall(tree) ? 0 : OTHER);
-          if (weight < best) {
-            best = weight;
+        if (start >= 0 && end > start && (isOnLine(start) || isOnLine(end - 1))) {
+          long weight = end - start + (isCall(tree) ? 0 : NAME_MISMATCH_PENALTY);
+          if (weight < lowestWeight) {
+            lowestWeight = weight;
             found = tree;
           }
         }
@@ -127,7 +127,7 @@ final class SourceDiagnostics {
       return super.scan(tree, null);
     }
 
-    private boolean isHere(long position) {
+    private boolean isOnLine(long position) {
       return lines.getLineNumber(position) == line;
     }
 
@@ -141,13 +141,13 @@ final class SourceDiagnostics {
     }
   }
 
-  /** The declaration of a class, or of one of its fields or methods. */
-  private static final class Declaration extends TreeScanner<@Nullable Void, @Nullable Void> {
+  /** Finds the declaration of a class, or of one of its fields or methods. */
+  private static final class DeclarationFinder extends TreeScanner<@Nullable Void, @Nullable Void> {
     private final String simpleName;
     private final String member;
     private @Nullable Tree found;
 
-    Declaration(String owner, String member) {
+    DeclarationFinder(String owner, String member) {
       simpleName = owner.substring(Math.max(owner.lastIndexOf('/'), owner.lastIndexOf('$')) + 1);
       this.member = member;
     }

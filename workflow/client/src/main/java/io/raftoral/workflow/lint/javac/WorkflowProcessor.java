@@ -13,12 +13,10 @@ import javax.lang.model.element.TypeElement;
 import javax.tools.Diagnostic;
 
 /**
- * Checks workflow classes when they are compiled: what cannot be woven, and what is not
- * deterministic. The option {@code raftoral.lint} sets severities, as {@link LintPolicy#parse}
+ * Checks workflow classes when they are compiled. It reports invalid declarations, which prevent weaving (bytecode rewriting), and nondeterministic code. The option {@code raftoral.lint} sets severities, as {@link LintPolicy#parse}
  * reads them: {@code -Araftoral.lint=lock=error,locale=off}.
  *
- * <p>Since JDK 23 javac runs no processor that it was not told of: {@code -proc:full} finds this
- * one on the class path, Maven's {@code annotationProcessorPaths} anywhere.
+ * <p>Since JDK 23 javac runs annotation processors only on request. Pass {@code -proc:full} to find this one on the class path, or list it in Maven's {@code annotationProcessorPaths}.
  */
 public final class WorkflowProcessor extends AbstractProcessor {
   private static final String OPTION = "raftoral.lint";
@@ -32,15 +30,15 @@ public final class WorkflowProcessor extends AbstractProcessor {
     if (!JavaRelease.RUNS_NODES) {
       return;
     }
-    String given = environment.getOptions().get(OPTION);
+    String optionValue = environment.getOptions().get(OPTION);
     try {
-      LintPolicy policy = given == null ? LintPolicy.DEFAULT : LintPolicy.parse(given);
+      LintPolicy policy = optionValue == null ? LintPolicy.DEFAULT : LintPolicy.parse(optionValue);
       JavacTask task = JavacTask.instance(environment);
       task.addTaskListener(new CompilationLint(environment, policy));
     } catch (ConfigurationException e) {
       environment
           .getMessager()
-          .printMessage(Diagnostic.Kind.ERROR, "-A" + OPTION + "=" + given + ": " + e.getMessage());
+          .printMessage(Diagnostic.Kind.ERROR, "-A" + OPTION + "=" + optionValue + ": " + e.getMessage());
     } catch (IllegalArgumentException e) {
       environment
           .getMessager()
@@ -55,7 +53,7 @@ public final class WorkflowProcessor extends AbstractProcessor {
     return Set.of(OPTION);
   }
 
-  /** All sources: a workflow is checked again when what it calls has changed. */
+  /** Matches all sources, so that a workflow is checked again when code that it calls has changed. */
   @Override
   public Set<String> getSupportedAnnotationTypes() {
     return Set.of("*");

@@ -5,10 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Explanations and fixes that are more specific than those of a finding's rule. */
+/** Explanations and fixes that are more specific than those of a finding's rule. The advice is selected by the phrases below, which the scan puts into a {@link Finding}'s description. */
 final class Advice {
   /** Marks a call of something that the workflow's constructor was given. */
-  static final String GIVEN = " on a constructor argument";
+  static final String ON_INJECTED_OBJECT = " on a constructor argument";
 
   /** Marks a side effect in a class that is not woven. */
   static final String UNWOVEN = " of a class that is not a workflow";
@@ -17,7 +17,7 @@ final class Advice {
   static final String OF_BEANS = ", which applies only to beans,";
 
   /** Marks what depends on a log level. */
-  static final String AT_LEVEL = " only if ";
+  static final String GUARDED_BY_LOG_LEVEL = " only if ";
 
   /** Marks a field that is assigned only on the node that executes a side effect. */
   static final String OF_EFFECT = ", which @SideEffect ";
@@ -27,65 +27,65 @@ final class Advice {
    *
    * @param what matches their descriptions
    */
-  private record Better(Rule rule, Pattern what, String instead) {}
+  private record SpecificFix(Rule rule, Pattern what, String instead) {}
 
-  private static final List<Better> ALL =
+  private static final List<SpecificFix> FIXES =
       List.of(
-          better(
+          fix(
               Rule.IO,
               ".*" + UNWOVEN,
               "annotate a method of the workflow class itself, and call this one there"),
-          better(
+          fix(
               Rule.IO,
               "@.*" + OF_BEANS + ".*",
               "put it on a method of a bean that the constructor takes, and call that in a @SideEffect method"),
-          better(
+          fix(
               Rule.REPLICATED,
               ".*" + OF_EFFECT + ".*",
               "return it from the @SideEffect method, and assign it in the workflow's own code"),
-          better(
+          fix(
               Rule.WAIT,
               "(CountDownLatch|CyclicBarrier|Phaser|Semaphore|Condition|Object)\\..*",
               "use Workflow.await(() -> …) with a field that a @Signal method sets"),
-          better(
+          fix(
               Rule.WAIT,
               ".*(Queue|Deque)\\..*",
               "use Workflow.receive(\"signal\", …), or Workflow.await(() -> …) with a list that a @Signal method fills"),
-          better(Rule.RANDOM, "(UUID|Generators|JdkIdGenerator).*", "use Workflow.randomUuid()"),
-          better(
+          fix(Rule.RANDOM, "(UUID|Generators|JdkIdGenerator).*", "use Workflow.randomUuid()"),
+          fix(
               Rule.RANDOM,
               "Collections\\.shuffle.*",
               "use Collections.shuffle(list, new Random(Workflow.random().nextLong()))"),
-          better(
+          fix(
               Rule.RANDOM,
               ".*",
               "use Workflow.random(), which generates the same numbers on every replica"),
-          better(
+          fix(
               Rule.CLOCK,
               "(LocalDate|LocalTime|LocalDateTime|ZonedDateTime|OffsetDateTime|Year|YearMonth)\\.now.*",
               "use Workflow.now().atZone(ZoneId.of(\"…\")), and derive the value from it"),
-          better(Rule.SUPPRESSION, "@AllowNondeterminism of.*", "write one of " + Rule.ids()),
-          better(
+          fix(Rule.SUPPRESSION, "@AllowNondeterminism of.*", "write one of " + Rule.ids()),
+          fix(
               Rule.IDENTITY,
               ".*enum .*",
               "an enum's hash code depends on object identity: use its name() or ordinal()"),
-          better(
+          fix(
               Rule.IDENTITY,
               ".*an array.*",
               "use Arrays.toString(…) or Arrays.hashCode(…), or a list"),
-          better(
+          fix(
               Rule.ENVIRONMENT,
-              ".*" + AT_LEVEL + ".*",
+              ".*" + GUARDED_BY_LOG_LEVEL + ".*",
               "do it regardless of the log level, and guard only the logging"),
-          better(
+          fix(
               Rule.ENVIRONMENT,
               ".*Date\\..*|.*(Time|Timestamp|Calendar).*",
               "use java.time with an explicit zone"),
-          better(
+          fix(
               Rule.THREAD,
               ".*parallel branches.*",
               "return it from the branch, and combine the results of Workflow.all"),
-          better(
+          fix(
               Rule.THREAD,
               "(MDC|ThreadContext|ScopedValue)\\..*",
               "pass it in the workflow's input"));
@@ -93,7 +93,7 @@ final class Advice {
   /** Translates wording about annotations to the plain API. */
   private static final Map<String, String> PLAIN =
       Map.of(
-          Pattern.quote(GIVEN),
+          Pattern.quote(ON_INJECTED_OBJECT),
           " on an external object",
           "a field that a @Signal method sets",
           "a variable that a signal's handler sets",
@@ -118,8 +118,8 @@ final class Advice {
     return changed;
   }
 
-  private static Better better(Rule rule, String what, String instead) {
-    return new Better(rule, Pattern.compile(what), instead);
+  private static SpecificFix fix(Rule rule, String what, String instead) {
+    return new SpecificFix(rule, Pattern.compile(what), instead);
   }
 
   static String why(Finding finding) {
@@ -132,13 +132,13 @@ final class Advice {
     if (finding.what().contains(OF_EFFECT)) {
       return "side effects run only on the run's owner, so other replicas and replays do not see the value";
     }
-    if (finding.what().contains(GIVEN)) {
+    if (finding.what().contains(ON_INJECTED_OBJECT)) {
       return "every replica would call it, and may get a different result";
     }
     if (finding.what().startsWith("@AllowNondeterminism of")) {
       return "there is no such rule, so the suppression has no effect";
     }
-    if (finding.what().contains(AT_LEVEL)) {
+    if (finding.what().contains(GUARDED_BY_LOG_LEVEL)) {
       return "nodes may have different log levels, so their replay would diverge from the journal";
     }
     return finding.what().contains("parallel branches")
@@ -147,14 +147,14 @@ final class Advice {
   }
 
   static String instead(Finding finding) {
-    if (finding.what().contains(GIVEN) && finding.rule() == Rule.IO) {
+    if (finding.what().contains(ON_INJECTED_OBJECT) && finding.rule() == Rule.IO) {
       return "call it in a @SideEffect method; if it is a pure function, allow it with @AllowNondeterminism on its type, or with a"
           + " line \"pure …\" in "
           + KnownCalls.FILE;
     }
-    return ALL.stream()
+    return FIXES.stream()
         .filter(each -> each.rule == finding.rule() && each.what.matcher(finding.what()).matches())
-        .map(Better::instead)
+        .map(SpecificFix::instead)
         .findFirst()
         .orElseGet(() -> finding.rule().instead());
   }

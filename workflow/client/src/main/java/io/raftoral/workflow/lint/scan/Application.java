@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Decides which classes belong to the application. The lint analyzes only those. */
 public final class Application {
   /** Second parts of packages that many organizations share: io.github.acme, uk.co.acme. */
-  private static final Pattern SHARED =
+  private static final Pattern SHARED_PREFIX =
       Pattern.compile(
           "[^/]+/(github|gitlab|bitbucket|sourceforge|co|com|org|net|ac|gov|edu|raftoral)/");
 
@@ -27,13 +27,13 @@ public final class Application {
    * The classes of the workflow's own directory or jar, and those whose package has the same first
    * two segments, such as com.acme (three where many share the first two, as in io.github.acme).
    *
-   * @param workflow its name, with slashes
-   * @param together whether a class comes from the same place as the workflow
+   * @param workflow the internal name of the workflow class
+   * @param together whether a class comes from the same directory or jar as the workflow
    */
   public static Predicate<String> of(String workflow, Predicate<String> together) {
     String organization = organization(workflow);
-    boolean isNamed = organization.indexOf('/') < organization.length() - 1;
-    return each -> together.test(each) || isNamed && isOf(organization, each);
+    boolean hasOrganizationPrefix = organization.indexOf('/') < organization.length() - 1;
+    return each -> together.test(each) || hasOrganizationPrefix && isOf(organization, each);
   }
 
   /**
@@ -59,17 +59,17 @@ public final class Application {
       return name.substring(0, end);
     }
     int third = name.indexOf('/', second) + 1;
-    boolean shared = third > 0 && SHARED.matcher(name.substring(0, second)).matches();
+    boolean shared = third > 0 && SHARED_PREFIX.matcher(name.substring(0, second)).matches();
     return name.substring(0, shared ? third : second);
   }
 
   /** The classes that belong to the same application as the loaded class of this name. */
   public static Predicate<String> loadedWith(Class<?> type, String name) {
-    String own = root(type.getClassLoader(), name);
-    if (own == null || own.equals(root(type.getClassLoader(), RAFTORAL))) {
+    String workflowRoot = root(type.getClassLoader(), name);
+    if (workflowRoot == null || workflowRoot.equals(root(type.getClassLoader(), RAFTORAL))) {
       return inOneJar(name);
     }
-    return of(name, each -> own.equals(root(type.getClassLoader(), each)));
+    return of(name, each -> workflowRoot.equals(root(type.getClassLoader(), each)));
   }
 
   private static @Nullable String root(@Nullable ClassLoader loader, String name) {

@@ -19,7 +19,7 @@ import java.util.Set;
  * effect there, because Raftoral creates the workflow objects.
  */
 final class BeanAnnotations {
-  /** By simple names, since several frameworks have each of them. */
+  /** The annotations' simple names, because several frameworks define annotations with the same name. */
   private static final Set<String> NAMES =
       Set.of(
           "Transactional",
@@ -52,20 +52,20 @@ final class BeanAnnotations {
       if (!scan.isApplication(ClassIndex.name(owner))) {
         continue;
       }
-      List<String> ofClass = found(owner);
+      List<String> classAnnotations = beanAnnotations(owner);
       for (MethodModel method : owner.methods()) {
         Visit visit = Visit.entry(scan, new Declared(owner, method), false);
         boolean isFirst = method == owner.methods().getFirst();
-        for (String each : isFirst ? ofClass : List.<String>of()) {
+        for (String each : isFirst ? classAnnotations : List.<String>of()) {
           visit.report(Rule.IO, each + Advice.OF_BEANS + " on the class", line(method), true);
         }
-        found(method)
+        beanAnnotations(method)
             .forEach(each -> visit.report(Rule.IO, each + Advice.OF_BEANS, line(method), true));
       }
     }
   }
 
-  private static List<String> found(AttributedElement element) {
+  private static List<String> beanAnnotations(AttributedElement element) {
     return element.findAttribute(Attributes.runtimeVisibleAnnotations()).stream()
         .flatMap(all -> all.annotations().stream())
         .map(Annotation::className)

@@ -3,7 +3,7 @@ package io.raftoral.workflow.lint.scan;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Which calls run side effects, start branches, log, or write to the journal. */
+/** Classifies calls for the determinism lint: whether they run side effects, start branches, log, or write to the journal. */
 final class CallKinds {
   private static final Pattern LOG =
       Pattern.compile(
@@ -12,11 +12,11 @@ final class CallKinds {
               + "|io/micrometer/core/instrument/(Counter|Timer|Gauge|MeterRegistry|DistributionSummary|Metrics)");
 
   /** Matches the API calls that are deterministic and have no external effect. */
-  private static final Pattern INNER =
+  private static final Pattern UNOBSERVABLE_METHODS =
       Pattern.compile(
           "now|find|logger|id|isRunning|version|changed|context|token|workflow.*|get|size|isEmpty|contains.*");
 
-  private static final Pattern DURABLE =
+  private static final Pattern DURABLE_API_CLASSES =
       Pattern.compile(
           "io/raftoral/workflow/(Workflow|WorkflowContext|Completion|Effect|Replicated[A-Z]\\w*|ChildWorkflow|ExternalWorkflow|WorkflowHandle|Saga)");
 
@@ -58,7 +58,7 @@ final class CallKinds {
   /** Whether the call writes to the journal, so that its order matters. */
   static boolean isDurable(MethodCall call) {
     return call.owner().startsWith("io/raftoral/workflow/")
-        && DURABLE.matcher(call.owner()).matches()
-        && !INNER.matcher(call.name()).matches();
+        && DURABLE_API_CLASSES.matcher(call.owner()).matches()
+        && !UNOBSERVABLE_METHODS.matcher(call.name()).matches();
   }
 }

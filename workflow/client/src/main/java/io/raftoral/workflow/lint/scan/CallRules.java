@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * strings.
  */
 final class CallRules {
-  private static final Pattern CHANGE =
+  private static final Pattern MUTATORS =
       Pattern.compile(
           "add|addAll|addFirst|addLast|put|putAll|putIfAbsent|remove|removeIf|removeFirst|removeLast|removeAll|retainAll"
               + "|clear|set|setValue|sort|offer|poll|push|pop|compute|computeIfAbsent|computeIfPresent|merge|replace"
@@ -24,12 +24,12 @@ final class CallRules {
           "java/security/(MessageDigest|Signature)|javax/crypto/(Mac|Cipher)|java/util/(regex/Matcher|Scanner|Iterator)"
               + "|java/util/zip/(CRC32C?|Adler32|Checksum|Deflater|Inflater)|java/text/\\w*Format");
 
-  private static final Pattern GROWTH =
+  private static final Pattern INSERTIONS =
       Pattern.compile(
           "add|addAll|addFirst|addLast|offer|offerFirst|offerLast|push|put|putAll|putIfAbsent|append|insert");
-  private static final Pattern COUNT =
+  private static final Pattern COUNTER_UPDATES =
       Pattern.compile("getAnd(Increment|Decrement|Add)|(increment|decrement|add)AndGet");
-  private static final Pattern LOCAL_FORMAT =
+  private static final Pattern LOCALE_DEPENDENT_FORMAT =
       Pattern.compile(
           "%(?:\\d+\\$)?(?:[-#+ 0(]*,[-#+ 0,(]*\\d*(?:\\.\\d+)?d|[-#+ 0,(]*\\d*(?:\\.\\d+)?[eEfgGtT])");
 
@@ -37,42 +37,42 @@ final class CallRules {
    * Matches locale-independent date patterns: literals, numeric fields and separators, but not
    * weeks or day names.
    */
-  private static final Pattern NUMBERS =
+  private static final Pattern NUMERIC_DATE_PATTERN =
       Pattern.compile("(?:'[^']*'|[yuDdQqHhkKmsSAnNVXxZ]|M{1,2}(?!M)|[^A-Za-z'])*");
 
-  private static final Pattern IN_SEQUENCE =
+  private static final Pattern INSERTION_ORDERED =
       Pattern.compile(
           ".*(List|Deque|Queue|Vector|Stack|Collection|Linked.*|StringBu.*|StringJoiner)");
-  private static final Pattern FOR_THREADS =
+  private static final Pattern CONCURRENT_TYPES =
       Pattern.compile("java/util/concurrent/(atomic/.*|Concurrent(Hash|SkipList).*)");
   private static final Set<String> FORMATTERS =
       Set.of("java/util/Formatter", "java/io/PrintStream", "java/io/PrintWriter");
-  private static final Set<String> TEXTS =
+  private static final Set<String> STRING_CONVERSIONS =
       Set.of("valueOf", "join", "format", "formatted", "concat");
 
   private CallRules() {}
 
   /** The rule that a call breaks by its name, unless its arguments show that it does no harm. */
-  static KnownCalls.@Nullable Broken broken(Scan scan, MethodCall call) {
-    KnownCalls.Broken broken = scan.broken(call.owner(), call.name(), call.descriptor());
+  static KnownCalls.@Nullable Violation violation(Scan scan, MethodCall call) {
+    KnownCalls.Violation violation = scan.violation(call.owner(), call.name(), call.descriptor());
     boolean isPattern = call.isOf("java/time/format/DateTimeFormatter", "ofPattern");
-    return broken != null
+    return violation != null
             && isPattern
             && call.argument(0).known() instanceof Known.Text(String text)
-            && NUMBERS.matcher(text).matches()
+            && NUMERIC_DATE_PATTERN.matcher(text).matches()
         ? null
-        : broken;
+        : violation;
   }
 
-  /** Reports what else is wrong with a call. */
+  /** Reports a call that changes shared state, runs in parallel, encrypts with random parameters or formats with the default locale. */
   static void check(Visit visit, MethodCall call, int line) {
     Value receiver = call.receiver();
     String holder = receiver == null ? null : receiver.holder();
     boolean isAtomic = call.owner().startsWith("java/util/concurrent/atomic/");
-    boolean isService = receiver != null && receiver.given() != null;
+    boolean isService = receiver != null && receiver.injectedType() != null;
     if (holder != null
         && !isService
-        && (isAtomic || CHANGE.matcher(call.name()).matches() || isStateful(call))) {
+        && (isAtomic || MUTATORS.matcher(call.name()).matches() || isStateful(call))) {
       visit.report(
           Rule.STATIC_STATE,
           call.shown() + " on " + holder,
@@ -87,14 +87,14 @@ final class CallRules {
     }
   }
 
-  /** Whether its arguments ask for several threads. */
+  /** Whether the call's arguments ask for several threads. */
   private static boolean isParallel(MethodCall call) {
     boolean isBulk =
         call.owner().equals("java/util/concurrent/ConcurrentHashMap")
             && call.descriptor().startsWith("(J");
     return call.isOf("java/util/stream/StreamSupport", "stream")
             && call.last().known() == Known.Constant.ONE
-        || isBulk && call.argument(0).known() != Known.Constant.MOST;
+        || isBulk && call.argument(0).known() != Known.Constant.LONG_MAX;
   }
 
   /** Whether a cipher is initialized without an explicit initialization vector. */
@@ -128,38 +128,38 @@ final class CallRules {
             : call.argument(0);
     if (isFormat
         && format.known() instanceof Known.Text(String text)
-        && LOCAL_FORMAT.matcher(text).find()) {
+        && LOCALE_DEPENDENT_FORMAT.matcher(text).find()) {
       visit.report(Rule.LOCALE, call.shown() + " with \"" + text + "\"", line, false);
     }
   }
 
   /** Returns the objects that a call converts to strings. */
-  static List<Value> shown(MethodCall call) {
+  static List<Value> stringifiedValues(MethodCall call) {
     Value receiver = call.receiver();
     if (receiver != null && call.name().equals("toString") && call.descriptor().startsWith("()")) {
       return List.of(receiver.type().isEmpty() ? receiver.typed(call.owner()) : receiver);
     }
     boolean isText =
         call.isOf("java/util/Objects", "toString")
-            || call.owner().equals("java/lang/String") && TEXTS.contains(call.name());
+            || call.owner().equals("java/lang/String") && STRING_CONVERSIONS.contains(call.name());
     return isText && !call.descriptor().startsWith("([C") ? call.arguments() : List.of();
   }
 
   /** Whether the call mutates its receiver. */
   static boolean isChange(MethodCall call) {
-    return CHANGE.matcher(call.name()).matches()
+    return MUTATORS.matcher(call.name()).matches()
         && (call.owner().startsWith("java/util/") || call.owner().startsWith("java/lang/StringBu"));
   }
 
   /** Whether the call returns the next value of a counter. */
   static boolean isCount(MethodCall call) {
     return call.owner().startsWith("java/util/concurrent/atomic/Atomic")
-        && COUNT.matcher(call.name()).matches();
+        && COUNTER_UPDATES.matcher(call.name()).matches();
   }
 
   /** Whether the call adds an element to its receiver. */
-  static boolean isGrowth(MethodCall call) {
-    return GROWTH.matcher(call.name()).matches()
+  static boolean isInsertion(MethodCall call) {
+    return INSERTIONS.matcher(call.name()).matches()
         && (call.owner().startsWith("java/util/") || call.owner().startsWith("java/lang/StringBu"));
   }
 
@@ -173,12 +173,12 @@ final class CallRules {
   /** Whether the collection preserves insertion order. */
   static boolean isInSequence(Value collection, MethodCall call) {
     String type = collection.type().isEmpty() ? call.owner() : collection.type();
-    return IN_SEQUENCE.matcher(type).matches();
+    return INSERTION_ORDERED.matcher(type).matches();
   }
 
   /** Whether concurrent calls are safe and give the same final state in any order. */
-  static boolean isForThreads(Value receiver, MethodCall call) {
+  static boolean isSafeToShare(Value receiver, MethodCall call) {
     String type = receiver.type().isEmpty() ? call.owner() : receiver.type();
-    return FOR_THREADS.matcher(type).matches();
+    return CONCURRENT_TYPES.matcher(type).matches();
   }
 }

@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallScan {
   /** Matches methods that store a function argument without calling it. */
-  private static final Pattern KEEPS =
+  private static final Pattern STORING_METHODS =
       Pattern.compile("<init>|of|ofEntries|entry|asList|add.*|put.*|offer.*|push|set");
 
-  private static final Set<String> OF_ALL_OBJECTS =
+  private static final Set<String> OBJECT_METHODS =
       Set.of("hashCode", "toString", "equals", "getClass");
 
   /** The functional interfaces that represent branches. */
@@ -42,16 +42,16 @@ final class CallScan {
   private final UnorderedLoops loops;
   private final SinkChecks sinks;
   private final ReturnedValues results;
-  private final Map<String, List<Integer>> captured = new HashMap<>();
-  private final Set<String> done = new HashSet<>();
+  private final Map<String, List<Integer>> captureOrigins = new HashMap<>();
+  private final Set<String> scannedLambdas = new HashSet<>();
   private final Map<Integer, Nondeterminism> unorderedArguments = new HashMap<>();
-  private final Map<String, Map<Integer, Nondeterminism>> left = new HashMap<>();
+  private final Map<String, Map<Integer, Nondeterminism>> unorderedCaptures = new HashMap<>();
   private final Map<Integer, Integer> parameters;
 
   /** Whether the method starts parallel branches. */
-  private boolean branches;
+  private boolean startsBranches;
 
-  private @Nullable Finding condition;
+  private @Nullable Finding conditionTaint;
 
   /** The log level check that guards the current code, or null. */
   private @Nullable String level;
@@ -90,13 +90,13 @@ final class CallScan {
    * Like {@link #unorderedArguments()}, for the captured values of lambdas that are declared
    * elsewhere.
    */
-  Map<String, Map<Integer, Nondeterminism>> left() {
-    return left;
+  Map<String, Map<Integer, Nondeterminism>> unorderedCaptures() {
+    return unorderedCaptures;
   }
 
   /** Records the origins of a lambda's captured values. */
   void captured(Known.Lambda lambda, List<Integer> origins) {
-    captured.put(lambda.site(), origins);
+    captureOrigins.put(lambda.site(), origins);
   }
 
   /**
@@ -104,15 +104,15 @@ final class CallScan {
    *
    * @param origins the variables that receiver and arguments were loaded from, or -1
    */
-  Value invoke(MethodCall call, Opcode opcode, List<Integer> origins, Frame at, int line) {
-    return invoke(call, opcode, origins, at, line, loops.each());
+  Value invoke(MethodCall call, Opcode opcode, List<Integer> origins, Frame frame, int line) {
+    return invoke(call, opcode, origins, frame, line, loops.each());
   }
 
   private Value invoke(
       MethodCall call,
       Opcode opcode,
       List<Integer> origins,
-      Frame at,
+      Frame frame,
       int line,
       @Nullable Nondeterminism each) {
     Value result =
@@ -121,52 +121,52 @@ final class CallScan {
     if (CallKinds.isBody(call)) {
       call.arguments().stream().map(Value::lambda).forEach(this::exempt);
     }
-    branches |= CallKinds.isParallel(call);
+    startsBranches |= CallKinds.isParallel(call);
     if (CallKinds.isLog(call)) {
       return call.returned().equals("Z") ? result.known(new Known.Level(call.shown())) : result;
     }
-    KnownCalls.Broken broken = CallRules.broken(scan, call);
-    if (broken != null) {
-      visit.report(broken.rule(), call.shown(), line, broken.isWarnOnly());
-      Value made = result.nondeterminism(DefaultZone.made(call));
-      return visit.quiet() ? made.tainted(scan.taint(visit, broken, call.shown(), line)) : made;
+    KnownCalls.Violation violation = CallRules.violation(scan, call);
+    if (violation != null) {
+      visit.report(violation.rule(), call.shown(), line, violation.isWarnOnly());
+      Value newValue = result.nondeterminism(DefaultZone.ofNewFormat(call));
+      return visit.inInitializer() ? newValue.tainted(scan.taint(visit, violation, call.shown(), line)) : newValue;
     }
     sinks.call(call, opcode, line, isReference);
-    Declared found = scan.index().resolve(call.owner(), call.name(), call.descriptor());
-    boolean isEffect = found != null && scan.isEffect(found) || CallKinds.isDurable(call);
+    Declared callee = scan.index().resolve(call.owner(), call.name(), call.descriptor());
+    boolean isEffect = callee != null && scan.isEffect(callee) || CallKinds.isDurable(call);
     if (isEffect) {
-      if (found != null && scan.isEffect(found) && !scan.effectsOfOthers().isWoven(found)) {
+      if (callee != null && scan.isEffect(callee) && !scan.effectVisibility().isWoven(callee)) {
         visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.UNWOVEN, line, true);
       }
       if (level != null) {
-        visit.report(Rule.ENVIRONMENT, call.shown() + Advice.AT_LEVEL + level, line, true);
+        visit.report(Rule.ENVIRONMENT, call.shown() + Advice.GUARDED_BY_LOG_LEVEL + level, line, true);
       }
       sinks.effect(call, line, each);
     }
-    Outcome called = isEffect ? null : callFunction(call, found, each);
-    if (called != null) {
-      markUnordered(called, List.of(), at);
-      return results.ofApplication(call, result, called.result());
+    Outcome functionOutcome = isEffect ? null : callFunction(call, callee, each);
+    if (functionOutcome != null) {
+      markUnordered(functionOutcome, List.of(), frame);
+      return results.ofApplication(call, result, functionOutcome.result());
     }
-    Nondeterminism random = apply(call, origins, at, line, each);
-    Outcome outcome = found == null || isEffect ? null : follow(call, opcode, found, line, each);
+    Nondeterminism callbackNondeterminism = scanCallbacks(call, origins, frame, line, each);
+    Outcome outcome = callee == null || isEffect ? null : follow(call, opcode, callee, line, each);
     if (outcome != null) {
-      markUnordered(outcome, origins, at);
+      markUnordered(outcome, origins, frame);
       return results.ofApplication(call, result, outcome.result());
     }
     if (!ClassIndex.isPlatform(call.owner())) {
       call.arguments().forEach(argument -> scan.functions().escapes(argument.lambda()));
     }
     if (DefaultZone.isSet(call) && !origins.isEmpty()) {
-      at.change(origins.getFirst(), known -> known.nondeterminism(null));
-      scan.fields().settle(origins.getFirst());
+      frame.change(origins.getFirst(), known -> known.nondeterminism(null));
+      scan.fields().markZoneSet(origins.getFirst());
     }
-    fill(call, origins, at, each);
-    markTainted(call, origins, at);
-    Value known = isEffect ? result : count(call, origins, results.ofPlatform(call, result), each);
-    return random == null
+    trackInsertion(call, origins, frame, each);
+    markTainted(call, origins, frame);
+    Value known = isEffect ? result : trackCounter(call, origins, results.ofPlatform(call, result), each);
+    return callbackNondeterminism == null
         ? known
-        : known.nondeterminism(Nondeterminism.join(known.nondeterminism(), random.warnOnly()));
+        : known.nondeterminism(Nondeterminism.join(known.nondeterminism(), callbackNondeterminism.warnOnly()));
   }
 
   private void exempt(Known.@Nullable Lambda lambda) {
@@ -178,72 +178,72 @@ final class CallScan {
   /** Analyzes a string concatenation, including its implicit {@code toString()} calls. */
   Value concatenate(MethodTypeDesc type, List<Value> values) {
     for (int i = 0; i < values.size(); i++) {
-      describe(ReturnedValues.typed(values.get(i), MethodScan.internal(type.parameterType(i))));
+      scanToString(ReturnedValues.typed(values.get(i), MethodScan.internal(type.parameterType(i))));
     }
     return results.concatenated(type, values);
   }
 
-  private void describe(Value value) {
+  private void scanToString(Value value) {
     if (scan.isApplication(value.type())) {
       MethodCall call =
           new MethodCall(value.type(), "toString", "()Ljava/lang/String;", value, List.of());
-      Declared found = scan.index().resolve(call.owner(), call.name(), call.descriptor());
-      if (found != null && scan.isApplication(ClassIndex.name(found.owner()))) {
-        scan.visit(next(found, found, null, true), List.of(value.outside()));
+      Declared callee = scan.index().resolve(call.owner(), call.name(), call.descriptor());
+      if (callee != null && scan.isApplication(ClassIndex.name(callee.owner()))) {
+        scan.visit(calleeVisit(callee, callee, null, true), List.of(value.outside()));
       }
     }
   }
 
-  private Visit next(
-      Declared found, Declared around, @Nullable Nondeterminism each, boolean isWarnOnly) {
+  private Visit calleeVisit(
+      Declared callee, Declared around, @Nullable Nondeterminism each, boolean isWarnOnly) {
     return new Visit(
         scan,
-        found,
+        callee,
         around,
         visit,
-        visit.quiet(),
-        Suppressions.forCallees(found, visit.allowed()),
+        visit.inInitializer(),
+        Suppressions.forCallees(callee, visit.allowed()),
         each,
         level,
         visit.isWarnOnly() || isWarnOnly);
   }
 
   private @Nullable Outcome follow(
-      MethodCall call, Opcode opcode, Declared found, int line, @Nullable Nondeterminism each) {
+      MethodCall call, Opcode opcode, Declared callee, int line, @Nullable Nondeterminism each) {
     if (call.name().equals("<init>") && scan.isApplication(call.owner())) {
       scan.instantiate(call.owner());
     }
-    String declaring = ClassIndex.name(found.owner());
-    List<Value> known = new ArrayList<>();
+    String declaring = ClassIndex.name(callee.owner());
+    List<Value> operands = new ArrayList<>();
     if (call.receiver() != null || call.name().equals("<init>")) {
-      known.add(call.receiver() == null ? Value.ANY : call.receiver().outside());
+      operands.add(call.receiver() == null ? Value.ANY : call.receiver().outside());
     }
-    call.arguments().forEach(argument -> known.add(argument.outside()));
+    call.arguments().forEach(argument -> operands.add(argument.outside()));
     if (!scan.isApplication(declaring)) {
-      return followPlatform(call, declaring, known, line, each);
+      return followPlatform(call, declaring, operands, line, each);
     }
     boolean isConstructor = call.name().equals("<init>");
     // An object created for one element is not shared between iterations.
-    Nondeterminism around = isConstructor ? null : each;
+    Nondeterminism enclosingIteration = isConstructor ? null : each;
     if (isConstructor) {
-      known.replaceAll(
+      operands.replaceAll(
           value ->
               value.nondeterminism() == null
                   ? value
                   : value.nondeterminism(value.nondeterminism().warnOnly()));
     }
     Outcome outcome =
-        scan.isOpen(found) ? scan.visit(next(found, found, around, false), known) : null;
+        scan.isScannable(callee) ? scan.visit(calleeVisit(callee, callee, enclosingIteration, false), operands) : null;
     boolean isVirtual = opcode == Opcode.INVOKEVIRTUAL || opcode == Opcode.INVOKEINTERFACE;
-    for (Declared other : isVirtual ? scan.overriding(call, found) : List.<Declared>of()) {
-      Outcome more = scan.visit(next(other, other, around, false), known);
+    for (Declared other : isVirtual ? scan.overriding(call, callee) : List.<Declared>of()) {
+      Outcome more = scan.visit(calleeVisit(other, other, enclosingIteration, false), operands);
       outcome =
           outcome == null
               ? more
               : new Outcome(
                   outcome.result().join(more.result()),
                   outcome.unorderedArguments(),
-                  outcome.left());
+                  outcome.unorderedCaptures());
     }
     return outcome == null ? Outcome.UNKNOWN : outcome;
   }
@@ -252,57 +252,57 @@ final class CallScan {
   private @Nullable Outcome followPlatform(
       MethodCall call,
       String declaring,
-      List<Value> known,
+      List<Value> operands,
       int line,
       @Nullable Nondeterminism each) {
-    boolean isText = OF_ALL_OBJECTS.contains(call.name());
-    if (!declaring.equals(call.owner()) && !isText) {
+    boolean isObjectMethod = OBJECT_METHODS.contains(call.name());
+    if (!declaring.equals(call.owner()) && !isObjectMethod) {
       // An application class may inherit the method from the JDK: new MyThread().start().
-      KnownCalls.Broken broken = scan.broken(declaring, call.name(), call.descriptor());
-      if (broken != null) {
-        visit.report(broken.rule(), call.shown(), line, broken.isWarnOnly());
+      KnownCalls.Violation violation = scan.violation(declaring, call.name(), call.descriptor());
+      if (violation != null) {
+        visit.report(violation.rule(), call.shown(), line, violation.isWarnOnly());
       }
     }
     Value receiver = call.receiver();
     if (receiver == null || !scan.isApplication(receiver.type()) || call.name().equals("<init>")) {
       return null;
     }
-    Declared own = scan.index().resolve(receiver.type(), call.name(), call.descriptor());
-    return own != null && scan.isApplication(ClassIndex.name(own.owner())) && scan.isOpen(own)
-        ? scan.visit(next(own, own, each, true), known)
+    Declared implementation = scan.index().resolve(receiver.type(), call.name(), call.descriptor());
+    return implementation != null && scan.isApplication(ClassIndex.name(implementation.owner())) && scan.isScannable(implementation)
+        ? scan.visit(calleeVisit(implementation, implementation, each, true), operands)
         : null;
   }
 
-  private void markUnordered(Outcome outcome, List<Integer> origins, Frame at) {
+  private void markUnordered(Outcome outcome, List<Integer> origins, Frame frame) {
     outcome
         .unorderedArguments()
         .forEach(
             (index, nondeterminism) -> {
               if (index < origins.size()) {
-                markUnordered(origins.get(index), nondeterminism.warnOnly(), at);
+                markUnordered(origins.get(index), nondeterminism.warnOnly(), frame);
               }
             });
     outcome
-        .left()
+        .unorderedCaptures()
         .forEach(
             (site, all) ->
                 all.forEach(
-                    (index, nondeterminism) -> markUnordered(site, index, nondeterminism, at)));
+                    (index, nondeterminism) -> markUnordered(site, index, nondeterminism, frame)));
   }
 
   /** Records that a lambda has filled a captured collection in a nondeterministic order. */
-  private void markUnordered(String site, int index, Nondeterminism nondeterminism, Frame at) {
-    List<Integer> from = captured.get(site);
+  private void markUnordered(String site, int index, Nondeterminism nondeterminism, Frame frame) {
+    List<Integer> from = captureOrigins.get(site);
     if (from == null) {
-      left.computeIfAbsent(site, any -> new HashMap<>()).put(index, nondeterminism);
+      unorderedCaptures.computeIfAbsent(site, any -> new HashMap<>()).put(index, nondeterminism);
     } else if (index < from.size()) {
-      markUnordered(from.get(index), nondeterminism.warnOnly(), at);
+      markUnordered(from.get(index), nondeterminism.warnOnly(), frame);
     }
   }
 
-  private void markUnordered(int origin, Nondeterminism nondeterminism, Frame at) {
+  private void markUnordered(int origin, Nondeterminism nondeterminism, Frame frame) {
     if (origin >= 0) {
-      at.change(
+      frame.change(
           origin,
           known ->
               known.nondeterminism(Nondeterminism.join(known.nondeterminism(), nondeterminism)));
@@ -318,50 +318,50 @@ final class CallScan {
    *
    * @return the nondeterminism of their results, or null
    */
-  private @Nullable Nondeterminism apply(
-      MethodCall call, List<Integer> origins, Frame at, int line, @Nullable Nondeterminism each) {
+  private @Nullable Nondeterminism scanCallbacks(
+      MethodCall call, List<Integer> origins, Frame frame, int line, @Nullable Nondeterminism each) {
     if (!ClassIndex.isPlatform(call.owner())) {
       return null;
     }
-    if (KEEPS.matcher(call.name()).matches()) {
+    if (STORING_METHODS.matcher(call.name()).matches()) {
       call.arguments().forEach(argument -> keep(argument.lambda()));
       return null;
     }
     Nondeterminism known = IterationOrder.nondeterminism(call.owner(), call.receiver());
     Nondeterminism nondeterminism = known == null ? null : known.from(visit.key() + ":" + line);
-    boolean isForOne = call.name().startsWith("compute") || call.name().equals("merge");
-    boolean isLast = call.name().startsWith("forEach");
-    Nondeterminism random = null;
+    boolean isForSingleKey = call.name().startsWith("compute") || call.name().equals("merge");
+    boolean isForEach = call.name().startsWith("forEach");
+    Nondeterminism callbackNondeterminism = null;
     for (Value argument : call.arguments()) {
       Known.Lambda lambda = argument.lambda();
       if (lambda != null && !scan.isExempt(lambda)) {
-        done.add(lambda.site());
-        String given = call.receiver() == null ? null : call.receiver().given();
+        scannedLambdas.add(lambda.site());
+        String given = call.receiver() == null ? null : call.receiver().injectedType();
         Nondeterminism inner = call.receiver() == null ? null : call.receiver().inner();
         Outcome outcome =
             run(
                 lambda,
                 line,
-                nondeterminism == null || isForOne ? each : nondeterminism.as(Degree.CHOICE),
+                nondeterminism == null || isForSingleKey ? each : nondeterminism.as(Degree.CHOICE),
                 given,
                 inner,
-                at);
-        if (isForOne && !origins.isEmpty()) {
-          contain(origins.getFirst(), Nested.put(outcome.result()), at);
+                frame);
+        if (isForSingleKey && !origins.isEmpty()) {
+          markNested(origins.getFirst(), Nested.gainedFrom(outcome.result()), frame);
         }
         outcome
             .unorderedArguments()
-            .forEach((index, lastly) -> markUnordered(lambda.site(), index, lastly, at));
-        markUnordered(new Outcome(Value.ANY, Map.of(), outcome.left()), List.of(), at);
-        random =
-            outcome.result().isChosen()
-                ? Nondeterminism.join(random, outcome.result().nondeterminism())
-                : random;
-      } else if (isLast && nondeterminism != null) {
+            .forEach((index, captureOrder) -> markUnordered(lambda.site(), index, captureOrder, frame));
+        markUnordered(new Outcome(Value.ANY, Map.of(), outcome.unorderedCaptures()), List.of(), frame);
+        callbackNondeterminism =
+            outcome.result().isOrderDependent()
+                ? Nondeterminism.join(callbackNondeterminism, outcome.result().nondeterminism())
+                : callbackNondeterminism;
+      } else if (isForEach && nondeterminism != null) {
         visit.report(nondeterminism, call.shown() + " on " + nondeterminism.source(), line);
       }
     }
-    return random;
+    return callbackNondeterminism;
   }
 
   /**
@@ -370,9 +370,9 @@ final class CallScan {
    * @return null for any other call, or if the target is unknown
    */
   private @Nullable Outcome callFunction(
-      MethodCall call, @Nullable Declared found, @Nullable Nondeterminism each) {
+      MethodCall call, @Nullable Declared callee, @Nullable Nondeterminism each) {
     Value receiver = call.receiver();
-    if (receiver == null || found == null || !found.method().flags().has(AccessFlag.ABSTRACT)) {
+    if (receiver == null || callee == null || !callee.method().flags().has(AccessFlag.ABSTRACT)) {
       return null;
     }
     Known.Lambda lambda = receiver.lambda();
@@ -384,7 +384,7 @@ final class CallScan {
       return null;
     }
     Outcome outcome = scan.functions().call(lambda, call.arguments(), visit, each);
-    Map<String, Map<Integer, Nondeterminism>> all = new HashMap<>(outcome.left());
+    Map<String, Map<Integer, Nondeterminism>> all = new HashMap<>(outcome.unorderedCaptures());
     all.put(lambda.site(), outcome.unorderedArguments());
     return new Outcome(outcome.result(), Map.of(), all);
   }
@@ -399,7 +399,7 @@ final class CallScan {
   /** Analyzes the body of a lambda for which no call was found. */
   void body(Known.Lambda lambda, int line) {
     if (!scan.isExempt(lambda)
-        && !done.contains(lambda.site())
+        && !scannedLambdas.contains(lambda.site())
         && scan.functions().mayBeCalled(lambda)) {
       run(lambda, line, visit.each(), null, null, new Frame());
     }
@@ -418,13 +418,13 @@ final class CallScan {
       @Nullable Nondeterminism each,
       @Nullable String given,
       @Nullable Nondeterminism inner,
-      Frame at) {
+      Frame frame) {
     boolean isBranch =
         lambda.function().equals("io/raftoral/workflow/BranchTask")
-            || branches && BRANCHES.contains(lambda.function());
-    List<Value> known = new ArrayList<>();
+            || startsBranches && BRANCHES.contains(lambda.function());
+    List<Value> operands = new ArrayList<>();
     for (Value value : lambda.captured()) {
-      known.add(isBranch ? value.shared() : value);
+      operands.add(isBranch ? value.shared() : value);
     }
     String element = each == null ? "" : UnorderedLoops.ELEMENT;
     for (String type : lambda.parameters()) {
@@ -432,81 +432,81 @@ final class CallScan {
           ReturnedValues.typed(type.length() > 1 && !type.startsWith("[") ? "L" + type + ";" : type)
               .at(element);
       parameter = type.startsWith("java/util/") ? Nested.taken(parameter, inner) : parameter;
-      known.add(given == null ? parameter : scan.services().cast(parameter.given(given)));
+      operands.add(given == null ? parameter : scan.services().cast(parameter.injectedType(given)));
     }
-    return perform(lambda, known, line, each, at);
+    return perform(lambda, operands, line, each, frame);
   }
 
   /**
    * Analyzes a lambda's body or a method reference's target.
    *
-   * @param known the captured values, followed by the arguments
+   * @param operands the captured values, followed by the arguments
    */
   Outcome perform(
-      Known.Lambda lambda, List<Value> known, int line, @Nullable Nondeterminism each, Frame at) {
+      Known.Lambda lambda, List<Value> operands, int line, @Nullable Nondeterminism each, Frame frame) {
     DirectMethodHandleDesc target = lambda.target();
     String owner = MethodScan.internal(target.owner());
     if (target.methodName().startsWith("lambda$")) {
-      Declared found = scan.index().resolve(owner, target.methodName(), target.lookupDescriptor());
-      return found == null
+      Declared callee = scan.index().resolve(owner, target.methodName(), target.lookupDescriptor());
+      return callee == null
           ? Outcome.UNKNOWN
-          : scan.visit(next(found, visit.around(), each, false), known);
+          : scan.visit(calleeVisit(callee, visit.around(), each, false), operands);
     }
     boolean isStatic =
         switch (target.kind()) {
           case STATIC, INTERFACE_STATIC, CONSTRUCTOR -> true;
           default -> false;
         };
-    Value receiver = isStatic ? null : known.isEmpty() ? Value.ANY : known.removeFirst();
+    Value receiver = isStatic ? null : operands.isEmpty() ? Value.ANY : operands.removeFirst();
     boolean isInterface = target.isOwnerInterface();
     Opcode opcode =
         isStatic
             ? Opcode.INVOKESTATIC
             : isInterface ? Opcode.INVOKEINTERFACE : Opcode.INVOKEVIRTUAL;
     MethodCall call =
-        new MethodCall(owner, target.methodName(), target.lookupDescriptor(), receiver, known);
-    List<Integer> origins = new ArrayList<>(captured.getOrDefault(lambda.site(), List.of()));
-    while (origins.size() <= known.size()) {
+        new MethodCall(owner, target.methodName(), target.lookupDescriptor(), receiver, operands);
+    List<Integer> origins = new ArrayList<>(captureOrigins.getOrDefault(lambda.site(), List.of()));
+    while (origins.size() <= operands.size()) {
       origins.add(-1);
     }
     isReference = true;
-    Value result = invoke(call, opcode, origins, at, line, each);
+    Value result = invoke(call, opcode, origins, frame, line, each);
     isReference = false;
     return Outcome.of(result);
   }
 
   /** Taints an object that a static initializer mutates depending on a rule violation. */
-  private void markTainted(MethodCall call, List<Integer> origins, Frame at) {
+  private void markTainted(MethodCall call, List<Integer> origins, Frame frame) {
     Value receiver = call.receiver();
-    if (!visit.quiet()
+    if (!visit.inInitializer()
         || receiver == null
         || !CallRules.isChange(call) && !call.name().startsWith("load")) {
       return;
     }
-    Finding taint = condition;
+    Finding taint = conditionTaint;
     for (Value argument : call.arguments()) {
       taint = Finding.join(taint, argument.taint());
     }
-    Finding found = taint;
-    if (found != null && !origins.isEmpty()) {
+    Finding combinedTaint = taint;
+    if (combinedTaint != null && !origins.isEmpty()) {
       if (origins.getFirst() >= 0) {
-        at.change(
+        frame.change(
             origins.getFirst(),
-            known -> known.tainted(Finding.join(known.taint(), found.warnOnly())));
+            known -> known.tainted(Finding.join(known.taint(), combinedTaint.warnOnly())));
       } else if (receiver.place().startsWith("f")) {
-        scan.fields().markTainted(receiver.place().substring(1), found.warnOnly());
+        scan.fields().markTainted(receiver.place().substring(1), combinedTaint.warnOnly());
       }
     }
   }
 
   /** Sets the taint of the condition that guards the current code. */
-  void under(@Nullable Finding taint) {
-    condition = taint;
+  void setConditionTaint(@Nullable Finding taint) {
+    conditionTaint = taint;
   }
 
   /** Sets the log level check that guards the current code; null clears it. */
-  void atLevel(@Nullable String question) {
-    level = question == null ? visit.level() : question;
+  void atLevel(@Nullable String levelCheck) {
+    level = levelCheck == null ? visit.level() : levelCheck;
   }
 
   @Nullable String level() {
@@ -517,8 +517,8 @@ final class CallScan {
    * Tracks an insertion into a collection or string builder, whose order or value may be
    * nondeterministic.
    */
-  private void fill(
-      MethodCall call, List<Integer> origins, Frame at, @Nullable Nondeterminism each) {
+  private void trackInsertion(
+      MethodCall call, List<Integer> origins, Frame frame, @Nullable Nondeterminism each) {
     Value receiver = call.receiver();
     boolean isSort = call.name().equals("sort");
     if (isSort && call.last().known() == Known.Ties.TIES) {
@@ -526,19 +526,19 @@ final class CallScan {
     }
     if (isSort && !origins.isEmpty()) {
       int origin = origins.getFirst();
-      if (origin >= 0 && !at.local(origin).isChosen()) {
-        at.change(origin, known -> known.ordered(true));
+      if (origin >= 0 && !frame.local(origin).isOrderDependent()) {
+        frame.change(origin, value -> value.ordered(true));
       }
       return;
     }
-    if (receiver == null || origins.isEmpty() || !CallRules.isGrowth(call)) {
+    if (receiver == null || origins.isEmpty() || !CallRules.isInsertion(call)) {
       return;
     }
     int origin = origins.getFirst();
     boolean isText = CallRules.isText(call);
     boolean isOfObject = call.descriptor().contains("Ljava/lang/Object;");
     boolean isSorted = IterationOrder.isSorted(receiver, call.owner());
-    boolean isByTies = receiver.known() == Known.Ties.TIES;
+    boolean comparatorHasTies = receiver.known() == Known.Ties.TIES;
     Nondeterminism nondeterminism = null;
     Nondeterminism inside = null;
     Identity contents = Identity.NONE;
@@ -550,23 +550,23 @@ final class CallScan {
                   : scan.identity(argument));
       inside =
           Nondeterminism.join(
-              inside, call.name().endsWith("All") ? argument.inner() : Nested.put(argument));
-      Nondeterminism given =
+              inside, call.name().endsWith("All") ? argument.inner() : Nested.gainedFrom(argument));
+      Nondeterminism argumentOrder =
           isText && isOfObject ? results.text(argument) : argument.nondeterminism();
-      if (given != null
-          && (given.degree() == Degree.CHOICE || !isSorted && call.name().endsWith("All"))) {
-        Nondeterminism put =
-            isText ? given.as(Degree.CHOICE) : IterationOrder.atLeast(given, Degree.SEQUENCE);
-        nondeterminism = Nondeterminism.join(nondeterminism, isByTies ? put.warnOnly() : put);
+      if (argumentOrder != null
+          && (argumentOrder.degree() == Degree.CHOICE || !isSorted && call.name().endsWith("All"))) {
+        Nondeterminism resultingOrder =
+            isText ? argumentOrder.as(Degree.CHOICE) : IterationOrder.atLeast(argumentOrder, Degree.SEQUENCE);
+        nondeterminism = Nondeterminism.join(nondeterminism, comparatorHasTies ? resultingOrder.warnOnly() : resultingOrder);
       }
     }
-    int around = Frame.around(origin);
+    int outerOrigin = Frame.collectionOrigin(origin);
     boolean isOutside =
-        around >= 0
-            ? loops.isOutside(around, receiver.at(""))
+        outerOrigin >= 0
+            ? loops.isOutside(outerOrigin, receiver.at(""))
             : origin >= 0 ? loops.isOutside(origin, receiver) : receiver.place().startsWith("f");
     boolean isInSequence = CallRules.isInSequence(receiver, call);
-    if (each != null && isOutside && isByTies) {
+    if (each != null && isOutside && comparatorHasTies) {
       nondeterminism = Nondeterminism.join(nondeterminism, each.as(Degree.SEQUENCE).warnOnly());
     } else if (each != null && isOutside && !isSorted && isInSequence) {
       nondeterminism =
@@ -576,13 +576,13 @@ final class CallScan {
     }
     if (!isText && !contents.equals(Identity.NONE)) {
       Identity all = contents;
-      at.change(origin, known -> known.with(known.identity().join(all)));
-      scan.fields().change(origin, known -> known.with(known.identity().join(all)));
+      frame.change(origin, value -> value.with(value.identity().join(all)));
+      scan.fields().change(origin, value -> value.with(value.identity().join(all)));
     }
-    contain(origin, isText ? null : inside, at);
-    contain(around, nondeterminism, at);
+    markNested(origin, isText ? null : inside, frame);
+    markNested(outerOrigin, nondeterminism, frame);
     if (nondeterminism != null) {
-      markUnordered(origin, nondeterminism, at);
+      markUnordered(origin, nondeterminism, frame);
       if (origin < 0 && receiver.place().startsWith("f")) {
         scan.fields().markUnordered(receiver.place().substring(1), nondeterminism);
       }
@@ -590,14 +590,14 @@ final class CallScan {
   }
 
   /** Tracks counter values, which reveal the iteration order. */
-  private Value count(
+  private Value trackCounter(
       MethodCall call, List<Integer> origins, Value result, @Nullable Nondeterminism each) {
     Value receiver = call.receiver();
     int origin = origins.isEmpty() ? -1 : origins.getFirst();
     if (each == null || receiver == null) {
       return result;
     }
-    return !isOlder(origin, receiver)
+    return !predatesIteration(origin, receiver)
         ? result
         : CallRules.isCount(call)
             ? UnorderedLoops.counted(result)
@@ -608,16 +608,16 @@ final class CallScan {
    * Whether an object existed before the current iteration. In a lambda, this holds for the values
    * passed in.
    */
-  boolean isOlder(int origin, Value object) {
+  boolean predatesIteration(int origin, Value object) {
     return origin != -1
         && loops.isOutside(origin, object)
         && (loops.isInside() || origin < 0 || parameters.containsKey(origin));
   }
 
   /** Records that a collection now contains a nondeterministic collection. */
-  private void contain(int origin, @Nullable Nondeterminism inside, Frame at) {
+  private void markNested(int origin, @Nullable Nondeterminism inside, Frame frame) {
     if (inside != null) {
-      at.change(origin, known -> known.containing(inside.warnOnly()));
+      frame.change(origin, known -> known.containing(inside.warnOnly()));
       scan.fields().change(origin, known -> known.containing(inside.warnOnly()));
     }
   }

@@ -32,11 +32,12 @@ import org.jspecify.annotations.Nullable;
  * Traces one call for {@link StateTrace}. It enters application code, and models the workflow API
  * and the JDK's collections.
  *
+ * @param caller the trace of the calling method
  * @param operands the receiver, unless the call is static, and the arguments
  */
 record CallTrace(
     StateTrace trace,
-    MethodTrace at,
+    MethodTrace caller,
     Opcode opcode,
     String owner,
     String name,
@@ -67,18 +68,18 @@ record CallTrace(
             isVirtual() && trace.isWorkflow(owner) ? trace.workflow : owner, name, descriptor);
     if (declared != null && Annotated.has(declared.method(), "SideEffect")) {
       trace.firstStep.traceEffect(Aliases.union(arguments()), () -> callSideEffect(declared));
-      return at.newObject();
+      return caller.newObject();
     }
     List<Aliases> results = new ArrayList<>();
     if (declared != null && declared.method().flags().has(AccessFlag.ABSTRACT)) {
       for (Aliases.Closure closure : receiver().only(Aliases.Closure.class)) {
         if (trace.index.isSubtype(closure.type(), owner)) {
-          results.add(call(closure, arguments(), at));
+          results.add(call(closure, arguments(), caller));
         }
       }
     }
     for (Declared each : implementations(declared)) {
-      results.add(trace.visit(each, operands, at.context(), at.frame()));
+      results.add(trace.visit(each, operands, caller.context(), caller.frame()));
     }
     Aliases result =
         results.isEmpty()
@@ -86,21 +87,21 @@ record CallTrace(
             : Aliases.union(results);
     if (name.equals("<init>")) {
       trace.instantiated.add(owner);
-      Aliases given = Aliases.union(arguments());
+      Aliases argumentAliases = Aliases.union(arguments());
       Aliases wrapped =
-          given.map(
+          argumentAliases.map(
               alias ->
                   alias instanceof Aliases.Part part && trace.storedObjects.contains(part)
                       ? new Aliases.Wrapper(part)
                       : null);
-      at.frame().addToSame(receiver(), given.copy().or(results.isEmpty() ? Aliases.NONE : wrapped));
+      caller.frame().addToSame(receiver(), argumentAliases.copy().or(results.isEmpty() ? Aliases.NONE : wrapped));
     }
     return result;
   }
 
   private void callSideEffect(Declared declared) {
-    at.emit(Kind.EFFECT, Target.NONE, shown());
-    MethodTrace body = at.in(at.context().as(Role.BODY));
+    caller.emit(Kind.EFFECT, Target.NONE, shown());
+    MethodTrace body = caller.in(caller.context().as(Role.BODY));
     use(body, Aliases.union(arguments()));
     for (int i = 0; i < arguments().size(); i++) {
       body.shareIfCollection(
@@ -143,12 +144,12 @@ record CallTrace(
     String type = ClassIndex.name(method.owner());
     return method.method().code().isPresent()
         && (trace.isEntryClass(type)
-            || at.context().role() != Role.BODY && trace.isApplication(type));
+            || caller.context().role() != Role.BODY && trace.isApplication(type));
   }
 
-  /** Returns null for a call that behaves like any library call. */
+  /** Traces a call of the workflow API, and returns its result. Returns null for a call that behaves like any library call. */
   private @Nullable Aliases callApi(String type) {
-    Context context = at.context();
+    Context context = caller.context();
     switch (type.equals("Workflow") || type.equals("WorkflowContext") ? name : type + "." + name) {
       case "replicated" -> {
         List<Aliases.Literal> names = arguments().getFirst().only(Aliases.Literal.class);
@@ -156,29 +157,29 @@ record CallTrace(
             names.size() == 1
                 ? new Target(Storage.VARIABLE, names.getFirst().text())
                 : Target.UNNAMED;
-        at.emit(Kind.DECLARE, target, shown());
-        at.store(target, operands.getLast());
+        caller.emit(Kind.DECLARE, target, shown());
+        caller.store(target, operands.getLast());
         return Aliases.of(new Aliases.Handle(target));
       }
       case "ReplicatedVar.get" -> {
-        return valueOfVariables().or(Aliases.union(variables().stream().map(at::read).toList()));
+        return valueOfVariables().or(Aliases.union(variables().stream().map(caller::read).toList()));
       }
-      case "ReplicatedVar.set" -> variables().forEach(each -> at.assign(each, operands.getLast()));
+      case "ReplicatedVar.set" -> variables().forEach(each -> caller.assign(each, operands.getLast()));
       case "ReplicatedVar.update" -> {
         callFunctions(context, valueOfVariables());
-        variables().forEach(each -> at.emit(Kind.REASSIGN, each, shown()));
+        variables().forEach(each -> caller.emit(Kind.REASSIGN, each, shown()));
         return valueOfVariables();
       }
       case "onSignal", "onUpdate" -> {
         trace.hasHandlers = true;
         List<Aliases.Literal> names = arguments().getFirst().only(Aliases.Literal.class);
-        at.emit(Kind.REGISTER, Target.NONE, names.size() == 1 ? names.getFirst().text() : "");
+        caller.emit(Kind.REGISTER, Target.NONE, names.size() == 1 ? names.getFirst().text() : "");
         callFunctions(
-            new Context(name.equals("onSignal") ? Role.SIGNAL : Role.UPDATE, at.site(), false),
-            at.newObject());
+            new Context(name.equals("onSignal") ? Role.SIGNAL : Role.UPDATE, caller.site(), false),
+            caller.newObject());
       }
       case "all", "any", "race" -> {
-        at.emit(Kind.FORK, Target.NONE, shown());
+        caller.emit(Kind.FORK, Target.NONE, shown());
         int start = trace.events.size();
         callFunctions(context, arguments().getFirst().elements());
         if (context.role() != Role.BRANCH) {
@@ -186,33 +187,33 @@ record CallTrace(
         }
       }
       case "await" -> {
-        at.emit(Kind.WAIT, Target.NONE, shown());
+        caller.emit(Kind.WAIT, Target.NONE, shown());
         callFunctions(new Context(context.role(), context.entry(), true), Aliases.NONE);
       }
       case "sleep", "sleepUntil", "receive", "ChildWorkflow.result", "Completion.await" ->
-          at.emit(Kind.WAIT, Target.NONE, shown());
+          caller.emit(Kind.WAIT, Target.NONE, shown());
       case "Effect.call", "startChild" -> {
         trace.firstStep.use(Aliases.union(arguments()));
-        at.emit(Kind.EFFECT, Target.NONE, shown());
+        caller.emit(Kind.EFFECT, Target.NONE, shown());
       }
       case "compute" -> {
-        at.emit(Kind.COMPUTE, Target.NONE, shown());
+        caller.emit(Kind.COMPUTE, Target.NONE, shown());
         callFunctions(context.as(Role.BODY), Aliases.NONE);
       }
       case "sideEffect", "Effect.withVerify", "Effect.withNoOp" ->
           callFunctions(context.as(Role.BODY), Aliases.NONE);
-      case "continueAsNew" -> at.emit(Kind.CONTINUE_AS_NEW, Target.NONE, shown());
-      case "handlersFinished" -> at.emit(Kind.HANDLERS_FINISHED, Target.NONE, shown());
+      case "continueAsNew" -> caller.emit(Kind.CONTINUE_AS_NEW, Target.NONE, shown());
+      case "handlersFinished" -> caller.emit(Kind.HANDLERS_FINISHED, Target.NONE, shown());
       default -> {
         if (name.equals("signal") || name.equals("cancel")) {
           // A method reference only names the other workflow's handler.
-          at.emit(Kind.EFFECT, Target.NONE, shown());
+          caller.emit(Kind.EFFECT, Target.NONE, shown());
           return Aliases.NONE;
         }
         return null;
       }
     }
-    return at.newObject();
+    return caller.newObject();
   }
 
   private List<Target> variables() {
@@ -230,8 +231,8 @@ record CallTrace(
     traceThreads();
     trace.firstStep.onLibraryCall(owner, name);
     Aliases receiver = receiver();
-    Aliases given = Aliases.union(arguments());
-    Aliases computed = callFunctions(at.context(), receiver.elements());
+    Aliases argumentAliases = Aliases.union(arguments());
+    Aliases computed = callFunctions(caller.context(), receiver.elements());
     if (STATIC_MUTATORS.matcher(owner + "." + name).matches()) {
       mutate(operands.getFirst());
     } else if (MUTATORS.matcher(name).matches()
@@ -240,49 +241,49 @@ record CallTrace(
       if (name.matches("put|set")
           && !arguments().isEmpty()
           && Collections.disjoint(receiver.elements().all(), operands.getLast().all())) {
-        at.checkStaleElement(receiver, operands.getLast());
+        caller.checkStaleElement(receiver, operands.getLast());
       }
       mutate(receiver);
     }
     if (name.startsWith("requireNonNull")) {
-      return given;
+      return argumentAliases;
     }
     if (owner.matches("java/util/(List|Set|Map)")
         && opcode == Opcode.INVOKESTATIC
-        && given.parts().all().isEmpty()) {
-      return given.copy();
+        && argumentAliases.parts().all().isEmpty()) {
+      return argumentAliases.copy();
     }
     if (opcode == Opcode.INVOKESTATIC) {
-      return at.newObject().or(owner.startsWith("java/util/") ? given.copy() : Aliases.NONE);
+      return caller.newObject().or(owner.startsWith("java/util/") ? argumentAliases.copy() : Aliases.NONE);
     }
     if (name.matches("map|flatMap|mapToObj")) {
       return computed.copy();
     }
     if (COPIES.matcher(name).matches()) {
-      return at.newObject().or(receiver.copy());
+      return caller.newObject().or(receiver.copy());
     }
     // Anything but an element is taken for a view, such as an iterator or a key set.
     Aliases result = descriptor.endsWith(")Ljava/lang/Object;") ? receiver.elements() : receiver;
-    return result.parts().all().isEmpty() ? result.or(at.newObject()) : result;
+    return result.parts().all().isEmpty() ? result.or(caller.newObject()) : result;
   }
 
   private void mutate(Aliases object) {
     List<Aliases.Handle> collections = object.only(Aliases.Handle.class);
-    collections.forEach(each -> at.emit(Kind.REASSIGN, each.target(), shown()));
+    collections.forEach(each -> caller.emit(Kind.REASSIGN, each.target(), shown()));
     if (collections.isEmpty()) {
-      at.mutate(object, shown());
+      caller.mutate(object, shown());
     }
   }
 
   private void traceThreads() {
     if (owner.startsWith("java/util/concurrent/locks/")) {
-      at.frame().locks +=
+      caller.frame().locks +=
           name.matches("lock|lockInterruptibly|tryLock") ? 1 : name.equals("unlock") ? -1 : 0;
     }
-    KnownCalls.Broken broken =
-        at.context().isWorkflowCode() ? KnownCalls.SHIPPED.broken(owner, name, descriptor) : null;
-    if (broken != null && (broken.rule() == Rule.THREAD || broken.rule() == Rule.WAIT)) {
-      at.emit(Kind.THREAD, Target.NONE, shown());
+    KnownCalls.Violation violation =
+        caller.context().isWorkflowCode() ? KnownCalls.SHIPPED.violation(owner, name, descriptor) : null;
+    if (violation != null && (violation.rule() == Rule.THREAD || violation.rule() == Rule.WAIT)) {
+      caller.emit(Kind.THREAD, Target.NONE, shown());
     }
   }
 
@@ -304,11 +305,11 @@ record CallTrace(
     Aliases results = Aliases.NONE;
     List<Aliases> parameters = List.of(parameter, parameter);
     for (Aliases.Closure closure : functions.only(Aliases.Closure.class)) {
-      MethodTrace place = at.in(contextOf(closure.type(), context));
+      MethodTrace callSite = caller.in(contextOf(closure.type(), context));
       if (context.role() == Role.BODY) {
-        use(place, Aliases.union(closure.captured()));
+        use(callSite, Aliases.union(closure.captured()));
       }
-      results = results.or(call(closure, parameters, place));
+      results = results.or(call(closure, parameters, callSite));
     }
     for (Aliases.Instance instance : functions.only(Aliases.Instance.class)) {
       ClassModel model =
@@ -323,15 +324,15 @@ record CallTrace(
   private void callFunctionObject(ClassModel model, Context context, Aliases parameter) {
     for (ClassEntry type : model.interfaces()) {
       if (!trace.isApplication(type.asInternalName())) {
-        MethodTrace place = at.in(contextOf(type.asInternalName(), context));
+        MethodTrace callSite = caller.in(contextOf(type.asInternalName(), context));
         for (MethodModel method : model.methods()) {
           if (method.flags().has(AccessFlag.PUBLIC)
               && !method.methodName().equalsString("<init>")) {
             trace.visit(
                 new Declared(model, method),
                 List.of(Aliases.NONE, parameter),
-                place.context(),
-                place.frame());
+                callSite.context(),
+                callSite.frame());
           }
         }
       }
@@ -346,7 +347,7 @@ record CallTrace(
     return context.as(BRANCH_TYPES.contains(functionType) ? Role.BRANCH : Role.MAIN);
   }
 
-  private Aliases call(Aliases.Closure closure, List<Aliases> parameters, MethodTrace place) {
+  private Aliases call(Aliases.Closure closure, List<Aliases> parameters, MethodTrace callSite) {
     DirectMethodHandleDesc method = closure.method();
     List<Aliases> all = new ArrayList<>(closure.captured());
     all.addAll(parameters);
@@ -366,14 +367,14 @@ record CallTrace(
     Aliases result =
         new CallTrace(
                 trace,
-                place,
+                callSite,
                 kind,
                 MethodScan.internal(method.owner()),
                 method.methodName(),
                 method.lookupDescriptor(),
                 all)
             .run();
-    return constructs ? place.newObject() : result;
+    return constructs ? callSite.newObject() : result;
   }
 
   /** Records that the body of a side effect receives these objects. */

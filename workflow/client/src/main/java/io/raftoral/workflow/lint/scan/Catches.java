@@ -24,7 +24,7 @@ final class Catches {
   private final ClassIndex index;
 
   /** The methods that call side effects, directly or indirectly. */
-  private final Set<String> leading = new HashSet<>();
+  private final Set<String> effectCallers = new HashSet<>();
 
   private final Set<Misuse> found = new LinkedHashSet<>();
 
@@ -42,42 +42,42 @@ final class Catches {
    *
    * @param caught the exceptions that are caught there
    */
-  void passed(Visit visit, MethodCall call, int line, List<String> caught) {
-    Declared called = index.resolve(call.owner(), call.name(), call.descriptor());
-    if (called != null && (scan.isEffect(called) || leading.contains(Scan.key(called)))) {
-      leading.add(visit.key());
-      caught.forEach(exception -> judge(visit.in(), exception, line, called));
+  void afterCall(Visit visit, MethodCall call, int line, List<String> caught) {
+    Declared callee = index.resolve(call.owner(), call.name(), call.descriptor());
+    if (callee != null && (scan.isEffect(callee) || effectCallers.contains(Scan.key(callee)))) {
+      effectCallers.add(visit.key());
+      caught.forEach(exception -> checkCaughtType(visit.in(), exception, line, callee));
     }
   }
 
-  private void judge(Declared in, String exception, int line, Declared called) {
+  private void checkCaughtType(Declared in, String exception, int line, Declared callee) {
     ClassModel model = ClassIndex.isPlatform(exception) ? null : index.find(exception);
-    boolean ours = exception.matches("io/raftoral/workflow/[A-Za-z]+");
-    if (model == null || ours || model.flags().has(AccessFlag.ABSTRACT)) {
+    boolean isRaftoralException = exception.matches("io/raftoral/workflow/[A-Za-z]+");
+    if (model == null || isRaftoralException || model.flags().has(AccessFlag.ABSTRACT)) {
       return;
     }
     for (ClassModel each : index.lineage(model)) {
       for (FieldModel field : each.fields()) {
-        boolean kept =
+        boolean isHarmless =
             field.flags().has(AccessFlag.STATIC)
                 || field.flags().has(AccessFlag.TRANSIENT)
                 || field.flags().has(AccessFlag.SYNTHETIC)
                 || isValue(field.fieldType().stringValue(), 0);
-        if (!kept && !Suppressions.allows(index, in, Rule.SUPPRESSION)) {
+        if (!isHarmless && !Suppressions.allows(index, in, Rule.SUPPRESSION)) {
           String simple = simple(exception);
           found.add(
               new Misuse(
                   ClassIndex.name(in.owner()),
                   line,
-                  called.method().methodName().stringValue(),
+                  callee.method().methodName().stringValue(),
                   "catch ("
                       + simple
                       + ") around "
-                      + called.method().methodName()
+                      + callee.method().methodName()
                       + "(…) in "
                       + simple(ClassIndex.name(in.owner()))
                       + "."
-                      + Suppressions.around(in.method())
+                      + Suppressions.sourceMethodName(in.method())
                       + ": side effect exceptions are rebuilt from the journal, which cannot store field "
                       + field.fieldName()
                       + " of "

@@ -27,7 +27,7 @@ import org.slf4j.Logger;
 public final class CodeAnalysis {
   private static final Logger LOG = QueuedLog.of(CodeAnalysis.class);
 
-  private static final ClassValue<CodeAnalysis> KNOWN =
+  private static final ClassValue<CodeAnalysis> CACHE =
       new ClassValue<>() {
         @Override
         protected CodeAnalysis computeValue(Class<?> code) {
@@ -82,7 +82,7 @@ public final class CodeAnalysis {
   /** Analyzes a registered type. Reads its class files on the first call. */
   public static CodeAnalysis of(WorkflowType<?, ?> type) {
     Object code = type.code();
-    return KNOWN.get(
+    return CACHE.get(
         code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 

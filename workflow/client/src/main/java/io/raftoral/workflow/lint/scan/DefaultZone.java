@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  * matters only when they format or parse a time.
  */
 final class DefaultZone {
-  private static final Set<String> USES =
+  private static final Set<String> ZONE_DEPENDENT_METHODS =
       Set.of("format", "parse", "formatToCharacterIterator", "parseObject", "getTimeZone");
 
   private DefaultZone() {}
 
   /** Returns the nondeterminism of a new format, or null if the call creates none. */
-  static @Nullable Nondeterminism made(MethodCall call) {
+  static @Nullable Nondeterminism ofNewFormat(MethodCall call) {
     boolean isFormat =
         call.isOf("java/text/SimpleDateFormat", "<init>")
             || call.owner().equals("java/text/DateFormat")
@@ -33,8 +33,8 @@ final class DefaultZone {
   }
 
   /** Returns the nondeterminism of a result that is computed with a format, or null. */
-  static @Nullable Nondeterminism used(MethodCall call, Nondeterminism format) {
-    return USES.contains(call.name()) ? format.as(Degree.CHOICE) : null;
+  static @Nullable Nondeterminism ofResult(MethodCall call, Nondeterminism format) {
+    return ZONE_DEPENDENT_METHODS.contains(call.name()) ? format.as(Degree.CHOICE) : null;
   }
 
   /** Whether a format is given a zone. */
@@ -43,7 +43,7 @@ final class DefaultZone {
   }
 
   /** Whether the nondeterminism comes from the time zone, as opposed to iteration order. */
-  static boolean is(@Nullable Nondeterminism nondeterminism) {
+  static boolean isCauseOf(@Nullable Nondeterminism nondeterminism) {
     return nondeterminism != null && nondeterminism.rule() == Rule.ENVIRONMENT;
   }
 }

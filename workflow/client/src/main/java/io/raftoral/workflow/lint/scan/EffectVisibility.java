@@ -20,16 +20,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects two misuses of {@code @SideEffect}. In a class that is not woven, the method runs on
+ * Detects two misuses of {@code @SideEffect}. In a class that is not woven (whose bytecode Raftoral does not rewrite), the method runs on
  * every node. In a woven class, its assignments to plain fields are visible only on the node that
  * executes it.
  */
 final class EffectVisibility {
   private final ClassIndex index;
   private final String workflow;
-  private @Nullable Set<String> woven;
+  private @Nullable Set<String> wovenClasses;
 
-  private @Nullable Map<String, Assigned> assigned;
+  private @Nullable Map<String, AssignedField> assignedFields;
 
   /**
    * A field that side effects assign.
@@ -37,7 +37,7 @@ final class EffectVisibility {
    * @param effect the name of one such side effect
    * @param in the assigning methods, which workflow code may also call
    */
-  private record Assigned(String effect, Set<String> in) {}
+  private record AssignedField(String effect, Set<String> in) {}
 
   /**
    * Creates the check for one workflow.
@@ -54,10 +54,10 @@ final class EffectVisibility {
     if (WeavingGroup.isWoven(effect.owner())) {
       return true;
     }
-    if (woven == null) {
-      woven = workflow.isEmpty() ? Set.of() : WeavingGroup.of(index, workflow);
+    if (wovenClasses == null) {
+      wovenClasses = workflow.isEmpty() ? Set.of() : WeavingGroup.of(index, workflow);
     }
-    return woven.contains(ClassIndex.name(effect.owner()));
+    return wovenClasses.contains(ClassIndex.name(effect.owner()));
   }
 
   /**
@@ -66,8 +66,8 @@ final class EffectVisibility {
    */
   @Nullable String assigns(FieldModel field, Declared reader) {
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
-    if (assigned == null) {
-      assigned = new HashMap<>();
+    if (assignedFields == null) {
+      assignedFields = new HashMap<>();
       for (ClassModel each : model == null ? List.<ClassModel>of() : index.lineage(model)) {
         for (MethodModel method : each.methods()) {
           if (Annotated.has(method, "SideEffect")) {
@@ -76,8 +76,8 @@ final class EffectVisibility {
         }
       }
     }
-    Assigned found =
-        assigned.get(ClassIndex.name(ClassIndex.ownerOf(field)) + "." + field.fieldName());
+    AssignedField found =
+        assignedFields.get(ClassIndex.name(ClassIndex.ownerOf(field)) + "." + field.fieldName());
     return found == null || found.in.contains(Scan.key(reader)) ? null : found.effect;
   }
 
@@ -92,10 +92,10 @@ final class EffectVisibility {
       switch (element) {
         case FieldInstruction put when put.opcode() == Opcode.PUTFIELD -> {
           FieldModel field = index.field(put.owner().asInternalName(), put.name().stringValue());
-          if (field != null && assigned != null) {
+          if (field != null && assignedFields != null) {
             String key = ClassIndex.name(ClassIndex.ownerOf(field)) + "." + put.name();
-            assigned
-                .computeIfAbsent(key, any -> new Assigned(effect, new HashSet<>()))
+            assignedFields
+                .computeIfAbsent(key, any -> new AssignedField(effect, new HashSet<>()))
                 .in
                 .add(Scan.key(in));
           }

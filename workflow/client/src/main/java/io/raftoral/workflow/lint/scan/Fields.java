@@ -21,20 +21,19 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the abstract values of fields. The analysis is flow-insensitive: it merges all
- * assignments.
+ * Tracks the abstract values of fields. The analysis is flow-insensitive: it merges all assignments. {@link Scan} defines the terms, such as origin and taint.
  */
 final class Fields {
   private final Scan scan;
   private final ClassIndex index;
   private final Map<String, Value> contents = new HashMap<>();
-  private final Map<String, Boolean> changed = new HashMap<>();
+  private final Map<String, Boolean> reassignedStatics = new HashMap<>();
   private final List<String> origins = new ArrayList<>();
 
   /** Fields with formats that are given a time zone somewhere. */
-  private final Set<String> settled = new HashSet<>();
+  private final Set<String> fieldsWithZone = new HashSet<>();
 
-  private boolean grew;
+  private boolean hasNewFacts;
 
   Fields(Scan scan, ClassIndex index) {
     this.scan = scan;
@@ -42,10 +41,10 @@ final class Fields {
   }
 
   /** Whether the analysis has learned anything since the last call. */
-  boolean grew() {
-    boolean did = grew;
-    grew = false;
-    return did;
+  boolean pollChanged() {
+    boolean result = hasNewFacts;
+    hasNewFacts = false;
+    return result;
   }
 
   /** Returns the origin that identifies a field. It is negative, unlike local variable slots. */
@@ -62,8 +61,8 @@ final class Fields {
   }
 
   /** Records that the format in this field is given a time zone. */
-  void settle(int origin) {
-    grew |= origin <= -2 && settled.add(origins.get(-2 - origin));
+  void markZoneSet(int origin) {
+    hasNewFacts |= origin <= -2 && fieldsWithZone.add(origins.get(-2 - origin));
   }
 
   /** Updates the abstract value of the collection in this field. */
@@ -71,7 +70,7 @@ final class Fields {
     Value before = origin <= -2 ? contents.get(origins.get(-2 - origin)) : null;
     if (before != null) {
       Value after = change.apply(before);
-      grew |= !after.equals(before);
+      hasNewFacts |= !after.equals(before);
       contents.put(origins.get(-2 - origin), after);
     }
   }
@@ -85,7 +84,7 @@ final class Fields {
     }
     if (!after.equals(before)) {
       contents.put(key, after);
-      grew |= before != null || !after.equals(Value.ANY.typed(after.type()));
+      hasNewFacts |= before != null || !after.equals(Value.ANY.typed(after.type()));
     }
   }
 
@@ -101,7 +100,7 @@ final class Fields {
         descriptor.startsWith("L") ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
     boolean isWide = descriptor.equals("J") || descriptor.equals("D");
     boolean isObject = type.length() > 1;
-    Value plain = Value.known(isWide).typed(isObject ? type : "");
+    Value unknownValue = Value.known(isWide).typed(isObject ? type : "");
     if (owner.equals("java/lang/System") && name.equals("in")) {
       visit.report(Rule.IO, "System.in", line, false);
     } else if (owner.equals("java/io/File")) {
@@ -109,52 +108,52 @@ final class Fields {
     }
     FieldModel field = scan.isApplication(owner) ? index.field(owner, name) : null;
     if (field == null) {
-      return plain;
+      return unknownValue;
     }
     ClassModel declaring = ClassIndex.ownerOf(field);
     String key = ClassIndex.name(declaring) + "." + name;
-    String shown = MethodCall.shown(ClassIndex.name(declaring)) + "." + name;
+    String displayName = MethodCall.shown(ClassIndex.name(declaring)) + "." + name;
     // Enum constants are created by the static initializer.
     scan.initialize(visit, declaring, receiver == null || declaring.flags().has(AccessFlag.ENUM));
-    Value content = contents.getOrDefault(key, plain);
-    Value value = content.wide() == isWide ? content.typed(isObject ? type : "") : plain;
+    Value content = contents.getOrDefault(key, unknownValue);
+    Value value = content.wide() == isWide ? content.typed(isObject ? type : "") : unknownValue;
     value =
-        DefaultZone.is(value.nondeterminism()) && settled.contains(key)
+        DefaultZone.isCauseOf(value.nondeterminism()) && fieldsWithZone.contains(key)
             ? value.nondeterminism(null)
             : value;
     if (!content.type().isEmpty() && isObject && !scan.services().isConcrete(type)) {
       value = value.typed(content.type());
     }
     value =
-        reportTaint(visit, value, receiver == null ? "static field " + shown : "field " + shown);
+        reportTaint(visit, value, receiver == null ? "static field " + displayName : "field " + displayName);
     if (receiver == null) {
-      return readStatic(visit, declaring, field, value, "static field " + shown, isObject, line);
+      return readStatic(visit, declaring, field, value, "static field " + displayName, isObject, line);
     }
     String effect =
-        visit.quiet() || Annotated.has(field, "Replicated")
+        visit.inInitializer() || Annotated.has(field, "Replicated")
             ? null
-            : scan.effectsOfOthers().assigns(field, visit.in());
+            : scan.effectVisibility().assigns(field, visit.in());
     if (effect != null) {
       visit.report(
           Rule.REPLICATED,
-          "read of field " + shown + Advice.OF_EFFECT + effect + "() assigns",
+          "read of field " + displayName + Advice.OF_EFFECT + effect + "() assigns",
           line,
           true);
     }
-    value = isObject && receiver.holder() != null ? value.held(receiver.holder()) : value;
-    value = receiver.common() ? value.shared() : value;
-    return receiver.given() != null && isObject && !scan.services().isValue(type)
-        ? value.given(MethodCall.shown(type))
+    value = isObject && receiver.holder() != null ? value.heldBy(receiver.holder()) : value;
+    value = receiver.sharedByBranches() ? value.shared() : value;
+    return receiver.injectedType() != null && isObject && !scan.services().isValue(type)
+        ? value.injectedType(MethodCall.shown(type))
         : value;
   }
 
-  private static Value reportTaint(Visit visit, Value value, String shown) {
+  private static Value reportTaint(Visit visit, Value value, String displayName) {
     Finding taint = value.taint();
-    if (taint == null || visit.quiet()) {
+    if (taint == null || visit.inInitializer()) {
       return value;
     }
-    boolean isStatic = shown.startsWith("static ");
-    visit.scan().report(visit, taint, shown, taint.isWarnOnly() || !isStatic);
+    boolean isStatic = displayName.startsWith("static ");
+    visit.scan().report(visit, taint, displayName, taint.isWarnOnly() || !isStatic);
     return value.tainted(null);
   }
 
@@ -163,26 +162,26 @@ final class Fields {
       ClassModel declaring,
       FieldModel field,
       Value value,
-      String shown,
+      String displayName,
       boolean isObject,
       int line) {
     boolean isInitializer =
-        visit.quiet() || visit.in().method().methodName().equalsString("<clinit>");
+        visit.inInitializer() || visit.in().method().methodName().equalsString("<clinit>");
     if (!field.flags().has(AccessFlag.FINAL) && isChanged(declaring, field) && !isInitializer) {
-      visit.report(Rule.STATIC_STATE, "read of " + shown + ", which is not final", line, false);
+      visit.report(Rule.STATIC_STATE, "read of " + displayName + ", which is not final", line, false);
     }
     Nondeterminism nondeterminism = value.nondeterminism();
     Value known =
-        nondeterminism == null || DefaultZone.is(nondeterminism)
+        nondeterminism == null || DefaultZone.isCauseOf(nondeterminism)
             ? value
-            : value.nondeterminism(nondeterminism.named(shown));
-    return isObject && scan.services().isMutable(known.type()) ? known.held(shown) : known;
+            : value.nondeterminism(nondeterminism.named(displayName));
+    return isObject && scan.services().isMutable(known.type()) ? known.heldBy(displayName) : known;
   }
 
   /** Whether anything but its initializer assigns a static field, or may. */
   private boolean isChanged(ClassModel owner, FieldModel field) {
     String name = field.fieldName().stringValue();
-    return changed.computeIfAbsent(
+    return reassignedStatics.computeIfAbsent(
         ClassIndex.name(owner) + "." + name, key -> findChange(owner, field, name));
   }
 
@@ -212,18 +211,18 @@ final class Fields {
       int line,
       @Nullable Nondeterminism each) {
     FieldModel field = scan.isApplication(owner) ? index.field(owner, name) : null;
-    String shown = MethodCall.shown(owner) + "." + name;
+    String displayName = MethodCall.shown(owner) + "." + name;
     boolean isInitializer = visit.in().method().methodName().equalsString("<clinit>");
     boolean isConstructor = visit.in().method().methodName().equalsString("<init>");
     boolean isReplicated = field != null && Annotated.has(field, "Replicated");
     if (receiver == null) {
       if (!isInitializer && field != null) {
-        visit.report(Rule.STATIC_STATE, "assignment to static field " + shown, line, false);
+        visit.report(Rule.STATIC_STATE, "assignment to static field " + displayName, line, false);
       }
     } else if (field != null
         && isReplicated
         && !scan.isWorkflow(ClassIndex.name(ClassIndex.ownerOf(field)))) {
-      visit.report(Rule.REPLICATED, "assignment to " + shown, line, false);
+      visit.report(Rule.REPLICATED, "assignment to " + displayName, line, false);
     } else if (receiver.holder() != null) {
       String holder = receiver.holder();
       visit.report(
@@ -231,21 +230,21 @@ final class Fields {
           "assignment to field " + name + " of " + holder,
           line,
           holder.equals(Services.SHARED));
-    } else if (receiver.common() && !isConstructor) {
+    } else if (receiver.sharedByBranches() && !isConstructor) {
       visit.report(
           Rule.THREAD,
           "assignment to field " + name + ", which parallel branches share",
           line,
           true);
     } else if (isReplicated && !isConstructor && each != null) {
-      visit.report(each, "assignment to " + shown + " for each element of " + each.source(), line);
+      visit.report(each, "assignment to " + displayName + " for each element of " + each.source(), line);
     } else if (isReplicated
         && value.nondeterminism() != null
         && value.nondeterminism().degree() != Degree.BAG) {
       visit.report(
           value.nondeterminism(),
           "assignment to "
-              + shown
+              + displayName
               + " of a value that depends on "
               + value.nondeterminism().source(),
           line);
@@ -253,13 +252,13 @@ final class Fields {
     if (field != null) {
       // Objects without a known constructor call come from JSON, which fills their fields.
       boolean isFromJson =
-          isConstructor && visit.quiet() && visit.caller() != null && !visit.caller().quiet();
-      Value kept = isFromJson ? value.tainted(null) : value;
-      Nondeterminism nondeterminism = kept.nondeterminism();
+          isConstructor && visit.inInitializer() && visit.caller() != null && !visit.caller().inInitializer();
+      Value storedValue = isFromJson ? value.tainted(null) : value;
+      Nondeterminism nondeterminism = storedValue.nondeterminism();
       if (nondeterminism != null && !isInitializer && !isConstructor) {
-        kept = kept.nondeterminism(nondeterminism.warnOnly());
+        storedValue = storedValue.nondeterminism(nondeterminism.warnOnly());
       }
-      put(ClassIndex.name(ClassIndex.ownerOf(field)) + "." + name, kept);
+      put(ClassIndex.name(ClassIndex.ownerOf(field)) + "." + name, storedValue);
     }
   }
 

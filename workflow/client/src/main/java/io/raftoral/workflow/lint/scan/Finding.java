@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A place in a workflow's code that is not deterministic.
  *
- * @param owner the class in whose code it is, with slashes
- * @param method the method's name, that of the method around it for a lambda
+ * @param owner the internal name of the class that contains the code
+ * @param method the method's name; for a lambda, the name of its enclosing method
  * @param file the source file's name, empty if it is not known
  * @param line 0 if it is not known
  * @param what is called or done
@@ -42,7 +42,7 @@ public record Finding(
     return isWarnOnly ? this : new Finding(rule, owner, method, file, line, what, path, true);
   }
 
-  /** Chooses which of a value's two taints to report. */
+  /** Chooses which of a value's two taints (see {@link Scan}) to report. */
   static @Nullable Finding join(@Nullable Finding one, @Nullable Finding other) {
     return one == null ? other : one;
   }

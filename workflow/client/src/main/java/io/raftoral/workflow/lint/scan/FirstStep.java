@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds the state that an entry method uses before any handler can have run: in its first side
- * effect or child start, or as its result. In case of doubt, it finds nothing.
+ * effect or child start, or as its result. In case of doubt, it finds nothing. {@link StateLint} warns if only handlers change that state, because it then still has its initial value.
  */
 final class FirstStep {
   private static final Pattern NEVER_YIELDS =
@@ -23,16 +23,16 @@ final class FirstStep {
               + "((Replicated\\w+|\\w+Options)\\..*|Workflow\\.(logger|id))");
 
   private final Map<Target, StateEvent> reads = new HashMap<>();
-  private final Map<Target, StateEvent> used = new LinkedHashMap<>();
-  private final Set<Target> tested = new HashSet<>();
+  private final Map<Target, StateEvent> usedReads = new LinkedHashMap<>();
+  private final Set<Target> testedTargets = new HashSet<>();
   private boolean pending;
   private boolean inBody;
 
   /** Traces the entry method. */
   void traceEntry(Runnable entry) {
     reads.clear();
-    used.clear();
-    tested.clear();
+    usedReads.clear();
+    testedTargets.clear();
     pending = true;
     entry.run();
     pending = false;
@@ -62,7 +62,7 @@ final class FirstStep {
 
   void onReadInBody(StateEvent read) {
     if (inBody) {
-      used.putIfAbsent(read.target(), read);
+      usedReads.putIfAbsent(read.target(), read);
     }
   }
 
@@ -75,7 +75,7 @@ final class FirstStep {
 
   void onCondition(Aliases value) {
     if (pending) {
-      sources(value).forEach(tested::add);
+      sources(value).forEach(testedTargets::add);
     }
   }
 
@@ -84,19 +84,19 @@ final class FirstStep {
     if (pending) {
       sources(value)
           .flatMap(target -> Stream.ofNullable(reads.get(target)))
-          .forEach(read -> used.put(read.target(), read));
+          .forEach(read -> usedReads.put(read.target(), read));
     }
   }
 
   /** Discards a step that is in a loop or callback, where it can also run after handlers. */
   void discard() {
-    used.clear();
+    usedReads.clear();
   }
 
   /** Returns the reads of the given state that are used, unless a condition tests it first. */
   Stream<StateEvent> unguardedReads(Set<Target> state) {
-    return Collections.disjoint(tested, state)
-        ? used.values().stream().filter(each -> state.contains(each.target()))
+    return Collections.disjoint(testedTargets, state)
+        ? usedReads.values().stream().filter(each -> state.contains(each.target()))
         : Stream.empty();
   }
 

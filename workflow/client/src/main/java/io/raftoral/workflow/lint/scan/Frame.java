@@ -4,10 +4,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** The abstract operand stack and local variables at one instruction. */
+/** The abstract operand stack and local variables at one instruction of a {@link MethodScan}. A value's <em>origin</em> is the slot of the local variable that it was loaded from, a number below -1 for a field, or -1 if it is unknown. */
 final class Frame {
   /** Added to an origin to denote an element of that collection. */
-  private static final int INSIDE = 1 << 20;
+  private static final int ELEMENT_OFFSET = 1 << 20;
 
   private final List<Value> stack = new ArrayList<>();
   private final List<Value> locals = new ArrayList<>();
@@ -16,21 +16,21 @@ final class Frame {
   private final List<Integer> origins = new ArrayList<>();
 
   /** For each local variable, the first variable that refers to the same object. */
-  private final List<Integer> firsts = new ArrayList<>();
+  private final List<Integer> representatives = new ArrayList<>();
 
   /** Returns the origin of a collection's elements, or -1. */
-  static int inside(int origin) {
-    return origin < 0 || origin >= INSIDE ? -1 : origin + INSIDE;
+  static int elementOrigin(int origin) {
+    return origin < 0 || origin >= ELEMENT_OFFSET ? -1 : origin + ELEMENT_OFFSET;
   }
 
   /** Returns the origin of an element's collection, or -1. */
-  static int around(int origin) {
-    return origin < INSIDE ? -1 : origin - INSIDE;
+  static int collectionOrigin(int origin) {
+    return origin < ELEMENT_OFFSET ? -1 : origin - ELEMENT_OFFSET;
   }
 
   Frame copy() {
     Frame copy = new Frame();
-    copy.firsts.addAll(firsts);
+    copy.representatives.addAll(representatives);
     copy.stack.addAll(stack);
     copy.locals.addAll(locals);
     copy.origins.addAll(origins);
@@ -42,7 +42,7 @@ final class Frame {
    */
   Frame handler() {
     Frame handler = new Frame();
-    handler.firsts.addAll(firsts);
+    handler.representatives.addAll(representatives);
     handler.locals.addAll(locals);
     handler.push(Value.ANY);
     return handler;
@@ -87,7 +87,7 @@ final class Frame {
 
   void local(int slot, Value value) {
     while (locals.size() <= slot) {
-      firsts.add(locals.size());
+      representatives.add(locals.size());
       locals.add(Value.ANY);
     }
     locals.set(slot, value);
@@ -98,16 +98,16 @@ final class Frame {
     int first = first(origin(0));
     pop();
     local(slot, value);
-    firsts.replaceAll(each -> each == slot ? -1 : each);
-    for (int i = 0; i < firsts.size(); i++) {
-      firsts.set(i, firsts.get(i) < 0 ? i : firsts.get(i));
+    representatives.replaceAll(each -> each == slot ? -1 : each);
+    for (int i = 0; i < representatives.size(); i++) {
+      representatives.set(i, representatives.get(i) < 0 ? i : representatives.get(i));
     }
-    firsts.set(slot, first < 0 || first == slot ? slot : first);
+    representatives.set(slot, first < 0 || first == slot ? slot : first);
   }
 
   /** Returns the representative of all variables that alias this one. */
   int first(int slot) {
-    return slot < 0 || slot >= firsts.size() ? slot : firsts.get(slot);
+    return slot < 0 || slot >= representatives.size() ? slot : representatives.get(slot);
   }
 
   /** Updates the abstract value of a variable and its aliases. */
@@ -115,7 +115,7 @@ final class Frame {
     if (slot < 0) {
       return;
     }
-    if (slot < INSIDE) {
+    if (slot < ELEMENT_OFFSET) {
       local(slot, change.apply(local(slot)));
     }
     for (int i = 0; i < locals.size(); i++) {
@@ -129,26 +129,26 @@ final class Frame {
   boolean join(Frame other) {
     boolean isNewLocal = join(locals, other.locals);
     boolean isNewStack = join(stack, other.stack);
-    for (int i = 0; i < firsts.size(); i++) {
+    for (int i = 0; i < representatives.size(); i++) {
       if (first(i) != other.first(i)) {
-        firsts.set(i, i);
+        representatives.set(i, i);
       }
     }
     return isNewLocal || isNewStack;
   }
 
-  private static boolean join(List<Value> here, List<Value> there) {
+  private static boolean join(List<Value> values, List<Value> otherValues) {
     boolean isChanged = false;
-    for (int i = 0; i < Math.min(here.size(), there.size()); i++) {
-      Value before = here.get(i);
-      Value after = before.join(there.get(i));
+    for (int i = 0; i < Math.min(values.size(), otherValues.size()); i++) {
+      Value before = values.get(i);
+      Value after = before.join(otherValues.get(i));
       isChanged |= !after.equals(before);
-      here.set(i, after);
+      values.set(i, after);
     }
     return isChanged;
   }
 
-  /** The stack instructions, JVMS 6.5: a wide value counts as two. */
+  /** Copies the top {@code size} slots beneath the next {@code below} slots, as the JVM's {@code dup} instructions do. A long or double takes two slots. */
   void dup(int size, int below) {
     List<Value> moved = take(size);
     List<Value> under = take(below);
@@ -188,10 +188,10 @@ final class Frame {
 
   private List<Value> take(int size) {
     List<Value> taken = new ArrayList<>();
-    for (int left = size; left > 0; ) {
+    for (int remainingSlots = size; remainingSlots > 0; ) {
       Value value = pop();
       taken.addFirst(value);
-      left -= value.wide() ? 2 : 1;
+      remainingSlots -= value.wide() ? 2 : 1;
     }
     return taken;
   }

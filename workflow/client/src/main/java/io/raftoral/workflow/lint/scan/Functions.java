@@ -21,58 +21,58 @@ import org.jspecify.annotations.Nullable;
  */
 final class Functions {
   private final Scan scan;
-  private final Map<String, Written> written = new LinkedHashMap<>();
+  private final Map<String, Declaration> declarations = new LinkedHashMap<>();
 
   /** Functions that were passed to unanalyzed code, which may call them. */
   private final Set<String> escaped = new HashSet<>();
 
   /** Functions in collections, and in fields that hold several. */
-  private final Set<String> kept = new HashSet<>();
+  private final Set<String> storedFunctions = new HashSet<>();
 
   /** Interfaces by which workflow code calls functions that are not known. */
-  private final Set<String> unknown = new HashSet<>();
+  private final Set<String> unresolvedInterfaces = new HashSet<>();
 
-  private boolean grew;
+  private boolean hasNewFacts;
 
-  /** A function's declaration. {@code quiet} means that it is outside workflow code. */
-  private record Written(
-      Known.Lambda function, Declared in, Declared around, int line, boolean quiet) {}
+  /** A function's declaration. {@code inInitializer} means that it is outside workflow code. */
+  private record Declaration(
+      Known.Lambda function, Declared in, Declared around, int line, boolean inInitializer) {}
 
   Functions(Scan scan) {
     this.scan = scan;
   }
 
   /** Whether the analysis has learned anything since the last call. */
-  boolean grew() {
-    boolean did = grew;
-    grew = false;
-    return did;
+  boolean pollChanged() {
+    boolean result = hasNewFacts;
+    hasNewFacts = false;
+    return result;
   }
 
   /** Records a function's declaration. */
-  void written(Known.Lambda function, Visit visit, int line) {
-    Written before = written.get(function.site());
-    boolean quiet = visit.quiet() && (before == null || before.quiet);
-    written.put(function.site(), new Written(function, visit.in(), visit.around(), line, quiet));
+  void recordDeclaration(Known.Lambda function, Visit visit, int line) {
+    Declaration before = declarations.get(function.site());
+    boolean inInitializer = visit.inInitializer() && (before == null || before.inInitializer);
+    declarations.put(function.site(), new Declaration(function, visit.in(), visit.around(), line, inInitializer));
   }
 
   /** Records that a function is passed to code that cannot be analyzed. */
   void escapes(Known.@Nullable Lambda function) {
-    grew |= function != null && escaped.add(function.site());
+    hasNewFacts |= function != null && escaped.add(function.site());
   }
 
   /** Records that a function is stored with others, so that a later read may return any of them. */
   void keep(Known.@Nullable Lambda function) {
-    grew |= function != null && kept.add(function.site());
+    hasNewFacts |= function != null && storedFunctions.add(function.site());
   }
 
   /** Whether workflow code may call a function, although no call was found. */
   boolean mayBeCalled(Known.Lambda function) {
     return escaped.contains(function.site())
-        || unknown.stream().anyMatch(each -> is(function, each));
+        || unresolvedInterfaces.stream().anyMatch(each -> implementsType(function, each));
   }
 
-  private boolean is(Known.Lambda function, String type) {
+  private boolean implementsType(Known.Lambda function, String type) {
     return scan.index().isSubtype(function.function(), type);
   }
 
@@ -81,15 +81,15 @@ final class Functions {
    * stored, for example in an enum or a static map.
    */
   void callUnknown(MethodCall call, Visit from, @Nullable Nondeterminism each) {
-    if (unknown.add(call.owner())) {
-      grew |= written.values().stream().anyMatch(one -> is(one.function, call.owner()));
+    if (unresolvedInterfaces.add(call.owner())) {
+      hasNewFacts |= declarations.values().stream().anyMatch(candidate -> implementsType(candidate.function, call.owner()));
     }
-    for (Written one : List.copyOf(written.values())) {
-      if (one.quiet
-          && !from.quiet()
-          && kept.contains(one.function.site())
-          && is(one.function, call.owner())) {
-        call(one.function, call.arguments(), from, each);
+    for (Declaration candidate : List.copyOf(declarations.values())) {
+      if (candidate.inInitializer
+          && !from.inInitializer()
+          && storedFunctions.contains(candidate.function.site())
+          && implementsType(candidate.function, call.owner())) {
+        call(candidate.function, call.arguments(), from, each);
       }
     }
   }
@@ -99,38 +99,38 @@ final class Functions {
    */
   Outcome call(
       Known.Lambda function, List<Value> arguments, Visit from, @Nullable Nondeterminism each) {
-    Written place = written.get(function.site());
-    if (place == null || from.depth() > Scan.MAX_DEPTH) {
+    Declaration declaration = declarations.get(function.site());
+    if (declaration == null || from.depth() > Scan.MAX_DEPTH) {
       return Outcome.UNKNOWN;
     }
-    Visit there =
+    Visit declarationVisit =
         new Visit(
             scan,
-            place.in,
-            place.around,
+            declaration.in,
+            declaration.around,
             from,
-            from.quiet(),
+            from.inInitializer(),
             from.allowed(),
             each,
             from.level(),
-            from.isWarnOnly() || place.quiet);
-    Frame held = new Frame();
+            from.isWarnOnly() || declaration.inInitializer);
+    Frame frame = new Frame();
     Map<Integer, Integer> indexes = new LinkedHashMap<>();
-    List<Value> known = new ArrayList<>();
+    List<Value> operands = new ArrayList<>();
     for (Value value : function.captured()) {
-      indexes.put(known.size(), known.size());
-      held.local(known.size(), value);
-      known.add(value);
+      indexes.put(operands.size(), operands.size());
+      frame.local(operands.size(), value);
+      operands.add(value);
     }
     for (int i = 0; i < arguments.size(); i++) {
       String declared = i < function.parameters().size() ? function.parameters().get(i) : "";
-      known.add(ReturnedValues.typed(arguments.get(i).outside(), declared));
+      operands.add(ReturnedValues.typed(arguments.get(i).outside(), declared));
     }
-    CallScan calls = new CallScan(there, new UnorderedLoops(List.of(), each), indexes);
+    CallScan calls = new CallScan(declarationVisit, new UnorderedLoops(List.of(), each), indexes);
     calls.captured(function, List.copyOf(indexes.keySet()));
-    Outcome outcome = calls.perform(function, known, place.line, each, held);
+    Outcome outcome = calls.perform(function, operands, declaration.line, each, frame);
     return outcome.unorderedArguments().isEmpty()
-        ? new Outcome(outcome.result(), calls.unorderedArguments(), calls.left())
+        ? new Outcome(outcome.result(), calls.unorderedArguments(), calls.unorderedCaptures())
         : outcome;
   }
 }

@@ -25,12 +25,12 @@ final class Identities {
       Pattern.compile(
           "java/util/function/.*|java/lang/Runnable|java/util/concurrent/Callable|java/util/Comparator");
   private static final Pattern CLASS_NAME = Pattern.compile("L([^;<]+)[;<]");
-  private static final Pattern VARIABLE = Pattern.compile("(^|[<;*+-])T[^;]+;");
-  private static final String HASH = "hashCode()I";
-  private static final String TEXT = "toString()Ljava/lang/String;";
+  private static final Pattern TYPE_VARIABLE = Pattern.compile("(^|[<;*+-])T[^;]+;");
+  private static final String HASH_CODE = "hashCode()I";
+  private static final String TO_STRING = "toString()Ljava/lang/String;";
 
   private final ClassIndex index;
-  private final Map<String, String> known = new HashMap<>();
+  private final Map<String, String> cachedReasons = new HashMap<>();
 
   Identities(ClassIndex index) {
     this.index = index;
@@ -40,12 +40,12 @@ final class Identities {
    * Returns why a class's hash code depends on identity; empty if it does not or that is unknown.
    */
   String hash(String type) {
-    return reason(type, HASH);
+    return reason(type, HASH_CODE);
   }
 
   /** Like {@link #hash}, for {@code toString}. */
   String text(String type) {
-    return reason(type, TEXT);
+    return reason(type, TO_STRING);
   }
 
   /** Returns the identity dependence that a new record gets from its generic components. */
@@ -64,16 +64,16 @@ final class Identities {
     String hash = "";
     String text = "";
     for (int i = 0; i < declared.size(); i++) {
-      if (VARIABLE.matcher(signature(declared.get(i))).find()) {
+      if (TYPE_VARIABLE.matcher(signature(declared.get(i))).find()) {
         hash = hash.isEmpty() ? components.get(i).hash() : hash;
         text = text.isEmpty() ? components.get(i).text() : text;
       }
     }
-    return new Identity(in(model, HASH, hash), in(model, TEXT, text));
+    return new Identity(propagateReason(model, HASH_CODE, hash), propagateReason(model, TO_STRING, text));
   }
 
   /** Propagates a component's reason to the record, if the record's method uses its components. */
-  private String in(ClassModel type, String method, String reason) {
+  private String propagateReason(ClassModel type, String method, String reason) {
     Declared declared = reason.isEmpty() ? null : resolve(ClassIndex.name(type), method);
     return declared == null || !isGenerated(declared)
         ? ""
@@ -82,12 +82,12 @@ final class Identities {
 
   private String reason(String type, String method) {
     String key = type + "." + method;
-    String found = known.get(key);
+    String found = cachedReasons.get(key);
     if (found == null) {
       // Ends the recursion for a record that contains itself.
-      known.put(key, "");
+      cachedReasons.put(key, "");
       found = find(type, method);
-      known.put(key, found);
+      cachedReasons.put(key, found);
     }
     return found;
   }
@@ -106,7 +106,7 @@ final class Identities {
     boolean isEnum =
         model.flags().has(AccessFlag.ENUM) || "java/lang/Enum".equals(ClassIndex.superName(model));
     if (isEnum) {
-      return method.equals(HASH) ? "enum " + MethodCall.shown(type) : "";
+      return method.equals(HASH_CODE) ? "enum " + MethodCall.shown(type) : "";
     }
     if (model.flags().has(AccessFlag.ABSTRACT) || model.flags().has(AccessFlag.INTERFACE)) {
       return "";

@@ -16,10 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a workflow has registered its handlers and initialized the state that they use. Messages
- * sent with the start are handled there.
+ * The point in a workflow's code at which it has registered its handlers and initialized the state that they use. A signal or update that is sent with the start is handled at that point. In this class, code <em>yields</em> when it calls a side effect, waits or forks.
  *
- * @param end the kind of its last step
+ * @param end the kind of the last initialization step
  * @param name the variable, field or handler of that step; otherwise empty
  * @param handlesMessages false if the code waits next anyway, or a handler cannot safely run there
  * @param earlyRead describes a read of a handler's result that precedes those messages, if any
@@ -41,30 +40,30 @@ public record Initialization(
             .map(each -> each.context().entry())
             .collect(Collectors.toSet());
     // Includes what the branches and side effects of handlers use.
-    Set<Target> shared = rules.targets(each -> handlers.contains(each.context().entry()));
+    Set<Target> handlerState = rules.targets(each -> handlers.contains(each.context().entry()));
     List<StateEvent> main = rules.select(each -> each.context().role() == Role.MAIN).toList();
-    List<StateEvent> start = main.stream().takeWhile(each -> !each.yields()).toList();
-    List<StateEvent> rest = main.subList(start.size(), main.size());
+    List<StateEvent> beforeFirstYield = main.stream().takeWhile(each -> !each.yields()).toList();
+    List<StateEvent> fromFirstYield = main.subList(beforeFirstYield.size(), main.size());
     List<StateEvent> steps =
-        start.stream()
+        beforeFirstYield.stream()
             .filter(
                 each ->
                     each.kind() == Kind.REGISTER
-                        || each.changes() && shared.contains(each.target()))
+                        || each.changes() && handlerState.contains(each.target()))
             .toList();
-    boolean waits = !rest.isEmpty() && rest.getFirst().kind() == Kind.WAIT;
+    boolean waits = !fromFirstYield.isEmpty() && fromFirstYield.getFirst().kind() == Kind.WAIT;
     // The first yield may be conditional, so an assignment before any yield may initialize.
-    boolean continues =
-        rest.stream()
-            .dropWhile(each -> each.kind() != Kind.ASSIGN || !shared.contains(each.target()))
+    boolean initializesLater =
+        fromFirstYield.stream()
+            .dropWhile(each -> each.kind() != Kind.ASSIGN || !handlerState.contains(each.target()))
             .anyMatch(StateEvent::yields);
     boolean handles =
         trace.isComplete()
             && trace.hasHandlers
             && !waits
-            && !continues
+            && !initializesLater
             && endsObservably(trace, steps);
-    String earlyRead = handles || waits ? null : earlyRead(rules, start);
+    String earlyRead = handles || waits ? null : earlyRead(rules, beforeFirstYield);
     if (steps.isEmpty()) {
       return new Initialization(End.ENTRY, "", handles, earlyRead);
     }
@@ -117,14 +116,14 @@ public record Initialization(
     return false;
   }
 
-  private static @Nullable String earlyRead(StateRules rules, List<StateEvent> start) {
+  private static @Nullable String earlyRead(StateRules rules, List<StateEvent> beforeFirstYield) {
     Set<Target> results = rules.targets(each -> each.context().isHandler() && each.changes());
-    return start.stream()
+    return beforeFirstYield.stream()
         .filter(each -> each.kind() == Kind.READ && results.contains(each.target()))
         // A collection is also read in order to fill it.
         .filter(
             read ->
-                start.stream()
+                beforeFirstYield.stream()
                     .noneMatch(
                         each ->
                             each.changes()

@@ -11,8 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Models which JDK collection, stream and string operations lose, preserve or restore a
- * deterministic order.
+ * Models which JDK collection, stream and string operations lose, preserve or restore a deterministic order. {@link Degree} defines how much of a value depends on the order.
  */
 final class IterationOrder {
   private static final Set<String> HASHED =
@@ -29,7 +28,7 @@ final class IterationOrder {
   private static final Pattern SORTED =
       Pattern.compile(
           "java/util/(Tree|Enum|Priority|Bit).*|java/util/concurrent/(ConcurrentSkipList|Priority).*");
-  private static final Pattern IN_SEQUENCE =
+  private static final Pattern INSERTION_ORDERED =
       Pattern.compile(
           "java/util/(Linked|Array).*|java/util/(Vector|Stack)"
               + "|java/util/concurrent/(CopyOnWrite|Linked|Array|ConcurrentLinked).*");
@@ -42,7 +41,7 @@ final class IterationOrder {
               + "|tailMap|sequenced.*");
 
   /** Matches methods whose results do not depend on the order. */
-  private static final Pattern INDIFFERENT =
+  private static final Pattern ORDER_INDEPENDENT =
       Pattern.compile(
           "size|length|isEmpty|isBlank|isPresent|count|contains|containsAll|containsKey|containsValue|getClass|close"
               + "|anyMatch|allMatch|noneMatch|sum|average|summaryStatistics|hasNext|hasMoreElements|sort|clear");
@@ -54,19 +53,19 @@ final class IterationOrder {
               + "|.*\\.(plus|add|sum|max|min|merge|union)\\(.*");
 
   /** Matches floating-point sums, whose rounding depends on the order. */
-  private static final Pattern ROUNDED = Pattern.compile("java/lang/(Double|Float)\\.sum.*");
+  private static final Pattern FLOATING_POINT_SUM = Pattern.compile("java/lang/(Double|Float)\\.sum.*");
 
   private static final Pattern COLLECTIONS =
       Pattern.compile(
           "java/util/(Collections|Arrays|List|Set|Map|Objects|Optional)|java/util/stream/.*");
-  private static final Set<String> TEXTS =
+  private static final Set<String> STRING_TYPES =
       Set.of(
           "java/lang/String",
           "java/lang/StringBuilder",
           "java/lang/StringBuffer",
           "java/util/StringJoiner");
-  private static final Set<String> KEEPS = Set.of("add", "put", "merge", "remove", "offer");
-  private static final Set<String> INDIFFERENT_OF_ALL =
+  private static final Set<String> MUTATORS = Set.of("add", "put", "merge", "remove", "offer");
+  private static final Set<String> ORDER_INDEPENDENT_UTILITIES =
       Set.of("max", "min", "frequency", "disjoint");
 
   private IterationOrder() {}
@@ -97,35 +96,35 @@ final class IterationOrder {
 
   /** What is known of a new object of the JDK. */
   static Value created(MethodCall call) {
-    Value made = Value.ANY.typed(call.owner());
+    Value instance = Value.ANY.typed(call.owner());
     Nondeterminism copied = call.argument(0).nondeterminism();
     if (HASHED.contains(call.owner())) {
-      return made.nondeterminism(
+      return instance.nondeterminism(
           new Nondeterminism(Degree.BAG, MethodCall.shown(call.owner()), false));
     }
     if (SORTED.matcher(call.owner()).matches()) {
-      boolean isByTies =
+      boolean comparatorHasTies =
           call.descriptor().contains("Ljava/util/Comparator;")
               && call.arguments().stream().anyMatch(each -> each.known() == Known.Ties.TIES);
       Value known =
           copied != null && copied.degree() == Degree.CHOICE
-              ? made.nondeterminism(copied)
-              : made.ordered(true);
-      return isByTies ? known.known(Known.Ties.TIES) : known;
+              ? instance.nondeterminism(copied)
+              : instance.ordered(true);
+      return comparatorHasTies ? known.known(Known.Ties.TIES) : known;
     }
-    if (IN_SEQUENCE.matcher(call.owner()).matches()) {
+    if (INSERTION_ORDERED.matcher(call.owner()).matches()) {
       return copied == null
-          ? made.ordered(true)
-          : made.nondeterminism(atLeast(copied, Degree.SEQUENCE).warnOnly());
+          ? instance.ordered(true)
+          : instance.nondeterminism(atLeast(copied, Degree.SEQUENCE).warnOnly());
     }
-    Nondeterminism zone = DefaultZone.made(call);
+    Nondeterminism zone = DefaultZone.ofNewFormat(call);
     if (zone != null) {
-      return made.nondeterminism(zone);
+      return instance.nondeterminism(zone);
     }
-    boolean isText = TEXTS.contains(call.owner());
+    boolean isText = STRING_TYPES.contains(call.owner());
     return copied != null && (isText || copied.degree() == Degree.CHOICE)
-        ? made.nondeterminism(copied.as(Degree.CHOICE))
-        : made;
+        ? instance.nondeterminism(copied.as(Degree.CHOICE))
+        : instance;
   }
 
   static Nondeterminism atLeast(Nondeterminism nondeterminism, Degree degree) {
@@ -140,14 +139,14 @@ final class IterationOrder {
     if (call.owner().startsWith("java/util/stream/") && call.receiver() != null) {
       return stream(call, nondeterminism);
     }
-    if (nondeterminism != null && !INDIFFERENT.matcher(call.name()).matches()) {
-      Nondeterminism kept = collection(call, nondeterminism);
-      if (kept != null) {
-        return kept;
+    if (nondeterminism != null && !ORDER_INDEPENDENT.matcher(call.name()).matches()) {
+      Nondeterminism ofReceiver = collection(call, nondeterminism);
+      if (ofReceiver != null) {
+        return ofReceiver;
       }
     }
-    Nondeterminism made = DefaultZone.made(call) == null ? made(call) : DefaultZone.made(call);
-    return made != null ? made : arguments(call);
+    Nondeterminism ofNewObject = DefaultZone.ofNewFormat(call) == null ? ofFactory(call) : DefaultZone.ofNewFormat(call);
+    return ofNewObject != null ? ofNewObject : arguments(call);
   }
 
   private static @Nullable Nondeterminism collection(
@@ -155,8 +154,8 @@ final class IterationOrder {
     if (nondeterminism.degree() == Degree.CHOICE) {
       return nondeterminism;
     }
-    if (DefaultZone.is(nondeterminism)) {
-      return DefaultZone.used(call, nondeterminism);
+    if (DefaultZone.isCauseOf(nondeterminism)) {
+      return DefaultZone.ofResult(call, nondeterminism);
     }
     if (VIEW.matcher(call.name()).matches()) {
       return nondeterminism;
@@ -211,7 +210,7 @@ final class IterationOrder {
     }
     boolean isRounded =
         call.owner().equals("java/util/stream/DoubleStream") && call.name().matches("sum|average");
-    if (nondeterminism == null || INDIFFERENT.matcher(call.name()).matches()) {
+    if (nondeterminism == null || ORDER_INDEPENDENT.matcher(call.name()).matches()) {
       return nondeterminism != null && isRounded
           ? nondeterminism.as(Degree.CHOICE).warnOnly()
           : null;
@@ -233,15 +232,15 @@ final class IterationOrder {
   }
 
   private static boolean commutes(MethodCall call) {
-    Known.Lambda with = call.last().lambda();
-    String key = with == null ? "" : MethodScan.key(with.target());
+    Known.Lambda reducer = call.last().lambda();
+    String key = reducer == null ? "" : MethodScan.key(reducer.target());
     return call.owner().matches("java/util/stream/(Int|Long)Stream")
-        || COMMUTES.matcher(key).lookingAt() && !ROUNDED.matcher(key).matches();
+        || COMMUTES.matcher(key).lookingAt() && !FLOATING_POINT_SUM.matcher(key).matches();
   }
 
-  private static @Nullable Nondeterminism made(MethodCall call) {
-    String from = MethodCall.shown(call.owner()) + "." + call.name() + "()";
-    Nondeterminism bag = new Nondeterminism(Degree.BAG, from, false);
+  private static @Nullable Nondeterminism ofFactory(MethodCall call) {
+    String source = MethodCall.shown(call.owner()) + "." + call.name() + "()";
+    Nondeterminism bag = new Nondeterminism(Degree.BAG, source, false);
     return switch (call.owner()) {
       case "java/util/Set" ->
           call.name().equals("of") && parameters(call) >= 2 || call.name().equals("copyOf")
@@ -277,14 +276,14 @@ final class IterationOrder {
     }
     if (nondeterminism == null
         || call.returned().equals("V")
-        || INDIFFERENT.matcher(call.name()).matches()) {
+        || ORDER_INDEPENDENT.matcher(call.name()).matches()) {
       return null;
     }
     if (nondeterminism.degree() == Degree.CHOICE) {
-      return KEEPS.contains(call.name()) ? null : nondeterminism;
+      return MUTATORS.contains(call.name()) ? null : nondeterminism;
     }
     boolean isText = call.returned().equals("Ljava/lang/String;") || call.returned().equals("[B");
-    if (call.owner().equals("java/util/Collections") && INDIFFERENT_OF_ALL.contains(call.name())) {
+    if (call.owner().equals("java/util/Collections") && ORDER_INDEPENDENT_UTILITIES.contains(call.name())) {
       return call.last().known() == Known.Ties.TIES
           ? nondeterminism.as(Degree.CHOICE).warnOnly()
           : null;
@@ -346,10 +345,10 @@ final class IterationOrder {
   }
 
   private static Known collector(MethodCall call) {
-    String from = "Collectors." + call.name() + "()";
-    Nondeterminism bag = new Nondeterminism(Degree.BAG, from, false);
+    String source = "Collectors." + call.name() + "()";
+    Nondeterminism bag = new Nondeterminism(Degree.BAG, source, false);
     Known.Collects list =
-        new Known.Collects(new Nondeterminism(Degree.SEQUENCE, from, false), false, null);
+        new Known.Collects(new Nondeterminism(Degree.SEQUENCE, source, false), false, null);
     Known.Lambda last = call.last().lambda();
     Known.Collects inner =
         call.arguments().stream()
@@ -361,36 +360,36 @@ final class IterationOrder {
                         : Stream.empty())
             .findFirst()
             .orElse(null);
-    boolean isMade = call.descriptor().contains("Ljava/util/function/Supplier;");
+    boolean hasMapFactory = call.descriptor().contains("Ljava/util/function/Supplier;");
     return switch (call.name()) {
       case "toSet", "toUnmodifiableSet", "toUnmodifiableMap" -> new Known.Collects(bag, true, null);
-      case "toMap", "toConcurrentMap" -> new Known.Collects(isMade ? null : bag, !isMade, null);
+      case "toMap", "toConcurrentMap" -> new Known.Collects(hasMapFactory ? null : bag, !hasMapFactory, null);
       case "groupingBy", "groupingByConcurrent" ->
           new Known.Collects(
-              isMade ? null : bag, !isMade, call.arguments().size() == 1 ? list : inner);
+              hasMapFactory ? null : bag, !hasMapFactory, call.arguments().size() == 1 ? list : inner);
       case "partitioningBy" ->
           new Known.Collects(null, false, call.arguments().size() == 1 ? list : inner);
       case "toCollection" -> {
-        String made = last == null ? "" : MethodScan.internal(last.target().owner());
-        yield HASHED.contains(made)
+        String resultType = last == null ? "" : MethodScan.internal(last.target().owner());
+        yield HASHED.contains(resultType)
             ? new Known.Collects(
-                new Nondeterminism(Degree.BAG, MethodCall.shown(made), false), true, null)
-            : SORTED.matcher(made).matches() ? new Known.Collects(null, false, null) : list;
+                new Nondeterminism(Degree.BAG, MethodCall.shown(resultType), false), true, null)
+            : SORTED.matcher(resultType).matches() ? new Known.Collects(null, false, null) : list;
       }
-      case "collectingAndThen" -> inner == null ? list : finished(inner, last);
+      case "collectingAndThen" -> inner == null ? list : withFinisher(inner, last);
       case "mapping", "filtering", "flatMapping" -> inner == null ? list : inner;
       case "toList", "toUnmodifiableList" -> list;
       case "reducing" ->
           new Known.Collects(
-              commutes(call) ? null : new Nondeterminism(Degree.CHOICE, from, false), false, null);
+              commutes(call) ? null : new Nondeterminism(Degree.CHOICE, source, false), false, null);
       case "joining", "teeing", "summingDouble", "averagingDouble" ->
-          new Known.Collects(new Nondeterminism(Degree.CHOICE, from, false), false, null);
+          new Known.Collects(new Nondeterminism(Degree.CHOICE, source, false), false, null);
       default -> new Known.Collects(null, false, null);
     };
   }
 
   /** Models a collector with a known finisher, such as one that copies a set into a list. */
-  private static Known finished(Known.Collects collector, Known.@Nullable Lambda last) {
+  private static Known withFinisher(Known.Collects collector, Known.@Nullable Lambda last) {
     Nondeterminism nondeterminism = collector.result();
     if (last == null
         || last.target().methodName().startsWith("lambda$")
@@ -398,11 +397,11 @@ final class IterationOrder {
         || nondeterminism.degree() != Degree.BAG) {
       return collector;
     }
-    String made =
+    String resultType =
         last.target().kind() == DirectMethodHandleDesc.Kind.CONSTRUCTOR
             ? MethodScan.internal(last.target().owner())
             : last.target().lookupDescriptor().replaceAll(".*\\)L?|;$", "");
-    return made.equals("java/util/List") || IN_SEQUENCE.matcher(made).matches()
+    return resultType.equals("java/util/List") || INSERTION_ORDERED.matcher(resultType).matches()
         ? new Known.Collects(nondeterminism.as(Degree.SEQUENCE).warnOnly(), true, null)
         : collector;
   }

@@ -19,7 +19,7 @@ public final class KnownCalls {
   /** Where applications and libraries keep their rules, in directories of classes and in jars. */
   public static final String FILE = "META-INF/raftoral/lint.rules";
 
-  /** No rules but Raftoral's own. */
+  /** Only the rules that ship with Raftoral. */
   public static final KnownCalls SHIPPED = new KnownCalls(List.of());
 
   private final List<RuleFile> files;
@@ -29,7 +29,7 @@ public final class KnownCalls {
   }
 
   /** A rule that a call breaks; it only warns at registration if release 0.1.0 did not know it. */
-  record Broken(Rule rule, boolean isWarnOnly) {}
+  record Violation(Rule rule, boolean isWarnOnly) {}
 
   private static final class Shipped {
     static final RuleFile FILE = read();
@@ -58,28 +58,28 @@ public final class KnownCalls {
   }
 
   /** The rule that a call breaks whatever its arguments are, or null. */
-  @Nullable Broken broken(String owner, String name, String descriptor) {
-    RuleFile.Line own = inFiles(owner, name, descriptor);
-    if (own != null) {
-      return own.rule() == null ? null : new Broken(own.rule(), false);
+  @Nullable Violation violation(String owner, String name, String descriptor) {
+    RuleFile.Line customRule = inFiles(owner, name, descriptor);
+    if (customRule != null) {
+      return customRule.rule() == null ? null : new Violation(customRule.rule(), false);
     }
     if (ClassIndex.isThrowable(owner)) {
       // Using a library's exception is harmless, even if the library itself violates a rule.
       return null;
     }
     RuleFile.Line line = Shipped.FILE.find(owner, name, descriptor);
-    RuleTable.Entry first = RuleTable.of(owner, name, descriptor);
-    if (first != null && (line == null || line.weight() <= first.owner().length())) {
-      return new Broken(first.rule(), false);
+    RuleTable.Entry tableEntry = RuleTable.of(owner, name, descriptor);
+    if (tableEntry != null && (line == null || line.weight() <= tableEntry.owner().length())) {
+      return new Violation(tableEntry.rule(), false);
     }
-    return line == null || line.rule() == null ? null : new Broken(line.rule(), true);
+    return line == null || line.rule() == null ? null : new Violation(line.rule(), true);
   }
 
   /** Whether a call is known to be a pure function. */
   boolean isPure(String owner, String name, String descriptor) {
-    RuleFile.Line own = inFiles(owner, name, descriptor);
-    if (own != null) {
-      return own.rule() == null;
+    RuleFile.Line customRule = inFiles(owner, name, descriptor);
+    if (customRule != null) {
+      return customRule.rule() == null;
     }
     RuleFile.Line line = Shipped.FILE.find(owner, name, descriptor);
     return line != null && line.rule() == null || ClassIndex.isThrowable(owner);

@@ -31,18 +31,18 @@ public final class LostValues {
   private static final String TYPE_REF = "io/raftoral/workflow/TypeRef";
 
   private final ClassIndex index;
-  private final ClassModel in;
+  private final ClassModel checkedClass;
   private final Set<Misuse> found = new LinkedHashSet<>();
 
-  private LostValues(ClassIndex index, ClassModel in) {
+  private LostValues(ClassIndex index, ClassModel checkedClass) {
     this.index = index;
-    this.in = in;
+    this.checkedClass = checkedClass;
   }
 
   /** Checks one class, including its misused side effects. */
   public static List<Misuse> in(ClassIndex index, ClassModel model) {
     LostValues values = new LostValues(index, model);
-    model.methods().forEach(values::calls);
+    model.methods().forEach(values::checkCalls);
     values.found.addAll(MisusedEffects.in(index, model));
     return List.copyOf(values.found);
   }
@@ -52,28 +52,28 @@ public final class LostValues {
     return ValueTypes.problem(index, Signature.parseFrom(signature));
   }
 
-  private void calls(MethodModel method) {
-    List<ClassDesc> named = new ArrayList<>();
+  private void checkCalls(MethodModel method) {
+    List<ClassDesc> classLiterals = new ArrayList<>();
     int line = 0;
     for (CodeElement each : method.code().map(code -> code.elementList()).orElse(List.of())) {
       switch (each) {
         case LineNumber number -> line = number.line();
         case ConstantInstruction constant when constant.constantValue() instanceof ClassDesc type ->
-            named.add(type);
+            classLiterals.add(type);
         case InvokeInstruction call when API.contains(call.owner().asInternalName()) -> {
           int classes = call.type().stringValue().split("Ljava/lang/Class;", -1).length - 1;
           // Class literals of primitive types are not in the constant pool.
-          for (ClassDesc type : named.subList(Math.max(0, named.size() - classes), named.size())) {
-            judge(method, line, call.name().stringValue(), Signature.of(type));
+          for (ClassDesc type : classLiterals.subList(Math.max(0, classLiterals.size() - classes), classLiterals.size())) {
+            checkType(method, line, call.name().stringValue(), Signature.of(type));
           }
-          named.clear();
+          classLiterals.clear();
         }
         case InvokeInstruction call when call.name().equalsString("<init>") -> {
-          ClassModel made = index.find(call.owner().asInternalName());
-          if (made != null && TYPE_REF.equals(ClassIndex.superName(made))) {
-            Signature known = argument(made);
+          ClassModel createdClass = index.find(call.owner().asInternalName());
+          if (createdClass != null && TYPE_REF.equals(ClassIndex.superName(createdClass))) {
+            Signature known = argument(createdClass);
             if (known != null) {
-              judge(method, line, "TypeRef", known);
+              checkType(method, line, "TypeRef", known);
             }
           }
         }
@@ -95,15 +95,15 @@ public final class LostValues {
         .orElse(null);
   }
 
-  private void judge(MethodModel method, int line, String called, Signature type) {
+  private void checkType(MethodModel method, int line, String called, Signature type) {
     String problem = ValueTypes.problem(index, type);
     if (problem != null
-        && !Suppressions.allows(index, new Declared(in, method), Rule.SUPPRESSION)) {
+        && !Suppressions.allows(index, new Declared(checkedClass, method), Rule.SUPPRESSION)) {
       add(
-          ClassIndex.name(in),
+          ClassIndex.name(checkedClass),
           line,
           called,
-          called + "(…) in " + simple(in) + "." + Suppressions.around(method),
+          called + "(…) in " + simple(checkedClass) + "." + Suppressions.sourceMethodName(method),
           problem);
     }
   }

@@ -52,7 +52,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Interprets a method's bytecode in order, with an abstract value for each variable. A method with
- * loops is scanned repeatedly, until the state at each loop head reaches a fixed point.
+ * loops is scanned repeatedly, until the state at each loop head reaches a fixed point. <p>This is the part of the determinism lint that follows nondeterministic values through one method; {@link CallScan} analyzes its calls. {@link Scan} defines the terms origin, taint and {@code each}, and {@link UnorderedLoops} defines a value's place.
  */
 final class MethodScan {
   /** Enough passes for typical code. */
@@ -64,25 +64,31 @@ final class MethodScan {
   private final List<CodeElement> code;
   private UnorderedLoops loops;
   private CallScan calls;
-  private Map<Label, Frame> arriving = new HashMap<>();
-  private final Map<Label, Frame> returning = new HashMap<>();
-  private final Set<Label> passed = new HashSet<>();
+
+/** The merged frames of the jumps to each label. */
+  private Map<Label, Frame> incomingFrames = new HashMap<>();
+
+/** The merged frames of backward jumps, with which the next pass starts. */
+  private final Map<Label, Frame> loopHeadFrames = new HashMap<>();
+  private final Set<Label> visitedLabels = new HashSet<>();
 
   /** Whether the state at a loop head has changed, so that another pass is needed. */
-  private boolean learned;
+  private boolean needsAnotherPass;
 
   private final Map<Label, List<Label>> handlers = new HashMap<>();
   private final List<ExceptionCatch> catches = new ArrayList<>();
   private final List<Known.Lambda> lambdas = new ArrayList<>();
   private final List<Integer> lambdaLines = new ArrayList<>();
   private final List<Condition> conditions = new ArrayList<>();
+
+/** The state at the current instruction; null after an unconditional jump, a return or a throw. */
   private @Nullable Frame frame = new Frame();
   private int index;
   private int line;
-  private @Nullable Value returned;
+  private @Nullable Value returnValue;
 
   /** The exclusive end of the code that a log level check guards; negative outside such code. */
-  private int levelEnd = -1;
+  private int logGuardEnd = -1;
 
   MethodScan(Visit visit) {
     this.visit = visit;
@@ -97,13 +103,13 @@ final class MethodScan {
    * @param result the return value
    * @param unorderedArguments the arguments that it filled in a nondeterministic order, by
    *     parameter index
-   * @param left the same for the captured values of lambdas that are declared elsewhere, by
+   * @param unorderedCaptures the same for the captured values of lambdas that are declared elsewhere, by
    *     declaration site
    */
   record Outcome(
       Value result,
       Map<Integer, Nondeterminism> unorderedArguments,
-      Map<String, Map<Integer, Nondeterminism>> left) {
+      Map<String, Map<Integer, Nondeterminism>> unorderedCaptures) {
     static final Outcome UNKNOWN = of(Value.ANY);
 
     static Outcome of(Value result) {
@@ -123,9 +129,9 @@ final class MethodScan {
       String type =
           i < receiver ? ClassIndex.name(visit.in().owner()) : internal(types.get(i - receiver));
       int size = i < receiver ? 1 : TypeKind.from(types.get(i - receiver)).slotSize();
-      Value known = i < parameters.size() ? parameters.get(i) : Value.known(size == 2);
+      Value value = i < parameters.size() ? parameters.get(i) : Value.known(size == 2);
       slots.put(slot, i);
-      entry.local(slot, known.type().isEmpty() && type.length() > 1 ? known.typed(type) : known);
+      entry.local(slot, value.type().isEmpty() && type.length() > 1 ? value.typed(type) : value);
       slot += size;
     }
     for (CodeElement element : code) {
@@ -137,16 +143,16 @@ final class MethodScan {
       }
     }
     pass(entry, slots);
-    for (int i = 1; i < MAX_PASSES && learned; i++) {
-      arriving = new HashMap<>();
-      returning.forEach((label, known) -> arriving.put(label, known.copy()));
+    for (int i = 1; i < MAX_PASSES && needsAnotherPass; i++) {
+      incomingFrames = new HashMap<>();
+      loopHeadFrames.forEach((label, state) -> incomingFrames.put(label, state.copy()));
       pass(entry, slots);
     }
     for (int i = 0; i < lambdas.size(); i++) {
       calls.body(lambdas.get(i), lambdaLines.get(i));
     }
     return new Outcome(
-        returned == null ? Value.ANY : returned, calls.unorderedArguments(), calls.left());
+        returnValue == null ? Value.ANY : returnValue, calls.unorderedArguments(), calls.unorderedCaptures());
   }
 
   private void pass(Frame entry, Map<Integer, Integer> slots) {
@@ -154,134 +160,134 @@ final class MethodScan {
     calls = new CallScan(visit, loops, slots);
     lambdas.clear();
     lambdaLines.clear();
-    passed.clear();
-    learned = false;
-    returned = null;
+    visitedLabels.clear();
+    needsAnotherPass = false;
+    returnValue = null;
     conditions.clear();
-    levelEnd = -1;
+    logGuardEnd = -1;
     frame = entry.copy();
     for (index = 0; index < code.size(); index++) {
       loops.reach(index);
       leaveConditions();
       switch (code.get(index)) {
-        case LabelTarget target -> arrive(target.label());
+        case LabelTarget target -> enterLabel(target.label());
         case LineNumber number -> line = number.line();
         case CodeElement element -> {
-          Frame here = frame;
-          if (here != null) {
-            step(here, element);
+          Frame currentFrame = frame;
+          if (currentFrame != null) {
+            step(currentFrame, element);
           }
         }
       }
     }
   }
 
-  private void arrive(Label label) {
-    passed.add(label);
-    Frame known = arriving.get(label);
-    Frame here = frame;
-    if (here == null) {
-      frame = known == null ? new Frame() : known.copy();
-    } else if (known != null) {
-      here.join(known);
+  private void enterLabel(Label label) {
+    visitedLabels.add(label);
+    Frame targetFrame = incomingFrames.get(label);
+    Frame currentFrame = frame;
+    if (currentFrame == null) {
+      frame = targetFrame == null ? new Frame() : targetFrame.copy();
+    } else if (targetFrame != null) {
+      currentFrame.join(targetFrame);
     }
     for (Label handler : handlers.getOrDefault(label, List.of())) {
-      Frame now = frame;
-      if (now != null) {
-        reach(handler, now.handler());
+      Frame tryFrame = frame;
+      if (tryFrame != null) {
+        mergeIntoTarget(handler, tryFrame.handler());
       }
     }
   }
 
-  private void reach(Label label, Frame from) {
-    boolean isBack = passed.contains(label);
-    Map<Label, Frame> all = isBack ? returning : arriving;
-    Frame known = all.get(label);
-    boolean isNew = known == null;
-    if (known == null) {
-      all.put(label, from.copy());
+  private void mergeIntoTarget(Label label, Frame from) {
+    boolean isBackwardJump = visitedLabels.contains(label);
+    Map<Label, Frame> frames = isBackwardJump ? loopHeadFrames : incomingFrames;
+    Frame targetFrame = frames.get(label);
+    boolean isNew = targetFrame == null;
+    if (targetFrame == null) {
+      frames.put(label, from.copy());
     } else {
-      isNew = known.join(from);
+      isNew = targetFrame.join(from);
     }
-    learned |= isBack && isNew;
+    needsAnotherPass |= isBackwardJump && isNew;
   }
 
-  private void step(Frame at, CodeElement element) {
+  private void step(Frame state, CodeElement element) {
     switch (element) {
-      case ConstantInstruction constant -> at.push(constant(constant));
+      case ConstantInstruction constant -> state.push(constant(constant));
       case LoadInstruction load ->
-          at.push(loops.loaded(load.slot(), load(at, load)), at.first(load.slot()));
+          state.push(loops.loaded(load.slot(), load(state, load)), state.first(load.slot()));
       case StoreInstruction store ->
-          at.store(store.slot(), conditional(loops.stored(store.slot(), at.peek())));
+          state.store(store.slot(), withConditionTaint(loops.stored(store.slot(), state.peek())));
       case ArrayLoadInstruction load -> {
-        int origin = at.origin(1);
-        at.pop();
-        Value array = at.pop();
-        boolean isCount = isChanged() && loops.each() != null && calls.isOlder(origin, array);
+        int origin = state.origin(1);
+        state.pop();
+        Value array = state.pop();
+        boolean isCount = isCompoundAssignment() && loops.each() != null && calls.predatesIteration(origin, array);
         Nondeterminism nondeterminism = array.nondeterminism();
-        at.push(
+        state.push(
             Value.known(load.typeKind().slotSize() == 2)
                 .nondeterminism(
                     nondeterminism == null ? null : nondeterminism.as(Value.Degree.CHOICE))
-                .given(array.given())
+                .injectedType(array.injectedType())
                 .at(
                     isCount
                         ? UnorderedLoops.COUNT
-                        : UnorderedLoops.isSettled(array.place()) ? "" : UnorderedLoops.ELEMENT));
+                        : UnorderedLoops.isLoopIndependent(array.place()) ? "" : UnorderedLoops.ELEMENT));
       }
-      case ArrayStoreInstruction _ -> fill(at);
-      case StackInstruction stack -> stack(at, stack.opcode());
-      case OperatorInstruction operator -> operate(at, operator);
+      case ArrayStoreInstruction _ -> storeArrayElement(state);
+      case StackInstruction stack -> stack(state, stack.opcode());
+      case OperatorInstruction operator -> operate(state, operator);
       case ConvertInstruction convert -> {
-        Value from = at.pop();
+        Value from = state.pop();
         Value to =
             Value.known(convert.toType().slotSize() == 2)
                 .nondeterminism(from.nondeterminism())
                 .at(from.place());
-        at.push(
-            isRounded(convert.toType()) && !isRounded(convert.fromType())
+        state.push(
+            isFloatingPoint(convert.toType()) && !isFloatingPoint(convert.fromType())
                 ? to.known(Known.Whole.WHOLE)
                 : to);
       }
       case TypeCheckInstruction check -> {
-        int origin = at.origin(0);
-        Value value = at.pop();
+        int origin = state.origin(0);
+        Value value = state.pop();
         String type = internal(check.type().asSymbol());
-        at.push(
+        state.push(
             check.opcode() == Opcode.INSTANCEOF
                 ? Value.ANY.at(value.place())
                 : Nested.cast(visit.scan().services().cast(value.typed(type))),
             origin);
       }
-      case NewObjectInstruction _ -> at.push(Value.FRESH);
+      case NewObjectInstruction _ -> state.push(Value.UNINITIALIZED);
       case NewPrimitiveArrayInstruction array -> {
-        at.pop();
-        at.push(Value.ANY.typed("[" + array.typeKind().upperBound().descriptorString()));
+        state.pop();
+        state.push(Value.ANY.typed("[" + array.typeKind().upperBound().descriptorString()));
       }
       case NewReferenceArrayInstruction array -> {
-        at.pop();
-        at.push(Value.ANY.typed("[" + array.componentType().asSymbol().descriptorString()));
+        state.pop();
+        state.push(Value.ANY.typed("[" + array.componentType().asSymbol().descriptorString()));
       }
       case NewMultiArrayInstruction array -> {
-        at.pop(array.dimensions());
-        at.push(Value.ANY.typed(internal(array.arrayType().asSymbol())));
+        state.pop(array.dimensions());
+        state.push(Value.ANY.typed(internal(array.arrayType().asSymbol())));
       }
-      case FieldInstruction field -> field(at, field);
-      case InvokeInstruction invoke -> invoke(at, invoke);
-      case InvokeDynamicInstruction dynamic -> dynamic(at, dynamic);
+      case FieldInstruction field -> field(state, field);
+      case InvokeInstruction invoke -> invoke(state, invoke);
+      case InvokeDynamicInstruction dynamic -> dynamic(state, dynamic);
       case MonitorInstruction monitor -> {
-        at.pop();
+        state.pop();
         if (monitor.opcode() == Opcode.MONITORENTER) {
           visit.report(Rule.LOCK, "synchronized block", line, false);
         }
       }
-      case BranchInstruction branch -> branch(at, branch);
-      case LookupSwitchInstruction choice -> choose(at, choice.cases(), choice.defaultTarget());
-      case TableSwitchInstruction choice -> choose(at, choice.cases(), choice.defaultTarget());
-      case ReturnInstruction back -> {
-        if (back.typeKind() != TypeKind.VOID) {
-          Value value = conditional(calls.sinks().returned(at.pop(), line));
-          returned = returned == null ? value : returned.join(value);
+      case BranchInstruction branch -> branch(state, branch);
+      case LookupSwitchInstruction choice -> scanSwitch(state, choice.cases(), choice.defaultTarget());
+      case TableSwitchInstruction choice -> scanSwitch(state, choice.cases(), choice.defaultTarget());
+      case ReturnInstruction instruction -> {
+        if (instruction.typeKind() != TypeKind.VOID) {
+          Value value = withConditionTaint(calls.sinks().returned(state.pop(), line));
+          returnValue = returnValue == null ? value : returnValue.join(value);
         }
         frame = null;
       }
@@ -290,22 +296,22 @@ final class MethodScan {
     }
   }
 
-  private void choose(Frame at, List<SwitchCase> cases, Label otherwise) {
-    Value value = at.pop();
-    calls.sinks().decide(value, line);
-    condition(value.taint(), at, otherwise);
-    cases.forEach(each -> reach(each.target(), at));
-    reach(otherwise, at);
+  private void scanSwitch(Frame state, List<SwitchCase> cases, Label defaultTarget) {
+    Value value = state.pop();
+    calls.sinks().checkCondition(value, line);
+    enterCondition(value.taint(), state, defaultTarget);
+    cases.forEach(each -> mergeIntoTarget(each.target(), state));
+    mergeIntoTarget(defaultTarget, state);
     frame = null;
   }
 
-  /** Whether what is loaded from an array is changed there, as {@code all[i]++} does. */
-  private boolean isChanged() {
+  /** Whether what is loaded from an array is changed there, as {@code frames[i]++} does. */
+  private boolean isCompoundAssignment() {
     int before = index - 1;
     while (before > 0 && !(code.get(before) instanceof Instruction)) {
       before--;
     }
-    return code.get(before) instanceof StackInstruction twice && twice.opcode() == Opcode.DUP2;
+    return code.get(before) instanceof StackInstruction duplication && duplication.opcode() == Opcode.DUP2;
   }
 
   private static Value constant(ConstantInstruction constant) {
@@ -313,66 +319,66 @@ final class MethodScan {
       return Value.ANY.typed("java/lang/String").known(new Known.Text(text));
     }
     return constant.typeKind().slotSize() == 2
-        ? constant.constantValue().equals(Long.MAX_VALUE) ? Value.MOST : Value.WIDE_CONSTANT
+        ? constant.constantValue().equals(Long.MAX_VALUE) ? Value.LONG_MAX : Value.WIDE_CONSTANT
         : constant.opcode() == Opcode.ICONST_1 ? Value.ONE : Value.CONSTANT;
   }
 
-  private static Value load(Frame at, LoadInstruction load) {
-    Value value = at.local(load.slot());
+  private static Value load(Frame state, LoadInstruction load) {
+    Value value = state.local(load.slot());
     boolean isWide = load.typeKind().slotSize() == 2;
     return value.wide() == isWide ? value : Value.known(isWide);
   }
 
   /** Handles an array store. In an array initializer, the array stays on the stack. */
-  private void fill(Frame at) {
-    Value element = at.pop();
-    at.pop();
-    Value array = at.pop();
+  private void storeArrayElement(Frame state) {
+    Value element = state.pop();
+    state.pop();
+    Value array = state.pop();
     if (array.holder() != null) {
       boolean isWarnOnly = array.holder().equals(Services.SHARED);
       visit.report(
           Rule.STATIC_STATE, "assignment to an element of " + array.holder(), line, isWarnOnly);
     }
-    if (!at.isEmpty() && at.peek().equals(array) && array.type().startsWith("[")) {
-      at.pop();
+    if (!state.isEmpty() && state.peek().equals(array) && array.type().startsWith("[")) {
+      state.pop();
       Identity contents = visit.scan().identity(element);
       Value filled =
           array
               .with(array.identity().join(contents))
               .nondeterminism(
                   Nondeterminism.join(array.nondeterminism(), element.nondeterminism()));
-      at.push(
+      state.push(
           filled
               .at(UnorderedLoops.combine(array.place(), element.place(), ' '))
               .tainted(element.taint()));
     }
   }
 
-  private static void stack(Frame at, Opcode opcode) {
+  private static void stack(Frame state, Opcode opcode) {
     switch (opcode) {
-      case POP -> at.drop(1);
-      case POP2 -> at.drop(2);
+      case POP -> state.drop(1);
+      case POP2 -> state.drop(2);
       case DUP -> {
-        int origin = at.origin(0);
-        at.push(at.peek(), origin);
+        int origin = state.origin(0);
+        state.push(state.peek(), origin);
       }
-      case DUP_X1 -> at.dup(1, 1);
-      case DUP_X2 -> at.dup(1, 2);
-      case DUP2 -> at.dup2();
-      case DUP2_X1 -> at.dup(2, 1);
-      case DUP2_X2 -> at.dup(2, 2);
-      case SWAP -> at.swap();
+      case DUP_X1 -> state.dup(1, 1);
+      case DUP_X2 -> state.dup(1, 2);
+      case DUP2 -> state.dup2();
+      case DUP2_X1 -> state.dup(2, 1);
+      case DUP2_X2 -> state.dup(2, 2);
+      case SWAP -> state.swap();
       default -> {}
     }
   }
 
-  private void operate(Frame at, OperatorInstruction operator) {
+  private void operate(Frame state, OperatorInstruction operator) {
     switch (operator.opcode()) {
       case INEG, LNEG, FNEG, DNEG -> {}
-      case ARRAYLENGTH -> at.push(Value.ANY.at(at.pop().place()));
+      case ARRAYLENGTH -> state.push(Value.ANY.at(state.pop().place()));
       default -> {
-        Value right = at.pop();
-        Value left = at.pop();
+        Value right = state.pop();
+        Value left = state.pop();
         String name = operator.opcode().name();
         boolean isComparison = name.contains("CMP");
         if (isComparison) {
@@ -387,10 +393,10 @@ final class MethodScan {
               case "XOR" -> '^';
               default -> ' ';
             };
-        boolean isSum = sign == '+' && isRounded(operator.typeKind());
+        boolean isSum = sign == '+' && isFloatingPoint(operator.typeKind());
         Nondeterminism nondeterminism =
             Nondeterminism.join(left.nondeterminism(), right.nondeterminism());
-        at.push(
+        state.push(
             Value.known(!isComparison && operator.typeKind().slotSize() == 2)
                 .nondeterminism(
                     isSum
@@ -402,14 +408,14 @@ final class MethodScan {
     }
   }
 
-  private static boolean isRounded(TypeKind kind) {
+  private static boolean isFloatingPoint(TypeKind kind) {
     return kind == TypeKind.DOUBLE || kind == TypeKind.FLOAT;
   }
 
-  private void branch(Frame at, BranchInstruction branch) {
+  private void branch(Frame state, BranchInstruction branch) {
     switch (branch.opcode()) {
       case GOTO, GOTO_W -> {
-        reach(branch.target(), at);
+        mergeIntoTarget(branch.target(), state);
         frame = null;
       }
       case IF_ICMPEQ,
@@ -420,66 +426,65 @@ final class MethodScan {
           IF_ICMPLE,
           IF_ACMPEQ,
           IF_ACMPNE -> {
-        Value right = at.pop();
-        Value left = at.pop();
+        Value right = state.pop();
+        Value left = state.pop();
         loops.compare(left, right);
-        calls.sinks().decide(left, line);
-        calls.sinks().decide(right, line);
-        condition(Finding.join(left.taint(), right.taint()), at, branch.target());
-        reach(branch.target(), at);
+        calls.sinks().checkCondition(left, line);
+        calls.sinks().checkCondition(right, line);
+        enterCondition(Finding.join(left.taint(), right.taint()), state, branch.target());
+        mergeIntoTarget(branch.target(), state);
       }
       case IFNULL, IFNONNULL -> {
-        condition(at.pop().taint(), at, branch.target());
-        reach(branch.target(), at);
+        enterCondition(state.pop().taint(), state, branch.target());
+        mergeIntoTarget(branch.target(), state);
       }
       default -> {
-        Value value = at.pop();
-        calls.sinks().decide(value, line);
-        condition(value.taint(), at, branch.target());
-        if (value.known() instanceof Known.Level(String question)) {
-          atLevel(question, branch.target());
+        Value value = state.pop();
+        calls.sinks().checkCondition(value, line);
+        enterCondition(value.taint(), state, branch.target());
+        if (value.known() instanceof Known.Level(String levelCheck)) {
+          enterLogGuard(levelCheck, branch.target());
         }
-        reach(branch.target(), at);
+        mergeIntoTarget(branch.target(), state);
       }
     }
   }
 
   /**
-   * Handles a branch on a log level. Both paths may do the same work, for example if one only adds
-   * timing.
+   * Handles a branch on a log level. Nodes may have different log levels, so durable operations in the guarded code are reported. The branch is ignored if both paths call the application or Raftoral, because they may do the same work, for example if one only adds timing.
    */
-  private void atLevel(String question, Label target) {
-    int middle = loops.label(target);
-    if (middle <= index) {
+  private void enterLogGuard(String levelCheck, Label target) {
+    int elseStart = loops.label(target);
+    if (elseStart <= index) {
       return;
     }
-    int end = otherwise(middle);
-    if (!acts(index + 1, middle) || !acts(middle, end)) {
-      calls.atLevel(question);
-      levelEnd = Math.max(levelEnd, end);
+    int end = endOfElse(elseStart);
+    if (!callsApplicationOrApi(index + 1, elseStart) || !callsApplicationOrApi(elseStart, end)) {
+      calls.atLevel(levelCheck);
+      logGuardEnd = Math.max(logGuardEnd, end);
     }
   }
 
   /**
-   * Returns the end of the else block that starts at {@code middle}, or {@code middle} if there is
+   * Returns the end of the else block that starts at {@code elseStart}, or {@code elseStart} if there is
    * none.
    */
-  private int otherwise(int middle) {
-    int last = middle - 1;
+  private int endOfElse(int elseStart) {
+    int last = elseStart - 1;
     while (last > index && !(code.get(last) instanceof Instruction)) {
       last--;
     }
-    if (code.get(last) instanceof BranchInstruction over && over.opcode() == Opcode.GOTO) {
-      int target = loops.label(over.target());
-      return target < index ? endOfRound(middle, over.target()) : Math.max(middle, target);
+    if (code.get(last) instanceof BranchInstruction jump && jump.opcode() == Opcode.GOTO) {
+      int target = loops.label(jump.target());
+      return target < index ? endOfLoop(elseStart, jump.target()) : Math.max(elseStart, target);
     }
-    return code.get(last) instanceof ReturnInstruction ? code.size() : middle;
+    return code.get(last) instanceof ReturnInstruction ? code.size() : elseStart;
   }
 
   /** Returns the index of the backward jump of the loop that starts at a label. */
-  private int endOfRound(int from, Label begin) {
+  private int endOfLoop(int from, Label begin) {
     for (int i = code.size() - 1; i > from; i--) {
-      if (code.get(i) instanceof BranchInstruction back && back.target().equals(begin)) {
+      if (code.get(i) instanceof BranchInstruction instruction && instruction.target().equals(begin)) {
         return i;
       }
     }
@@ -487,7 +492,7 @@ final class MethodScan {
   }
 
   /** Whether code calls anything of the application or of Raftoral. */
-  private boolean acts(int from, int to) {
+  private boolean callsApplicationOrApi(int from, int to) {
     return code.subList(from, to).stream()
         .anyMatch(
             each ->
@@ -505,92 +510,92 @@ final class MethodScan {
   private record Condition(int end, int depth, Finding taint) {}
 
   /** Taints the code up to {@code target}, and any else block. */
-  private void condition(@Nullable Finding taint, Frame at, Label target) {
-    int end = taint == null || !visit.quiet() ? -1 : loops.label(target);
+  private void enterCondition(@Nullable Finding taint, Frame state, Label target) {
+    int end = taint == null || !visit.inInitializer() ? -1 : loops.label(target);
     if (taint == null || end <= index) {
       return;
     }
-    end = otherwise(end);
-    conditions.add(new Condition(end, at.depth(), taint.warnOnly()));
-    calls.under(taint.warnOnly());
+    end = endOfElse(end);
+    conditions.add(new Condition(end, state.depth(), taint.warnOnly()));
+    calls.setConditionTaint(taint.warnOnly());
   }
 
   private void leaveConditions() {
-    if (levelEnd >= 0 && levelEnd <= index) {
-      levelEnd = -1;
+    if (logGuardEnd >= 0 && logGuardEnd <= index) {
+      logGuardEnd = -1;
       calls.atLevel(null);
     }
-    Frame here = frame;
+    Frame currentFrame = frame;
     for (Condition each : conditions) {
-      if (each.end == index && here != null && here.depth() > each.depth) {
+      if (each.end == index && currentFrame != null && currentFrame.depth() > each.depth) {
         // The value of a conditional expression inherits the condition's taint.
-        int origin = here.origin(0);
-        here.push(here.pop().tainted(each.taint), origin);
+        int origin = currentFrame.origin(0);
+        currentFrame.push(currentFrame.pop().tainted(each.taint), origin);
       }
     }
     if (conditions.removeIf(each -> each.end <= index)) {
-      calls.under(conditions.isEmpty() ? null : conditions.getLast().taint);
+      calls.setConditionTaint(conditions.isEmpty() ? null : conditions.getLast().taint);
     }
   }
 
-  private Value conditional(Value value) {
+  private Value withConditionTaint(Value value) {
     return conditions.isEmpty()
         ? value
         : value.tainted(Finding.join(value.taint(), conditions.getLast().taint));
   }
 
-  private void field(Frame at, FieldInstruction field) {
+  private void field(Frame state, FieldInstruction field) {
     String owner = field.owner().asInternalName();
     String name = field.name().stringValue();
     String type = field.type().stringValue();
     String place = "f" + owner + "." + name;
     switch (field.opcode()) {
       case GETFIELD -> {
-        Value receiver = at.pop();
+        Value receiver = state.pop();
         Value value = visit.scan().fields().read(visit, owner, name, type, receiver, line);
         boolean isElement = UnorderedLoops.isElement(receiver.place());
         int origin = visit.scan().fields().origin(owner, name);
-        at.push(value.at(loops.each() == null || isElement ? receiver.place() : place), origin);
+        state.push(value.at(loops.each() == null || isElement ? receiver.place() : place), origin);
       }
       case GETSTATIC -> {
         Value value = visit.scan().fields().read(visit, owner, name, type, null, line);
-        at.push(visit.quiet() ? value.at(place) : value, visit.scan().fields().origin(owner, name));
+        state.push(visit.inInitializer() ? value.at(place) : value, visit.scan().fields().origin(owner, name));
       }
       case PUTFIELD -> {
-        Value value = at.pop();
-        Value receiver = at.pop();
-        boolean isOwn =
+        Value value = state.pop();
+        Value receiver = state.pop();
+        boolean isWorkflowField =
             visit.scan().isWorkflow(owner)
                 && !visit.in().method().methodName().equalsString("<init>");
-        Value assigned = conditional(isOwn ? loops.assigned(place, value) : value.at(""));
+        Value assigned = withConditionTaint(isWorkflowField ? loops.assigned(place, value) : value.at(""));
         visit.scan().fields().write(visit, owner, name, receiver, assigned, line, loops.each());
         if (calls.level() != null && visit.scan().fields().isReplicated(owner, name)) {
           String shown = MethodCall.shown(owner) + "." + name;
           visit.report(
               Rule.ENVIRONMENT,
-              "assignment to " + shown + Advice.AT_LEVEL + calls.level(),
+              "assignment to " + shown + Advice.GUARDED_BY_LOG_LEVEL + calls.level(),
               line,
               true);
         }
       }
       default ->
-          visit.scan().fields().write(visit, owner, name, null, conditional(at.pop()), line, null);
+          visit.scan().fields().write(visit, owner, name, null, withConditionTaint(state.pop()), line, null);
     }
   }
 
-  private void invoke(Frame at, InvokeInstruction invoke) {
+  private void invoke(Frame state, InvokeInstruction invoke) {
     MethodTypeDesc type = invoke.typeSymbol();
     int count = type.parameterCount();
     boolean isStatic = invoke.opcode() == Opcode.INVOKESTATIC;
     List<Integer> origins = new ArrayList<>();
     for (int i = isStatic ? count - 1 : count; i >= 0; i--) {
-      origins.add(at.origin(i));
+      origins.add(state.origin(i));
     }
     List<Value> arguments = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      arguments.addFirst(at.pop());
+      arguments.addFirst(state.pop());
     }
-    Value receiver = isStatic ? null : at.pop();
+    Value receiver = isStatic ? null : state.pop();
     MethodCall call =
         new MethodCall(
             invoke.owner().asInternalName(),
@@ -605,70 +610,70 @@ final class MethodScan {
     if (receiver != null
         && nondeterminism != null
         && nondeterminism.degree() != Value.Degree.CHOICE
-        && loops.enter(index, nondeterminism.from(place()))) {
-      at.push(Value.ANY.at(UnorderedLoops.ELEMENT).containing(receiver.inner()));
+        && loops.enter(index, nondeterminism.from(sourceLocation()))) {
+      state.push(Value.ANY.at(UnorderedLoops.ELEMENT).containing(receiver.inner()));
       return;
     }
     if (receiver != null
         && receiver.known() == Known.Ties.TIES
         && receiver.nondeterminism() != null) {
-      boolean isAsked = call.name().equals("isEmpty") || call.name().startsWith("poll");
-      if (isAsked && !loops.isEmptied(origins.getFirst())) {
-        loops.empty(index, receiver.nondeterminism().from(place()), origins.getFirst());
+      boolean mayBeDrainCondition = call.name().equals("isEmpty") || call.name().startsWith("poll");
+      if (mayBeDrainCondition && !loops.isDrained(origins.getFirst())) {
+        loops.enterDrainingLoop(index, receiver.nondeterminism().from(sourceLocation()), origins.getFirst());
       }
-      if (Nested.takes(call) && loops.isEmptied(origins.getFirst())) {
-        at.push(Value.ANY.at(UnorderedLoops.ELEMENT).containing(receiver.inner()));
+      if (Nested.returnsElement(call) && loops.isDrained(origins.getFirst())) {
+        state.push(Value.ANY.at(UnorderedLoops.ELEMENT).containing(receiver.inner()));
         return;
       }
     }
-    Value result = located(calls.invoke(call, invoke.opcode(), origins, at, line));
-    visit.scan().catches().passed(visit, call, line, caught());
+    Value result = withSourceLocation(calls.invoke(call, invoke.opcode(), origins, state, line));
+    visit.scan().catches().afterCall(visit, call, line, caught());
     if (call.name().equals("<init>")) {
       // The reference was duplicated before the arguments; the copy is what the program uses.
-      if (!at.isEmpty() && at.peek().equals(Value.FRESH)) {
-        at.pop();
-        at.push(result);
+      if (!state.isEmpty() && state.peek().equals(Value.UNINITIALIZED)) {
+        state.pop();
+        state.push(result);
       }
       return;
     }
     if (!type.returnType().descriptorString().equals("V")) {
       // Builder methods return their receiver.
-      boolean isSame = receiver != null && CallRules.isText(call);
-      boolean isInside = receiver != null && Nested.takes(call);
-      at.push(
-          result, isSame ? origins.getFirst() : isInside ? Frame.inside(origins.getFirst()) : -1);
+      boolean returnsReceiver = receiver != null && CallRules.isText(call);
+      boolean returnsElement = receiver != null && Nested.returnsElement(call);
+      state.push(
+          result, returnsReceiver ? origins.getFirst() : returnsElement ? Frame.elementOrigin(origins.getFirst()) : -1);
     }
   }
 
   /** Returns the exceptions that are caught at the current instruction. */
   private List<String> caught() {
     return catches.stream()
-        .filter(each -> passed.contains(each.tryStart()) && !passed.contains(each.tryEnd()))
+        .filter(each -> visitedLabels.contains(each.tryStart()) && !visitedLabels.contains(each.tryEnd()))
         .flatMap(each -> each.catchType().stream())
         .map(ClassEntry::asInternalName)
         .toList();
   }
 
-  private String place() {
+  private String sourceLocation() {
     return visit.key() + ":" + line;
   }
 
-  private Value located(Value value) {
-    return value.nondeterminism() == null ? value : value.from(place());
+  private Value withSourceLocation(Value value) {
+    return value.nondeterminism() == null ? value : value.from(sourceLocation());
   }
 
-  private void dynamic(Frame at, InvokeDynamicInstruction dynamic) {
+  private void dynamic(Frame state, InvokeDynamicInstruction dynamic) {
     MethodTypeDesc type = dynamic.typeSymbol();
     List<Value> captured = new ArrayList<>();
     List<Integer> origins = new ArrayList<>();
     for (int i = 0; i < type.parameterCount(); i++) {
-      origins.addFirst(at.origin(0));
-      captured.addFirst(at.pop());
+      origins.addFirst(state.origin(0));
+      captured.addFirst(state.pop());
     }
     String bootstrap = dynamic.bootstrapMethod().methodName();
-    Value made = Value.ANY;
+    Value result = Value.ANY;
     if (bootstrap.startsWith("makeConcat")) {
-      made = located(calls.concatenate(type, captured));
+      result = withSourceLocation(calls.concatenate(type, captured));
     } else if (bootstrap.toLowerCase(Locale.ROOT).contains("metafactory")) {
       for (var argument : dynamic.bootstrapArgs()) {
         if (argument instanceof DirectMethodHandleDesc handle) {
@@ -679,19 +684,19 @@ final class MethodScan {
                   captured.stream().map(Value::outside).toList(),
                   internal(type.returnType()),
                   dynamic.bootstrapArgs().size() > 2
-                          && dynamic.bootstrapArgs().get(2) instanceof MethodTypeDesc called
-                      ? called.parameterList().stream().map(MethodScan::internal).toList()
+                          && dynamic.bootstrapArgs().get(2) instanceof MethodTypeDesc callType
+                      ? callType.parameterList().stream().map(MethodScan::internal).toList()
                       : List.of());
           lambdas.add(lambda);
           lambdaLines.add(line);
           calls.captured(lambda, origins);
-          visit.scan().functions().written(lambda, visit, line);
-          made = Value.ANY.typed(lambda.function()).known(lambda);
+          visit.scan().functions().recordDeclaration(lambda, visit, line);
+          result = Value.ANY.typed(lambda.function()).known(lambda);
         }
       }
     }
     if (!type.returnType().descriptorString().equals("V")) {
-      at.push(made);
+      state.push(result);
     }
   }
 

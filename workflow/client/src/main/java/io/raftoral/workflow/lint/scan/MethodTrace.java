@@ -49,7 +49,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Traces one invocation of a method for {@link StateTrace}, in a single forward pass. */
+/** Traces one invocation of a method for {@link StateTrace}, in a single forward pass. It tracks what each value may refer to ({@link Aliases}), and emits a {@link StateEvent} for each access to the run's state. */
 final class MethodTrace {
   private static final Pattern IMMUTABLE =
       Pattern.compile(
@@ -117,7 +117,7 @@ final class MethodTrace {
     switch (element) {
       case ExceptionCatch caught -> catches.add(caught);
       case LineNumber number -> line = number.line();
-      case LabelTarget target -> arrive(target.label());
+      case LabelTarget target -> enterLabel(target.label());
       case ConstantInstruction constant ->
           frame.push(
               constant.typeKind(),
@@ -159,8 +159,8 @@ final class MethodTrace {
         frame.locks += monitor.opcode() == Opcode.MONITORENTER ? 1 : -1;
       }
       case BranchInstruction branch -> branch(branch);
-      case LookupSwitchInstruction choice -> choose(choice.cases(), choice.defaultTarget());
-      case TableSwitchInstruction choice -> choose(choice.cases(), choice.defaultTarget());
+      case LookupSwitchInstruction choice -> traceSwitch(choice.cases(), choice.defaultTarget());
+      case TableSwitchInstruction choice -> traceSwitch(choice.cases(), choice.defaultTarget());
       case ReturnInstruction returned -> {
         result = result.or(frame.pop(returned.typeKind()));
         exit.merge(frame);
@@ -171,13 +171,13 @@ final class MethodTrace {
     }
   }
 
-  private void arrive(Label label) {
+  private void enterLabel(Label label) {
     if (trace.firstStep.isPending()) {
       labelsBeforeFirstStep.add(label);
     }
-    AliasFrame jumped = jumps.remove(label);
-    if (jumped != null) {
-      frame = reachable ? frame.merge(jumped) : jumped;
+    AliasFrame incomingFrame = jumps.remove(label);
+    if (incomingFrame != null) {
+      frame = reachable ? frame.merge(incomingFrame) : incomingFrame;
       reachable = true;
     }
     for (ExceptionCatch caught : catches) {
@@ -199,10 +199,10 @@ final class MethodTrace {
     jump(branch.target());
   }
 
-  private void choose(List<SwitchCase> cases, Label otherwise) {
+  private void traceSwitch(List<SwitchCase> cases, Label defaultTarget) {
     trace.firstStep.onCondition(frame.pop());
     cases.forEach(each -> jump(each.target()));
-    jump(otherwise);
+    jump(defaultTarget);
     reachable = false;
   }
 
@@ -375,10 +375,10 @@ final class MethodTrace {
     if (other.equals(context)) {
       return this;
     }
-    MethodTrace place = new MethodTrace(trace, method, other);
-    place.instruction = instruction;
-    place.line = line;
-    return place;
+    MethodTrace callSite = new MethodTrace(trace, method, other);
+    callSite.instruction = instruction;
+    callSite.line = line;
+    return callSite;
   }
 
   /** Identifies the current instruction. */
@@ -395,7 +395,7 @@ final class MethodTrace {
     return Aliases.of(new Aliases.Loaded(target, trace.events.size() - 1));
   }
 
-  /** A handler is exclusive during its side effects. */
+  /** Whether other code of the run can execute during an event. None can during a handler's side effects. */
   private boolean letsOthersRun(StateEvent event) {
     return context.isHandler() ? event.kind() == Kind.WAIT : event.yields();
   }

@@ -24,11 +24,11 @@ import java.util.Map;
 final class MisusedEffects {
   private static final String EFFECT = "io/raftoral/workflow/Effect";
 
-  private final ClassModel in;
+  private final ClassModel checkedClass;
   private final List<Misuse> found = new ArrayList<>();
 
-  private MisusedEffects(ClassModel in) {
-    this.in = in;
+  private MisusedEffects(ClassModel checkedClass) {
+    this.checkedClass = checkedClass;
   }
 
   /** Checks one class. */
@@ -44,14 +44,14 @@ final class MisusedEffects {
                           && call.type().stringValue().endsWith(")L" + EFFECT + ";"));
       if (hasEffects
           && !Suppressions.allows(index, new Declared(model, method), Rule.SUPPRESSION)) {
-        effects.uncalled(method, code);
-        effects.uncaught(method, code);
+        effects.checkNeverCalled(method, code);
+        effects.checkCatchBlocks(method, code);
       }
     }
     return effects.found;
   }
 
-  private void uncalled(MethodModel method, List<CodeElement> code) {
+  private void checkNeverCalled(MethodModel method, List<CodeElement> code) {
     int line = 0;
     InvokeInstruction last = null;
     for (CodeElement each : code) {
@@ -74,17 +74,16 @@ final class MisusedEffects {
   }
 
   /**
-   * Reports catches of application exceptions around code that only runs side effects, which wrap
-   * them.
+   * Reports catches of application exceptions around code that only runs side effects. Those never match, because a side effect wraps its exception in a {@code SideEffectFailedException}.
    */
-  private void uncaught(MethodModel method, List<CodeElement> code) {
+  private void checkCatchBlocks(MethodModel method, List<CodeElement> code) {
     Map<Label, Integer> labels = UnorderedLoops.labelsOf(code);
     for (CodeElement each : code) {
       String type =
           each instanceof ExceptionCatch caught && caught.catchType().isPresent()
               ? caught.catchType().get().asInternalName()
               : "";
-      if (each instanceof ExceptionCatch caught && !type.isEmpty() && !isPossible(type)) {
+      if (each instanceof ExceptionCatch caught && !type.isEmpty() && !mayBeThrownUnwrapped(type)) {
         int from = labels.getOrDefault(caught.tryStart(), 0);
         int line = line(code, from, labels.getOrDefault(caught.tryEnd(), 0));
         if (line > 0) {
@@ -104,7 +103,7 @@ final class MisusedEffects {
     }
   }
 
-  private static boolean isPossible(String exception) {
+  private static boolean mayBeThrownUnwrapped(String exception) {
     return ClassIndex.isPlatform(exception) || exception.startsWith("io/raftoral/");
   }
 
@@ -130,16 +129,16 @@ final class MisusedEffects {
   }
 
   private void add(MethodModel method, int line, String member, String what) {
-    String place = MethodCall.shown(ClassIndex.name(in));
-    String around = Suppressions.around(method);
+    String className = MethodCall.shown(ClassIndex.name(checkedClass));
+    String methodName = Suppressions.sourceMethodName(method);
     found.add(
         new Misuse(
-            ClassIndex.name(in),
+            ClassIndex.name(checkedClass),
             line,
             member,
             member
                 + "(…) in "
-                + (around.startsWith("<") ? place : place + "." + around)
+                + (methodName.startsWith("<") ? className : className + "." + methodName)
                 + " "
                 + what));
   }

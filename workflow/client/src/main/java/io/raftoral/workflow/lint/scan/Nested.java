@@ -12,36 +12,36 @@ import org.jspecify.annotations.Nullable;
  * retrieved.
  */
 final class Nested {
-  private static final Pattern TAKES =
+  private static final Pattern ELEMENT_ACCESSORS =
       Pattern.compile(
           "get|getOrDefault|getValue|getFirst|getLast|remove|removeFirst|removeLast|next|nextElement|element|poll.*|pop|peek.*"
               + "|compute.*|merge|putIfAbsent|orElse.*|.*(first|last|floor|ceiling|higher|lower)Entry");
 
   /** Matches calls whose results do not contain the nested collections. */
-  private static final Pattern OTHERS =
+  private static final Pattern WITHOUT_NESTED_RESULT =
       Pattern.compile("keySet|getKey|.*Key|map|mapTo.*|mapMulti.*|flatMap.*|reduce");
 
   private Nested() {}
 
   /** Whether a call returns an element of its receiver. */
-  static boolean takes(MethodCall call) {
+  static boolean returnsElement(MethodCall call) {
     return call.owner().startsWith("java/util/")
         && !call.owner().startsWith("java/util/stream/")
-        && TAKES.matcher(call.name()).matches();
+        && ELEMENT_ACCESSORS.matcher(call.name()).matches();
   }
 
   /** Returns the nested nondeterminism that a collection gains from this element, or null. */
-  static @Nullable Nondeterminism put(Value element) {
+  static @Nullable Nondeterminism gainedFrom(Value element) {
     Nondeterminism nondeterminism = element.nondeterminism();
     return nondeterminism == null
             || nondeterminism.degree() == Degree.CHOICE
-            || DefaultZone.is(nondeterminism)
+            || DefaultZone.isCauseOf(nondeterminism)
         ? element.inner()
         : Nondeterminism.join(element.inner(), nondeterminism.warnOnly());
   }
 
   /** What a call returns, with what is known of the collections in it. */
-  static Value result(MethodCall call, Value known) {
+  static Value result(MethodCall call, Value result) {
     Value receiver = call.receiver();
     Nondeterminism inner = receiver == null ? null : receiver.inner();
     boolean isCopy = receiver == null || call.name().equals("<init>");
@@ -49,17 +49,17 @@ final class Nested {
       inner = Nondeterminism.join(inner, each.inner());
     }
     if (call.name().equals("collect") && call.last().known() instanceof Known.Collects collector) {
-      return known
+      return result
           .containing(inner)
           .containing(collector.inside(receiver == null ? null : receiver.nondeterminism()));
     }
-    if (inner == null || OTHERS.matcher(call.name()).matches()) {
-      return known;
+    if (inner == null || WITHOUT_NESTED_RESULT.matcher(call.name()).matches()) {
+      return result;
     }
-    return takes(call) ? taken(known, inner) : known.containing(inner);
+    return returnsElement(call) ? taken(result, inner) : result.containing(inner);
   }
 
-  /** A value that was taken out of a collection. */
+  /** Returns a retrieved element with {@code inner}, the nondeterminism that its collection tracks for its elements. */
   static Value taken(Value element, @Nullable Nondeterminism inner) {
     return inner == null
         ? element

@@ -151,7 +151,7 @@ public final class PayloadTypes {
   }
 
   /** What is wrong with the classes in a signature; empty if nothing is. */
-  private String find(String signature, Set<String> seen, List<String> around) {
+  private String find(String signature, Set<String> seen, List<String> enclosingTypes) {
     Matcher names = CLASS_NAME.matcher(signature);
     while (names.find()) {
       String name = names.group(1);
@@ -160,17 +160,17 @@ public final class PayloadTypes {
       }
       // A list of the same class is a tree, but a direct reference to an enclosing class is a
       // cycle.
-      boolean isBack =
+      boolean isCycle =
           signature.startsWith("L" + name)
-              && around.contains(name)
-              && !around.getLast().equals(name);
-      if (isBack) {
-        return MethodCall.shown(around.getLast())
+              && enclosingTypes.contains(name)
+              && !enclosingTypes.getLast().equals(name);
+      if (isCycle) {
+        return MethodCall.shown(enclosingTypes.getLast())
             + " refers back to "
             + MethodCall.shown(name)
             + ", so the JSON would be infinite";
       }
-      String problem = seen.add(name) ? findInside(name, seen, around) : "";
+      String problem = seen.add(name) ? findInside(name, seen, enclosingTypes) : "";
       if (!problem.isEmpty()) {
         return problem;
       }
@@ -178,7 +178,7 @@ public final class PayloadTypes {
     return "";
   }
 
-  private String findInside(String name, Set<String> seen, List<String> around) {
+  private String findInside(String name, Set<String> seen, List<String> enclosingTypes) {
     ClassModel model = ClassIndex.isPlatform(name) ? null : index.find(name);
     if (model == null
         || model.flags().has(AccessFlag.ENUM)
@@ -187,18 +187,18 @@ public final class PayloadTypes {
     }
     // Records are immutable, so they cannot form a cycle.
     boolean isRecord = model.findAttribute(Attributes.record()).isPresent();
-    List<String> inner = new ArrayList<>(isRecord ? List.of() : around);
+    List<String> inner = new ArrayList<>(isRecord ? List.of() : enclosingTypes);
     if (!isRecord) {
       inner.add(name);
     }
     for (FieldModel field : model.fields()) {
-      boolean isKept =
+      boolean isSerialized =
           !field.flags().has(AccessFlag.STATIC)
               && !field.flags().has(AccessFlag.TRANSIENT)
               && !field.flags().has(AccessFlag.SYNTHETIC)
               && field.findAttribute(Attributes.runtimeVisibleAnnotations()).isEmpty();
       String problem =
-          isKept ? find(signature(field, field.fieldType().stringValue()), seen, inner) : "";
+          isSerialized ? find(signature(field, field.fieldType().stringValue()), seen, inner) : "";
       if (!problem.isEmpty()) {
         return problem;
       }

@@ -94,11 +94,10 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
   }
 
   /**
-   * Returns the nearest preceding string constant that a number follows:
-   * WorkflowType.of("checkout", 1, Order.class, Receipt.class, …).
+   * Guesses the workflow's name: the nearest preceding string constant that is followed by a version number, as in {@code WorkflowType.of("checkout", 1, …)}.
    */
   private static String name(List<CodeElement> code, int before) {
-    boolean isVersion = false;
+    boolean precedesVersion = false;
     for (int i = before - 1; i >= 0; i--) {
       CodeElement each = code.get(i);
       if (each instanceof InvokeDynamicInstruction other
@@ -106,12 +105,12 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
         return "";
       }
       Object constant =
-          each instanceof ConstantInstruction written ? written.constantValue() : null;
-      if (isVersion && constant instanceof String text) {
+          each instanceof ConstantInstruction literal ? literal.constantValue() : null;
+      if (precedesVersion && constant instanceof String text) {
         return text;
       }
-      boolean isBetween = each instanceof LineNumber || each instanceof LabelTarget;
-      isVersion = constant instanceof Integer || isVersion && isBetween;
+      boolean isPseudoInstruction = each instanceof LineNumber || each instanceof LabelTarget;
+      precedesVersion = constant instanceof Integer || precedesVersion && isPseudoInstruction;
     }
     return "";
   }

@@ -11,7 +11,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Computes the abstract values that calls return. */
+/** Computes the abstract {@link Value} that a call returns, for the determinism lint's {@link Scan}. */
 final class ReturnedValues {
   private static final Set<String> COLLECTIONS =
       Set.of(
@@ -23,7 +23,7 @@ final class ReturnedValues {
           "java/util/Optional");
 
   /** Matches methods that return their argument or a view of it. */
-  private static final Pattern SAME =
+  private static final Pattern PASS_THROUGH =
       Pattern.compile("unmodifiable.*|synchronized.*|checked.*|requireNonNull.*");
 
   private final Scan scan;
@@ -43,7 +43,7 @@ final class ReturnedValues {
   }
 
   /** Returns the result of an application method or constructor, given the scan of its code. */
-  Value ofApplication(MethodCall call, Value result, Value known) {
+  Value ofApplication(MethodCall call, Value result, Value inferredValue) {
     if (call.name().equals("<init>")) {
       Nondeterminism inside = null;
       for (Value each : call.arguments()) {
@@ -59,69 +59,69 @@ final class ReturnedValues {
           ? result
           : result.nondeterminism(inside).with(scan.identityOfRecord(call)).at(place(call));
     }
-    if (known.wide() != result.wide()) {
+    if (inferredValue.wide() != result.wide()) {
       return result;
     }
     if (call.name().equals("toString")
         && call.receiver() != null
-        && known.nondeterminism() == null) {
+        && inferredValue.nondeterminism() == null) {
       // A generated record method, which uses the components.
       Nondeterminism text = text(call.receiver());
       return result.nondeterminism(text == null ? null : text.warnOnly());
     }
-    boolean isMoreExact = !known.type().isEmpty() && !scan.services().isConcrete(result.type());
-    return (isMoreExact ? known : known.typed(result.type())).at(place(call));
+    boolean isMoreExact = !inferredValue.type().isEmpty() && !scan.services().isConcrete(result.type());
+    return (isMoreExact ? inferredValue : inferredValue.typed(result.type())).at(place(call));
   }
 
   /** Returns the result of a JDK or library method or constructor. */
   Value ofPlatform(MethodCall call, Value result) {
-    Value known =
+    Value inferredValue =
         Nested.result(
             call, call.name().equals("<init>") ? created(call, result) : returned(call, result));
     Finding taint = call.receiver() == null ? null : call.receiver().taint();
     for (Value each : call.arguments()) {
       taint = taint == null ? each.taint() : taint;
     }
-    return known.tainted(taint == null ? null : taint.warnOnly()).at(place(call));
+    return inferredValue.tainted(taint == null ? null : taint.warnOnly()).at(place(call));
   }
 
   private static Value created(MethodCall call, Value result) {
     // Exception messages are only diagnostic.
-    Value known = ClassIndex.isThrowable(call.owner()) ? result : IterationOrder.created(call);
+    Value inferredValue = ClassIndex.isThrowable(call.owner()) ? result : IterationOrder.created(call);
     return call.owner().equals("java/lang/Object")
-        ? known.with(new Identity("Object", "Object"))
-        : known;
+        ? inferredValue.with(new Identity("Object", "Object"))
+        : inferredValue;
   }
 
   private Value returned(MethodCall call, Value result) {
-    if (SAME.matcher(call.name()).matches()) {
+    if (PASS_THROUGH.matcher(call.name()).matches()) {
       Value same = call.argument(0);
       return same.type().isEmpty() ? same.typed(result.type()) : same;
     }
-    Value known =
+    Value inferredValue =
         result.nondeterminism(IterationOrder.result(call)).known(IterationOrder.known(call));
-    for (Value each : CallRules.shown(call)) {
-      boolean isList = !call.name().equals("valueOf") && each.type().startsWith("[");
-      known =
-          known.nondeterminism(
-              Nondeterminism.join(known.nondeterminism(), text(isList ? each.typed("") : each)));
+    for (Value each : CallRules.stringifiedValues(call)) {
+      boolean isVarargs = !call.name().equals("valueOf") && each.type().startsWith("[");
+      inferredValue =
+          inferredValue.nondeterminism(
+              Nondeterminism.join(inferredValue.nondeterminism(), text(isVarargs ? each.typed("") : each)));
     }
     if (call.returned().length() == 1) {
-      return known;
+      return inferredValue;
     }
     boolean isCollection = COLLECTIONS.contains(call.owner());
     for (Value each : isCollection ? call.arguments() : List.<Value>of()) {
-      known =
-          known.with(
-              known
+      inferredValue =
+          inferredValue.with(
+              inferredValue
                   .identity()
                   .join(each.type().startsWith("[") ? each.identity() : scan.identity(each)));
-      known = known.given() == null ? known.given(each.given()) : known;
+      inferredValue = inferredValue.injectedType() == null ? inferredValue.injectedType(each.injectedType()) : inferredValue;
     }
     Value receiver = call.receiver();
-    return receiver != null && receiver.given() != null && Services.isContainer(call.owner())
-        ? known.given(receiver.given())
-        : known;
+    return receiver != null && receiver.injectedType() != null && Services.isContainer(call.owner())
+        ? inferredValue.injectedType(receiver.injectedType())
+        : inferredValue;
   }
 
   /** Returns the nondeterminism of a value's string form. */

@@ -20,18 +20,18 @@ final class RuleFile {
   private final List<Line> patterns = new ArrayList<>();
 
   /**
-   * A line.
+   * One parsed rule.
    *
    * @param rule null if the call is pure
-   * @param beginning the prefix before the first star, for a fast mismatch
-   * @param method empty for all of them
+   * @param prefix the prefix before the first star, for a fast mismatch
+   * @param method empty for all methods of the class
    * @param parameters null for all methods of that name
    */
   record Line(
       @Nullable Rule rule,
       String type,
       @Nullable Pattern pattern,
-      String beginning,
+      String prefix,
       String method,
       @Nullable String parameters) {
     /** Returns the line's specificity. */
@@ -48,24 +48,24 @@ final class RuleFile {
   /**
    * Reads a file.
    *
-   * @param place its name in messages
+   * @param location its name in messages
    * @throws ConfigurationException naming the line that cannot be read
    */
-  static RuleFile parse(String text, String place) {
+  static RuleFile parse(String text, String location) {
     RuleFile file = new RuleFile();
     int number = 0;
-    String unmarked = text.startsWith("\ufeff") ? text.substring(1) : text;
-    for (String each : unmarked.split("\n", -1)) {
+    String withoutByteOrderMark = text.startsWith("\ufeff") ? text.substring(1) : text;
+    for (String each : withoutByteOrderMark.split("\n", -1)) {
       number++;
       String line = each.replaceAll("#(?= )|^#", "\0").replaceAll("\0.*", "").strip();
       if (!line.isEmpty()) {
-        file.add(line, place + ", line " + number);
+        file.add(line, location + ", line " + number);
       }
     }
     return file;
   }
 
-  private void add(String line, String place) {
+  private void add(String line, String location) {
     String[] parts = line.split("\\s+", 2);
     Rule rule = Rule.find(parts[0]);
     boolean isPure = parts[0].equals("pure");
@@ -73,18 +73,18 @@ final class RuleFile {
         || rule == null && !isPure
         || !parts[1].matches("[\\w.$*]+(#\\w+(\\([^()]*\\))?)?")) {
       throw new ConfigurationException(
-          place
+          location
               + ": \""
               + line
               + "\" is not a valid rule; write one like \"clock com.acme.Ticks#now\", with pure or one of "
               + Rule.ids());
     }
-    int sharp = parts[1].indexOf('#');
-    String type = (sharp < 0 ? parts[1] : parts[1].substring(0, sharp)).replace('.', '/');
-    String method = sharp < 0 ? "" : parts[1].substring(sharp + 1);
+    int hashIndex = parts[1].indexOf('#');
+    String type = (hashIndex < 0 ? parts[1] : parts[1].substring(0, hashIndex)).replace('.', '/');
+    String method = hashIndex < 0 ? "" : parts[1].substring(hashIndex + 1);
     int open = method.indexOf('(');
     String name = open < 0 ? method : method.substring(0, open);
-    Line read =
+    Line parsedLine =
         new Line(
             rule,
             type,
@@ -94,10 +94,10 @@ final class RuleFile {
             type.replaceAll("\\*.*", ""),
             name.equals("new") ? "<init>" : name,
             open < 0 ? null : method.substring(open + 1, method.length() - 1).replace(" ", ""));
-    if (read.pattern == null) {
-      classes.computeIfAbsent(type, key -> new ArrayList<>()).add(read);
+    if (parsedLine.pattern == null) {
+      classes.computeIfAbsent(type, key -> new ArrayList<>()).add(parsedLine);
     } else {
-      patterns.add(read);
+      patterns.add(parsedLine);
     }
   }
 
@@ -112,12 +112,12 @@ final class RuleFile {
     }
     for (Line each : best == null ? patterns : List.<Line>of()) {
       Pattern pattern = each.pattern;
-      boolean isMeant =
+      boolean matches =
           pattern != null
-              && owner.startsWith(each.beginning)
+              && owner.startsWith(each.prefix)
               && each.isFor(name, descriptor)
               && pattern.matcher(owner).matches();
-      best = isMeant && (best == null || each.weight() > best.weight()) ? each : best;
+      best = matches && (best == null || each.weight() > best.weight()) ? each : best;
     }
     return best;
   }

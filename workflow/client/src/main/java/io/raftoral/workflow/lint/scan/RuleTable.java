@@ -37,15 +37,15 @@ final class RuleTable {
   }
 
   static {
-    clock();
-    random();
-    threads();
-    outside();
-    machine();
-    rest();
+    addClockRules();
+    addRandomRules();
+    addThreadRules();
+    addIoRules();
+    addEnvironmentRules();
+    addJvmRules();
   }
 
-  private static void clock() {
+  private static void addClockRules() {
     add(Rule.CLOCK, "(currentTimeMillis|nanoTime)\\(.*", "java/lang/System");
     String[] dates = {
       "Instant",
@@ -81,7 +81,7 @@ final class RuleTable {
     add(Rule.CLOCK, "createStarted\\(.*|<init>\\(.*", "com/google/common/base/Stopwatch");
   }
 
-  private static void random() {
+  private static void addRandomRules() {
     add(Rule.RANDOM, "random\\(.*", "java/lang/Math", "java/lang/StrictMath");
     add(Rule.RANDOM, "<init>\\(\\)V", "java/util/Random", "java/util/SplittableRandom");
     add(Rule.RANDOM, ".*", "java/util/concurrent/ThreadLocalRandom", "java/security/SecureRandom");
@@ -105,7 +105,7 @@ final class RuleTable {
         "org/apache/commons/lang/RandomStringUtils");
   }
 
-  private static void threads() {
+  private static void addThreadRules() {
     add(Rule.SLEEP, "sleep\\(.*", "java/lang/Thread", "java/util/concurrent/TimeUnit");
     add(Rule.SLEEP, "(parkNanos|parkUntil|park)\\(.*", "java/util/concurrent/locks/LockSupport");
     add(Rule.SLEEP, "delayedExecutor\\(.*", "java/util/concurrent/CompletableFuture");
@@ -206,7 +206,7 @@ final class RuleTable {
         "java/util/concurrent/locks/StampedLock");
   }
 
-  private static void outside() {
+  private static void addIoRules() {
     add(
         Rule.IO,
         "(exists|length|list|listFiles|listRoots|lastModified|setLastModified|delete|deleteOnExit|createTempFile"
@@ -330,7 +330,7 @@ final class RuleTable {
         "java/nio/channels/Selector");
   }
 
-  private static void machine() {
+  private static void addEnvironmentRules() {
     add(
         Rule.ENVIRONMENT,
         "(getenv|getProperty|getProperties|setProperty|clearProperty|lineSeparator)\\(.*",
@@ -366,7 +366,7 @@ final class RuleTable {
     add(Rule.LOCALE, "toLocaleString\\(.*", "java/util/Date");
   }
 
-  private static void rest() {
+  private static void addJvmRules() {
     add(Rule.IDENTITY, "identityHashCode\\(.*", "java/lang/System");
     add(Rule.IDENTITY, "<init>\\(.*", "java/util/IdentityHashMap");
     add(Rule.IDENTITY, "(toIdentityString)\\(.*", "java/util/Objects");

@@ -34,7 +34,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Analyzes all application code that is reachable from a workflow's entry method and constructors,
+ * Finds nondeterministic code for the lint. Analyzes all application code that is reachable from a workflow's entry method and constructors,
  * except the bodies of side effects.
  *
  * <p>This is an abstract interpretation. Each method is scanned once per distinct set of arguments,
@@ -64,7 +64,7 @@ public final class Scan {
    * Matches the functional interfaces that parameterize workflow logic. Suppliers and consumers are
    * excluded.
    */
-  private static final Pattern COMPUTES =
+  private static final Pattern LOGIC_INTERFACES =
       Pattern.compile(
           "io/raftoral/workflow/WorkflowCode|java/util/function/.*(Function|Predicate|Operator)|java/util/Comparator");
 
@@ -78,30 +78,30 @@ public final class Scan {
   private final Identities identities;
   private final Fields fields;
   private final Functions functions = new Functions(this);
-  private final EffectVisibility effectsOfOthers;
+  private final EffectVisibility effectVisibility;
   private final Catches catches;
   private final Map<String, List<CodeElement>> codes = new HashMap<>();
   private final Set<String> instantiated = new LinkedHashSet<>();
   private final Map<String, List<Declared>> overriding = new HashMap<>();
   private final Map<String, Boolean> effects = new HashMap<>();
-  private final Map<String, Optional<KnownCalls.Broken>> broken = new HashMap<>();
+  private final Map<String, Optional<KnownCalls.Violation>> violation = new HashMap<>();
   private final Set<String> exempt = new HashSet<>();
   private final Map<Finding, Finding> findings = new LinkedHashMap<>();
   private final Map<String, Finding> consequences = new HashMap<>();
 
   // Reset in each round.
-  private final Map<Visited, Outcome> outcomes = new HashMap<>();
+  private final Map<VisitKey, Outcome> outcomes = new HashMap<>();
   private final Map<String, Integer> visits = new HashMap<>();
-  private final Map<String, List<Value>> joined = new HashMap<>();
+  private final Map<String, List<Value>> mergedArguments = new HashMap<>();
   private final Set<String> initialized = new HashSet<>();
-  private final Set<String> checked = new HashSet<>();
-  private boolean learned;
+  private final Set<String> checkedSuppressions = new HashSet<>();
+  private boolean hasNewFacts;
 
   /** The cache key of a visit: the method, its arguments and its calling context. */
-  private record Visited(
+  private record VisitKey(
       String method,
       List<Value> arguments,
-      boolean quiet,
+      boolean inInitializer,
       Set<String> allowed,
       @Nullable Nondeterminism each,
       @Nullable String level) {}
@@ -112,15 +112,15 @@ public final class Scan {
     this.workflow = workflow;
     this.calls = calls;
     // Cached, because every call needs it and it may have to search jars.
-    Map<String, Boolean> known = new HashMap<>();
+    Map<String, Boolean> cache = new HashMap<>();
     this.isApplication =
-        name -> !ClassIndex.isPlatform(name) && known.computeIfAbsent(name, isApplication::test);
+        name -> !ClassIndex.isPlatform(name) && cache.computeIfAbsent(name, isApplication::test);
     services = new Services(index, calls);
     identities = new Identities(index);
     fields = new Fields(this, index);
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
     boolean isWoven = model != null && ShapeReader.isWorkflow(model);
-    effectsOfOthers = new EffectVisibility(index, isWoven ? workflow : "");
+    effectVisibility = new EffectVisibility(index, isWoven ? workflow : "");
     catches = new Catches(this);
   }
 
@@ -165,13 +165,13 @@ public final class Scan {
       }
     }
     scan.instantiated.add(ClassIndex.name(workflow));
-    scan.look(entries.stream().map(each -> new Begin(each, scan.arguments(each), false)).toList());
+    scan.scanToFixedPoint(entries.stream().map(each -> new EntryPoint(each, scan.arguments(each), false)).toList());
     BeanAnnotations.check(scan, workflow);
     return new Result(scan.sorted(), scan.catches.found());
   }
 
   /**
-   * Scans the code of plain workflows. Objects that it was given when its type was made were
+   * Scans the code of plain workflows. The objects that the code captured when its workflow type was created were
    * constructed outside of workflows, and are shared by all runs.
    *
    * @param isApplication whether a class (with slashes) is the application's own
@@ -180,27 +180,27 @@ public final class Scan {
       ClassIndex index, PlainCode code, Predicate<String> isApplication, KnownCalls calls) {
     Declared method = code.method();
     boolean hasReceiver = !ClassIndex.isStatic(method.method()) && !code.captured().isEmpty();
-    String own = hasReceiver ? code.captured().getFirst() : "";
-    Scan scan = new Scan(index, own, isApplication, calls);
-    List<Begin> begins = new ArrayList<>();
-    ClassModel around = own.isEmpty() ? null : index.find(own);
-    if (around != null) {
-      scan.constructors(around)
-          .forEach(each -> begins.add(new Begin(each, scan.arguments(each), true)));
-      scan.instantiated.add(own);
+    String receiverType = hasReceiver ? code.captured().getFirst() : "";
+    Scan scan = new Scan(index, receiverType, isApplication, calls);
+    List<EntryPoint> entryPoints = new ArrayList<>();
+    ClassModel receiverClass = receiverType.isEmpty() ? null : index.find(receiverType);
+    if (receiverClass != null) {
+      scan.constructors(receiverClass)
+          .forEach(each -> entryPoints.add(new EntryPoint(each, scan.arguments(each), true)));
+      scan.instantiated.add(receiverType);
     }
     List<Value> arguments = new ArrayList<>();
     for (String type : code.captured()) {
-      Value given =
+      Value capturedValue =
           type.length() == 1
               ? Value.known(type.equals("J") || type.equals("D"))
               : scan.services.parameter(type, "");
       // The receiver and captured functions are part of the workflow's code.
       arguments.add(
-          type.equals(own) || COMPUTES.matcher(type).matches() ? given.given(null) : given);
+          type.equals(receiverType) || LOGIC_INTERFACES.matcher(type).matches() ? capturedValue.injectedType(null) : capturedValue);
     }
-    begins.add(new Begin(method, arguments, false));
-    return scan.run(begins);
+    entryPoints.add(new EntryPoint(method, arguments, false));
+    return scan.run(entryPoints);
   }
 
   private List<Declared> constructors(ClassModel type) {
@@ -233,7 +233,7 @@ public final class Scan {
       }
     }
     return scan.run(
-        entries.stream().map(each -> new Begin(each, scan.arguments(each), false)).toList());
+        entries.stream().map(each -> new EntryPoint(each, scan.arguments(each), false)).toList());
   }
 
   private void enter(List<Declared> entries, WorkflowShape.@Nullable Method method) {
@@ -247,29 +247,29 @@ public final class Scan {
   /**
    * An entry point of the scan.
    *
-   * @param quiet whether it is initialization code, as opposed to workflow code
+   * @param inInitializer whether it is initialization code, as opposed to workflow code
    */
-  private record Begin(Declared in, List<Value> arguments, boolean quiet) {}
+  private record EntryPoint(Declared in, List<Value> arguments, boolean inInitializer) {}
 
-  private List<Finding> run(List<Begin> begins) {
-    look(begins);
+  private List<Finding> run(List<EntryPoint> entryPoints) {
+    scanToFixedPoint(entryPoints);
     return sorted();
   }
 
-  private void look(List<Begin> begins) {
+  private void scanToFixedPoint(List<EntryPoint> entryPoints) {
     for (int round = 0; round < MAX_ROUNDS; round++) {
       outcomes.clear();
       visits.clear();
-      joined.clear();
+      mergedArguments.clear();
       initialized.clear();
-      checked.clear();
+      checkedSuppressions.clear();
       findings.clear();
       consequences.clear();
-      learned = false;
-      for (Begin each : begins) {
-        visit(Visit.entry(this, each.in, each.quiet), each.arguments);
+      hasNewFacts = false;
+      for (EntryPoint each : entryPoints) {
+        visit(Visit.entry(this, each.in, each.inInitializer), each.arguments);
       }
-      if (!fields.grew() && !functions.grew() && !learned) {
+      if (!fields.pollChanged() && !functions.pollChanged() && !hasNewFacts) {
         break;
       }
     }
@@ -293,7 +293,7 @@ public final class Scan {
     if (!ClassIndex.isStatic(entry.method())) {
       arguments.add(Value.ANY.typed(ClassIndex.name(entry.owner())));
     }
-    boolean isGiven =
+    boolean isWorkflowConstructor =
         entry.method().methodName().equalsString("<init>")
             && ClassIndex.name(entry.owner()).equals(workflow);
     String signature =
@@ -306,7 +306,7 @@ public final class Scan {
       String type = MethodScan.internal(each);
       boolean isWide = type.equals("J") || type.equals("D");
       arguments.add(
-          isGiven && type.length() > 1 ? services.parameter(type, signature) : Value.known(isWide));
+          isWorkflowConstructor && type.length() > 1 ? services.parameter(type, signature) : Value.known(isWide));
     }
     return arguments;
   }
@@ -339,8 +339,8 @@ public final class Scan {
     return fields;
   }
 
-  EffectVisibility effectsOfOthers() {
-    return effectsOfOthers;
+  EffectVisibility effectVisibility() {
+    return effectVisibility;
   }
 
   Catches catches() {
@@ -380,7 +380,7 @@ public final class Scan {
 
   /** Exempts a lambda that is the body of a side effect or computation. */
   void exempt(Known.Lambda lambda) {
-    learned |= exempt.add(lambda.site());
+    hasNewFacts |= exempt.add(lambda.site());
   }
 
   boolean isExempt(Known.Lambda lambda) {
@@ -389,7 +389,7 @@ public final class Scan {
 
   void instantiate(String type) {
     if (instantiated.add(type)) {
-      learned = true;
+      hasNewFacts = true;
       overriding.clear();
     }
   }
@@ -401,16 +401,16 @@ public final class Scan {
   }
 
   /** Whether a method has code that runs as a part of the workflow. */
-  boolean isOpen(Declared declared) {
+  boolean isScannable(Declared declared) {
     return declared.method().code().isPresent() && !isEffect(declared);
   }
 
   /** The rule that a call breaks by its name alone, or null. */
-  KnownCalls.@Nullable Broken broken(String owner, String name, String descriptor) {
-    return broken
+  KnownCalls.@Nullable Violation violation(String owner, String name, String descriptor) {
+    return violation
         .computeIfAbsent(
             owner + "." + name + descriptor,
-            key -> Optional.ofNullable(calls.broken(owner, name, descriptor)))
+            key -> Optional.ofNullable(calls.violation(owner, name, descriptor)))
         .orElse(null);
   }
 
@@ -441,38 +441,38 @@ public final class Scan {
 
   /** Scans a method, unless it has been scanned with the same arguments. */
   Outcome visit(Visit visit, List<Value> arguments) {
-    if (!isOpen(visit.in()) || visit.depth() > MAX_DEPTH || outcomes.size() > MAX_VISITS) {
+    if (!isScannable(visit.in()) || visit.depth() > MAX_DEPTH || outcomes.size() > MAX_VISITS) {
       return Outcome.UNKNOWN;
     }
-    List<Value> known = arguments.stream().map(this::simplified).toList();
-    Visited key =
-        new Visited(
-            visit.key(), known, visit.quiet(), visit.allowed(), visit.each(), visit.level());
-    Outcome before = outcomes.get(key);
-    if (before == null) {
-      boolean hasFunctions = known.stream().anyMatch(each -> each.lambda() != null);
+    List<Value> simplifiedArguments = arguments.stream().map(this::simplified).toList();
+    VisitKey key =
+        new VisitKey(
+            visit.key(), simplifiedArguments, visit.inInitializer(), visit.allowed(), visit.each(), visit.level());
+    Outcome outcome = outcomes.get(key);
+    if (outcome == null) {
+      boolean hasFunctions = simplifiedArguments.stream().anyMatch(each -> each.lambda() != null);
       int limit = hasFunctions ? MAX_VISITS_WITH_FUNCTIONS : MAX_VISITS_OF_A_METHOD;
-      List<Value> all = joined.merge(visit.key(), known, Scan::join);
-      if (visits.merge(visit.key(), 1, Integer::sum) > limit && !isCovered(all, known)) {
+      List<Value> all = mergedArguments.merge(visit.key(), simplifiedArguments, Scan::join);
+      if (visits.merge(visit.key(), 1, Integer::sum) > limit && !isCovered(all, simplifiedArguments)) {
         // Otherwise one caller that passes static state would cause findings for all callers.
-        return visit(visit, all.stream().map(each -> each.held(null)).toList());
+        return visit(visit, all.stream().map(each -> each.heldBy(null)).toList());
       }
       // A placeholder that ends recursion.
       outcomes.put(key, Outcome.UNKNOWN);
       if (visit.in().method().flags().has(AccessFlag.SYNCHRONIZED)) {
         visit.report(Rule.LOCK, "synchronized method", 0, false);
       }
-      if (checked.add(visit.key())) {
+      if (checkedSuppressions.add(visit.key())) {
         Suppressions.check(visit);
       }
-      before = new MethodScan(visit).scan(known);
-      outcomes.put(key, before);
+      outcome = new MethodScan(visit).scan(simplifiedArguments);
+      outcomes.put(key, outcome);
     }
-    return before;
+    return outcome;
   }
 
-  private static boolean isCovered(List<Value> all, List<Value> known) {
-    return all.stream().map(each -> each.held(null)).toList().equals(known);
+  private static boolean isCovered(List<Value> all, List<Value> simplifiedArguments) {
+    return all.stream().map(each -> each.heldBy(null)).toList().equals(simplifiedArguments);
   }
 
   private static List<Value> join(List<Value> one, List<Value> other) {
@@ -517,9 +517,9 @@ public final class Scan {
    */
   void report(Visit visit, Rule rule, String what, int line, boolean isWarnOnly, String origin) {
     // A suppression cannot suppress a finding about itself.
-    Suppressions.Cover cover =
-        rule == Rule.SUPPRESSION ? Suppressions.Cover.NONE : Suppressions.of(visit, rule);
-    if (cover == Suppressions.Cover.FULL) {
+    Suppressions.Coverage coverage =
+        rule == Rule.SUPPRESSION ? Suppressions.Coverage.NONE : Suppressions.of(visit, rule);
+    if (coverage == Suppressions.Coverage.FULL) {
       return;
     }
     Finding found =
@@ -529,10 +529,10 @@ public final class Scan {
             what,
             line,
             visit.path(),
-            isWarnOnly || cover == Suppressions.Cover.FORMER);
+            isWarnOnly || coverage == Suppressions.Coverage.LEGACY_OVERLOAD);
     Finding first = origin.isEmpty() ? found : consequences.putIfAbsent(rule + origin, found);
     if (first == null || first.place().equals(found.place())) {
-      findings.merge(found.place(), found, Scan::firmer);
+      findings.merge(found.place(), found, Scan::moreSevere);
     } else if (first.isWarnOnly() && !found.isWarnOnly()) {
       findings.remove(first.place());
       consequences.put(rule + origin, found);
@@ -541,18 +541,18 @@ public final class Scan {
   }
 
   /** Returns the taint for a violation in a static initializer, or null if it is suppressed. */
-  @Nullable Finding taint(Visit visit, KnownCalls.Broken broken, String what, int line) {
-    return Suppressions.of(visit, broken.rule()) == Suppressions.Cover.FULL
+  @Nullable Finding taint(Visit visit, KnownCalls.Violation violation, String what, int line) {
+    return Suppressions.of(visit, violation.rule()) == Suppressions.Coverage.FULL
         ? null
-        : finding(visit, broken.rule(), what, line, "", broken.isWarnOnly());
+        : finding(visit, violation.rule(), what, line, "", violation.isWarnOnly());
   }
 
   /** Reports a read of a tainted field, at the call that caused the taint. */
   void report(Visit reader, Finding taint, String field, boolean isWarnOnly) {
-    Suppressions.Cover cover = Suppressions.of(reader, taint.rule());
-    if (cover != Suppressions.Cover.FULL) {
+    Suppressions.Coverage coverage = Suppressions.of(reader, taint.rule());
+    if (coverage != Suppressions.Coverage.FULL) {
       String what = taint.what() + " for " + field;
-      boolean warns = isWarnOnly || reader.isWarnOnly() || cover == Suppressions.Cover.FORMER;
+      boolean warns = isWarnOnly || reader.isWarnOnly() || coverage == Suppressions.Coverage.LEGACY_OVERLOAD;
       Finding found =
           new Finding(
               taint.rule(),
@@ -563,7 +563,7 @@ public final class Scan {
               what,
               reader.wholePath(),
               warns);
-      findings.merge(found.place(), found, Scan::firmer);
+      findings.merge(found.place(), found, Scan::moreSevere);
     }
   }
 
@@ -578,7 +578,7 @@ public final class Scan {
     return new Finding(
         rule,
         ClassIndex.name(owner),
-        Suppressions.around(visit.in().method()),
+        Suppressions.sourceMethodName(visit.in().method()),
         file,
         line,
         what,
@@ -586,7 +586,7 @@ public final class Scan {
         isWarnOnly);
   }
 
-  private static Finding firmer(Finding one, Finding other) {
+  private static Finding moreSevere(Finding one, Finding other) {
     return one.isWarnOnly() && !other.isWarnOnly() ? other : one;
   }
 }

@@ -37,17 +37,17 @@ final class Services {
 
   /** Returns the abstract value of an injected argument, which all runs share. */
   Value parameter(String type, String signature) {
-    Value value = isMutable(type) ? Value.ANY.typed(type).held(SHARED) : Value.ANY.typed(type);
+    Value value = isMutable(type) ? Value.ANY.typed(type).heldBy(SHARED) : Value.ANY.typed(type);
     if (ATOMIC.matcher(type).matches()) {
       return value;
     }
     if (!CONTAINER.matcher(type).matches()) {
-      return isValue(type) ? value : value.given(MethodCall.shown(type));
+      return isValue(type) ? value : value.injectedType(MethodCall.shown(type));
     }
     Matcher names = CLASS_NAME.matcher(signature);
     while (names.find()) {
       if (!CONTAINER.matcher(names.group(1)).matches() && !isValue(names.group(1))) {
-        return value.given(MethodCall.shown(names.group(1)));
+        return value.injectedType(MethodCall.shown(names.group(1)));
       }
     }
     return value;
@@ -55,10 +55,10 @@ final class Services {
 
   /** Refines a value after a cast, which may show that it is not a service. */
   Value cast(Value value) {
-    return value.given() != null
+    return value.injectedType() != null
             && !CONTAINER.matcher(value.type()).matches()
             && isValue(value.type())
-        ? value.given(null)
+        ? value.injectedType(null)
         : value;
   }
 
@@ -72,16 +72,16 @@ final class Services {
     if (type.length() == 1 || type.startsWith("[") && !type.contains("L")) {
       return true;
     }
-    Boolean known = values.get(type);
-    if (known == null) {
+    Boolean cached = values.get(type);
+    if (cached == null) {
       values.put(type, true);
-      known = find(type);
-      values.put(type, known);
+      cached = computeIsValue(type);
+      values.put(type, cached);
     }
-    return known;
+    return cached;
   }
 
-  private boolean find(String type) {
+  private boolean computeIsValue(String type) {
     if (calls.isPure(type, "", "()V")) {
       return true;
     }

@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports where a value that is not deterministic has an effect: in calls, decisions and results.
+ * Reports where a value that is not deterministic has an effect: in calls, branch conditions and results. Data flow analysis calls these uses <em>sinks</em>.
  */
 final class SinkChecks {
   private final Visit visit;
@@ -29,25 +29,25 @@ final class SinkChecks {
    */
   void call(MethodCall call, Opcode opcode, int line, boolean isReference) {
     CallRules.check(visit, call, line);
-    hash(call, opcode, line, isReference);
-    given(call, line);
+    checkHashCode(call, opcode, line, isReference);
+    checkInjectedObject(call, line);
     Value receiver = call.receiver();
     if (receiver != null
-        && receiver.common()
+        && receiver.sharedByBranches()
         && CallRules.isChange(call)
-        && !CallRules.isForThreads(receiver, call)) {
+        && !CallRules.isSafeToShare(receiver, call)) {
       visit.report(
           Rule.THREAD, call.shown() + " on an object that parallel branches share", line, true);
     }
   }
 
-  private void hash(MethodCall call, Opcode opcode, int line, boolean isReference) {
+  private void checkHashCode(MethodCall call, Opcode opcode, int line, boolean isReference) {
     Value receiver = call.receiver();
-    boolean isOwn =
+    boolean hashesReceiver =
         call.name().equals("hashCode")
             && call.descriptor().equals("()I")
             && opcode != Opcode.INVOKESPECIAL;
-    if (isOwn && receiver != null) {
+    if (hashesReceiver && receiver != null) {
       boolean isUnknown = receiver.type().isEmpty() || receiver.type().equals("java/lang/Object");
       String reason = scan.identity(isUnknown ? receiver.typed(call.owner()) : receiver).hash();
       if (!reason.isEmpty()) {
@@ -55,10 +55,10 @@ final class SinkChecks {
         visit.report(Rule.IDENTITY, call.shown() + " of " + reason, line, isWarnOnly);
       }
     }
-    boolean isOfArguments =
+    boolean hashesArguments =
         call.owner().equals("java/util/Objects") && call.name().startsWith("hash")
             || call.isOf("java/util/Arrays", "hashCode");
-    for (Value each : isOfArguments ? call.arguments() : List.<Value>of()) {
+    for (Value each : hashesArguments ? call.arguments() : List.<Value>of()) {
       String reason =
           each.type().startsWith("[") ? each.identity().hash() : scan.identity(each).hash();
       if (!reason.isEmpty()) {
@@ -68,19 +68,19 @@ final class SinkChecks {
   }
 
   /** Checks a call on an injected object. */
-  private void given(MethodCall call, int line) {
+  private void checkInjectedObject(MethodCall call, int line) {
     Value clock = call.argument(0);
-    if (clock.given() != null
+    if (clock.injectedType() != null
         && clock.type().equals("java/time/Clock")
         && call.name().equals("now")) {
-      visit.report(Rule.CLOCK, call.shown() + " of a clock" + Advice.GIVEN, line, true);
+      visit.report(Rule.CLOCK, call.shown() + " of a clock" + Advice.ON_INJECTED_OBJECT, line, true);
     }
     Value receiver = call.receiver();
-    if (receiver == null || receiver.given() == null || isHarmless(call)) {
+    if (receiver == null || receiver.injectedType() == null || isHarmless(call)) {
       return;
     }
     Declared found = scan.index().resolve(call.owner(), call.name(), call.descriptor());
-    boolean isOpen =
+    boolean isScannable =
         found != null
             && scan.isApplication(ClassIndex.name(found.owner()))
             && scan.services().isConcrete(call.owner());
@@ -88,14 +88,14 @@ final class SinkChecks {
         found != null
             && (Suppressions.allows(found.method(), Rule.IO)
                 || Suppressions.allows(found.owner(), Rule.IO));
-    if (!isOpen && !isAllowed) {
+    if (!isScannable && !isAllowed) {
       Rule rule =
           call.owner().matches("java/time/(Clock|InstantSource)")
               ? Rule.CLOCK
               : call.owner().matches("java/util/(Random|SplittableRandom|random/.*)")
                   ? Rule.RANDOM
                   : Rule.IO;
-      visit.report(rule, call.shown() + Advice.GIVEN, line, true);
+      visit.report(rule, call.shown() + Advice.ON_INJECTED_OBJECT, line, true);
     }
   }
 
@@ -129,7 +129,7 @@ final class SinkChecks {
   }
 
   /** Checks a branch condition. */
-  void decide(Value value, int line) {
+  void checkCondition(Value value, int line) {
     Nondeterminism nondeterminism = value.nondeterminism();
     if (nondeterminism != null && nondeterminism.degree() == Degree.CHOICE) {
       visit.report(nondeterminism, "decision that depends on " + nondeterminism.source(), line);
@@ -142,15 +142,15 @@ final class SinkChecks {
   Value returned(Value value, int line) {
     Nondeterminism each = loops.each();
     boolean isElement =
-        !UnorderedLoops.isSettled(value.place()) && !(value.known() instanceof Known.Constant);
-    Value known =
+        !UnorderedLoops.isLoopIndependent(value.place()) && !(value.known() instanceof Known.Constant);
+    Value result =
         each != null && loops.isInside() && isElement
             ? value.nondeterminism(each.as(Degree.CHOICE))
             : value;
-    Nondeterminism nondeterminism = known.nondeterminism();
+    Nondeterminism nondeterminism = result.nondeterminism();
     if (visit.caller() == null && nondeterminism != null && nondeterminism.degree() != Degree.BAG) {
       visit.report(nondeterminism, "result that depends on " + nondeterminism.source(), line);
     }
-    return known;
+    return result;
   }
 }

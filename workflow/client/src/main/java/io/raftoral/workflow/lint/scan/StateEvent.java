@@ -105,12 +105,14 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
     return assigns() || kind == Kind.MUTATE;
   }
 
+
+/** Whether the code pauses here, so that handlers or other branches may run. */
   boolean yields() {
     return kind == Kind.EFFECT || kind == Kind.WAIT || kind == Kind.FORK;
   }
 
-  boolean is(Kind wanted, Role role) {
-    return kind == wanted && context.role == role;
+  boolean is(Kind expectedKind, Role role) {
+    return kind == expectedKind && context.role == role;
   }
 
   /** The method and source position, as messages show them. */
@@ -123,7 +125,7 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
     return new Finding(
             Rule.THREAD,
             ClassIndex.name(in.owner()),
-            Suppressions.around(in.method()),
+            Suppressions.sourceMethodName(in.method()),
             file,
             line,
             what)

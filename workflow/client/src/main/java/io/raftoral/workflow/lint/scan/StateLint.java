@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 public final class StateLint {
   private final StateTrace trace;
   private final StateRules rules;
-  private final Scheduling declared;
+  private final Scheduling declaredScheduling;
   private final boolean cooperative;
   private final Set<Advisory> found = new LinkedHashSet<>();
 
@@ -31,19 +31,19 @@ public final class StateLint {
    * A finding in code that earlier releases accepted. {@code owner} is a class name with slashes.
    */
   public record Advisory(Rule rule, String owner, int line, String message) {
-    /** It is an error only if its rule was set to that explicitly, in javac too. */
+    /** Returns the severity. Both at compile time and at registration, an advisory is an error only if its rule was explicitly set to that severity. */
     public Severity severity(LintPolicy policy) {
       return policy.atRegistration(rule, true);
     }
   }
 
-  private StateLint(StateTrace trace, Scheduling declared) {
+  private StateLint(StateTrace trace, Scheduling declaredScheduling) {
     this.trace = trace;
-    this.declared = declared;
+    this.declaredScheduling = declaredScheduling;
     rules = new StateRules(trace);
     cooperative =
-        declared == Scheduling.COOPERATIVE
-            || declared == Scheduling.AUTOMATIC && rules.threadsReason() == null;
+        declaredScheduling == Scheduling.COOPERATIVE
+            || declaredScheduling == Scheduling.AUTOMATIC && rules.threadsReason() == null;
   }
 
   /** Checks a workflow class. */
@@ -51,19 +51,19 @@ public final class StateLint {
       ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
     var annotation = Annotated.find(workflow, "DistributedWorkflow");
     String automatic = Scheduling.AUTOMATIC.name();
-    String declared =
+    String declaredScheduling =
         annotation == null ? automatic : Annotated.constant(annotation, "scheduling", automatic);
     return new StateLint(
-        StateTrace.ofClass(index, workflow, isApplication), Scheduling.valueOf(declared));
+        StateTrace.ofClass(index, workflow, isApplication), Scheduling.valueOf(declaredScheduling));
   }
 
   /** Checks code of the plain API. */
   public static StateLint of(
       ClassIndex index,
       List<PlainCode> code,
-      Scheduling declared,
+      Scheduling declaredScheduling,
       Predicate<String> isApplication) {
-    return new StateLint(StateTrace.ofPlain(index, code, isApplication), declared);
+    return new StateLint(StateTrace.ofPlain(index, code, isApplication), declaredScheduling);
   }
 
   /**
@@ -145,23 +145,23 @@ public final class StateLint {
   }
 
   private void checkLostUpdates() {
-    Set<Target> concurrent =
+    Set<Target> concurrentlyChanged =
         rules.targets(
             each ->
                 each.changes()
                     && (each.target().storage() != Storage.LOCAL
                         || trace.objectsOfMainCode.contains(each.target()))
                     && (each.context().isHandler() || cooperative && rules.isInBranch(each)));
-    concurrent.removeAll(rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH)));
-    concurrent.remove(Target.UNNAMED);
-    Set<Target> ofHandlers = rules.targets(each -> each.changes() && each.context().isHandler());
+    concurrentlyChanged.removeAll(rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH)));
+    concurrentlyChanged.remove(Target.UNNAMED);
+    Set<Target> changedByHandlers = rules.targets(each -> each.changes() && each.context().isHandler());
     report(
         Rule.THREAD,
         rules.select(
             each ->
                 each.kind() == Kind.ASSIGN_STALE
-                    && concurrent.contains(each.target())
-                    && (each.context().role() != Role.MAIN || ofHandlers.contains(each.target()))),
+                    && concurrentlyChanged.contains(each.target())
+                    && (each.context().role() != Role.MAIN || changedByHandlers.contains(each.target()))),
         each ->
             (each.target().storage() == Storage.LOCAL ? "a shared value" : each.target().name())
                 + " is read before "
@@ -178,7 +178,7 @@ public final class StateLint {
                 each.kind() == Kind.MUTATE
                     && each.context().isHandler()
                     && each.target().storage() == Storage.PLAIN_FIELD);
-    // A handler is exclusive during its own side effects.
+    // No other code of the run executes during a handler's own side effects.
     Set<String> handlers =
         rules
             .select(each -> each.context().isHandler())
@@ -211,11 +211,11 @@ public final class StateLint {
   }
 
   private void checkThreads() {
-    String declare =
+    String schedulingAdvice =
         trace.workflow.isEmpty()
             ? "call withScheduling(Scheduling.COOPERATIVE)"
             : "declare @DistributedWorkflow(scheduling = Scheduling.COOPERATIVE)";
-    if (declared == Scheduling.AUTOMATIC) {
+    if (declaredScheduling == Scheduling.AUTOMATIC) {
       report(
           Rule.THREAD,
           rules.threadDependences().limit(1),
@@ -223,24 +223,24 @@ public final class StateLint {
           "the type therefore keeps the THREADS scheduler, under which branches run in parallel and see variables as they"
               + " were at the fork, and handlers cannot wait or call side effects. Under COOPERATIVE, branches and handlers"
               + " take turns and see current values, and must not block or hold a lock while they wait; "
-              + declare
+              + schedulingAdvice
               + ", or THREADS to keep the behavior");
     }
     report(
         Rule.THREAD,
         rules.snapshotReads().filter(each -> each.context().inCondition()),
         each -> "a branch awaits a change of variable " + each.target().name(),
-        "under the THREADS scheduler it sees the value at the fork forever; " + declare);
+        "under the THREADS scheduler it sees the value at the fork forever; " + schedulingAdvice);
     report(
         Rule.WAIT,
         rules.select(each -> each.context().isHandler() && each.yields()),
         each -> "a handler calls " + each.what(),
-        "that throws under the THREADS scheduler; " + declare);
+        "that throws under the THREADS scheduler; " + schedulingAdvice);
     report(
         Rule.THREAD,
         rules.assignmentsInBranches(),
         each -> "a branch assigns variable " + each.target().name(),
-        "that throws under the THREADS scheduler; " + declare);
+        "that throws under the THREADS scheduler; " + schedulingAdvice);
   }
 
   private void report(

@@ -15,19 +15,19 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Evaluates a {@link StateTrace}. */
+/** Searches the events of a {@link StateTrace} for unrecorded mutations, and for code whose behavior depends on the scheduler. <p>Under the {@code THREADS} scheduler, each branch has its own thread, sees a snapshot of the variables taken at the fork, and cannot assign its parent's variables. Under {@code COOPERATIVE}, branches take turns and see current values. */
 final class StateRules {
   private final StateTrace trace;
 
   /** The events of the code that every replica executes. */
   private final List<StateEvent> events;
 
-  private final boolean forks;
+  private final boolean hasForks;
 
   StateRules(StateTrace trace) {
     this.trace = trace;
     events = trace.events.stream().filter(each -> each.context().isWorkflowCode()).toList();
-    forks = any(Kind.FORK);
+    hasForks = any(Kind.FORK);
   }
 
   /**
@@ -70,7 +70,7 @@ final class StateRules {
   }
 
   boolean isInBranch(StateEvent event) {
-    return forks && event.context().role() == Role.BRANCH;
+    return hasForks && event.context().role() == Role.BRANCH;
   }
 
   /** Returns the events whose behavior cooperative scheduling would change. */
@@ -78,8 +78,8 @@ final class StateRules {
     Stream<StateEvent> others =
         select(
             each ->
-                forks && each.is(Kind.COMPUTE, Role.BRANCH)
-                    || (forks || trace.hasHandlers)
+                hasForks && each.is(Kind.COMPUTE, Role.BRANCH)
+                    || (hasForks || trace.hasHandlers)
                         && (each.kind() == Kind.YIELD_WITH_LOCK || each.kind() == Kind.THREAD));
     // Code that awaits a variable in a branch expects its current value: a snapshot never changes.
     Set<Target> awaited =
@@ -95,13 +95,13 @@ final class StateRules {
                         && awaited.contains(each.target()))
             .map(StateEvent::context)
             .collect(Collectors.toSet());
-    Set<Target> current = targets(each -> each.assigns() && handlers.contains(each.context()));
-    current.remove(Target.UNNAMED);
-    Set<StateEvent> failing = eventsOfAssigningForks();
+    Set<Target> expectedCurrent = targets(each -> each.assigns() && handlers.contains(each.context()));
+    expectedCurrent.remove(Target.UNNAMED);
+    Set<StateEvent> failingForkEvents = eventsOfAssigningForks();
     return Stream.concat(
         snapshotReads()
-            .filter(each -> !failing.contains(each))
-            .filter(each -> !each.context().inCondition() && !current.contains(each.target())),
+            .filter(each -> !failingForkEvents.contains(each))
+            .filter(each -> !each.context().inCondition() && !expectedCurrent.contains(each.target())),
         others);
   }
 
@@ -110,10 +110,10 @@ final class StateRules {
    * assigns the variable cannot depend on that, because its assignment would throw.
    */
   Stream<StateEvent> snapshotReads() {
-    Set<Target> concurrent =
+    Set<Target> assignedByHandlers =
         targets(
             each -> each.assigns() && each.context().isHandler() && each.target().isReplicated());
-    concurrent.removeAll(
+    assignedByHandlers.removeAll(
         targets(
             each ->
                 each.assigns()
@@ -121,12 +121,12 @@ final class StateRules {
                     && !each.target().equals(Target.UNNAMED)));
     return select(
         each ->
-            forks
+            hasForks
                 && each.is(Kind.READ, Role.BRANCH)
                 && each.target().isReplicated()
-                && (concurrent.contains(each.target())
-                    || concurrent.contains(Target.UNNAMED)
-                    || each.target().equals(Target.UNNAMED) && !concurrent.isEmpty()));
+                && (assignedByHandlers.contains(each.target())
+                    || assignedByHandlers.contains(Target.UNNAMED)
+                    || each.target().equals(Target.UNNAMED) && !assignedByHandlers.isEmpty()));
   }
 
   /** Returns the assignments that throw if branches have their own threads. */
@@ -144,16 +144,16 @@ final class StateRules {
   private Set<StateEvent> eventsOfAssigningForks() {
     List<StateEvent> assignments =
         assignmentsInBranches().filter(each -> !each.target().equals(Target.UNNAMED)).toList();
-    Set<StateEvent> failing = new HashSet<>();
-    Set<StateEvent> working = new HashSet<>();
+    Set<StateEvent> failingForkEvents = new HashSet<>();
+    Set<StateEvent> workingForkEvents = new HashSet<>();
     for (Set<StateEvent> fork : trace.forks) {
-      (assignments.stream().anyMatch(fork::contains) ? failing : working).addAll(fork);
+      (assignments.stream().anyMatch(fork::contains) ? failingForkEvents : workingForkEvents).addAll(fork);
     }
-    failing.removeAll(working);
-    return failing;
+    failingForkEvents.removeAll(workingForkEvents);
+    return failingForkEvents;
   }
 
-  /** Returns the reads of state that only handlers change, if it is used before any has run. */
+  /** Returns the reads of state that only handlers change, if it is used before any handler has run. */
   Stream<StateEvent> readsBeforeHandlers() {
     Set<Target> state =
         targets(

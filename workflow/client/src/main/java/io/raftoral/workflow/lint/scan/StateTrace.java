@@ -81,9 +81,9 @@ final class StateTrace {
   private final Predicate<String> application;
   private final Map<String, Boolean> applicationClasses = new HashMap<>();
   private final Map<Call, Aliases> callsWithoutEvents = new HashMap<>();
-  private final Set<Call> active = new HashSet<>();
+  private final Set<Call> activeCalls = new HashSet<>();
   final Set<String> entryClasses = new HashSet<>();
-  private final Set<String> traced = new HashSet<>();
+  private final Set<String> tracedMethods = new HashSet<>();
   private int visits;
   private int endOfLastFork;
   private boolean complete = true;
@@ -121,14 +121,14 @@ final class StateTrace {
     return trace;
   }
 
-  /** Returns the plain fields that methods assign which only a library can call. */
+  /** Returns the non-replicated fields that are assigned in methods that the trace did not reach. A library may still call those methods. */
   Set<Target> fieldsAssignedByCallbacks() {
     Set<Target> assigned = new HashSet<>();
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
     for (ClassModel type : model == null ? List.<ClassModel>of() : index.lineage(model)) {
       for (MethodModel method : type.methods()) {
         if (!method.methodName().equalsString("<init>")
-            && !traced.contains(Scan.key(new Declared(type, method)))) {
+            && !tracedMethods.contains(Scan.key(new Declared(type, method)))) {
           method.code().ifPresent(code -> code.forEach(each -> addIfAssigned(each, assigned)));
         }
       }
@@ -220,21 +220,21 @@ final class StateTrace {
   /** Traces a call, and returns its result. The receiver is the first argument. */
   Aliases visit(Declared method, List<Aliases> arguments, Context context, AliasFrame caller) {
     Call call = new Call(Scan.key(method), arguments, context, caller.hasAssigned);
-    Aliases known = callsWithoutEvents.get(call);
+    Aliases cachedResult = callsWithoutEvents.get(call);
     Call recursion = new Call(call.method, List.of(), context, false);
-    if (known != null || method.method().code().isEmpty() || active.contains(recursion)) {
-      return known == null ? Aliases.NONE : known;
+    if (cachedResult != null || method.method().code().isEmpty() || activeCalls.contains(recursion)) {
+      return cachedResult == null ? Aliases.NONE : cachedResult;
     }
-    if (++visits > MAX_VISITS || active.size() > Scan.MAX_DEPTH) {
+    if (++visits > MAX_VISITS || activeCalls.size() > Scan.MAX_DEPTH) {
       complete = false;
       return Aliases.NONE;
     }
     int eventsBefore = events.size();
     int locksBefore = caller.locks;
-    active.add(recursion);
-    traced.add(call.method);
+    activeCalls.add(recursion);
+    tracedMethods.add(call.method);
     Aliases result = new MethodTrace(this, method, context).run(arguments, caller);
-    active.remove(recursion);
+    activeCalls.remove(recursion);
     if (events.size() == eventsBefore && caller.locks == locksBefore) {
       callsWithoutEvents.put(call, result);
     }

@@ -15,8 +15,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code @AllowNondeterminism}, on a method, on the method around a lambda, on a class around
- * either, or on a caller.
+ * Decides whether {@code @AllowNondeterminism} suppresses a finding. The annotation may be on the method, on a lambda's enclosing method, on an enclosing class, or on a caller.
  */
 final class Suppressions {
   private static final String ALL = "*";
@@ -24,27 +23,27 @@ final class Suppressions {
   private Suppressions() {}
 
   /** Whether a finding is suppressed. */
-  enum Cover {
+  enum Coverage {
     NONE,
     /** Suppressed only in release 0.1.0, which applied an annotation to all overloads. */
-    FORMER,
+    LEGACY_OVERLOAD,
     FULL
   }
 
-  static Cover of(Visit visit, Rule rule) {
+  static Coverage of(Visit visit, Rule rule) {
     if (visit.allowed().contains(ALL) || visit.allowed().contains(rule.id())) {
-      return Cover.FULL;
+      return Coverage.FULL;
     }
     ClassModel owner = visit.in().owner();
     if (allows(visit.around().method(), rule)
-        || around(owner, visit.scan().index()).stream().anyMatch(each -> allows(each, rule))) {
-      return Cover.FULL;
+        || withEnclosingClasses(owner, visit.scan().index()).stream().anyMatch(each -> allows(each, rule))) {
+      return Coverage.FULL;
     }
-    String name = around(visit.in().method());
+    String name = sourceMethodName(visit.in().method());
     return owner.methods().stream()
             .anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
-        ? Cover.FORMER
-        : Cover.NONE;
+        ? Coverage.LEGACY_OVERLOAD
+        : Coverage.NONE;
   }
 
   /** Whether a class or method suppresses the rule. */
@@ -59,14 +58,14 @@ final class Suppressions {
 
   /** Whether the method, an overload or an enclosing class suppresses the rule. */
   static boolean allows(ClassIndex index, Declared in, Rule rule) {
-    String name = around(in.method());
+    String name = sourceMethodName(in.method());
     return in.owner().methods().stream()
             .anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
-        || around(in.owner(), index).stream().anyMatch(each -> allows(each, rule));
+        || withEnclosingClasses(in.owner(), index).stream().anyMatch(each -> allows(each, rule));
   }
 
   /** Returns a class and its enclosing classes. */
-  private static List<ClassModel> around(ClassModel type, ClassIndex index) {
+  private static List<ClassModel> withEnclosingClasses(ClassModel type, ClassIndex index) {
     List<ClassModel> all = new ArrayList<>(List.of(type));
     String name = ClassIndex.name(type);
     while (name.lastIndexOf('$') > name.lastIndexOf('/') + 1) {
@@ -94,7 +93,7 @@ final class Suppressions {
   /** Reports invalid suppressions on a method and its enclosing classes. */
   static void check(Visit visit) {
     check(visit, Annotated.find(visit.in().method(), "AllowNondeterminism"));
-    for (ClassModel each : around(visit.in().owner(), visit.scan().index())) {
+    for (ClassModel each : withEnclosingClasses(visit.in().owner(), visit.scan().index())) {
       check(visit, Annotated.find(each, "AllowNondeterminism"));
     }
   }
@@ -114,13 +113,13 @@ final class Suppressions {
   }
 
   /** Returns the name of a lambda's enclosing method, or the name of any other method. */
-  static String around(MethodModel method) {
+  static String sourceMethodName(MethodModel method) {
     String name = method.methodName().stringValue();
     if (!name.startsWith("lambda$")) {
       return name;
     }
     int end = name.lastIndexOf('$');
-    String around = end > 7 ? name.substring(7, end) : name;
-    return around.equals("new") ? "<init>" : around.equals("static") ? "<clinit>" : around;
+    String enclosingName = end > 7 ? name.substring(7, end) : name;
+    return enclosingName.equals("new") ? "<init>" : enclosingName.equals("static") ? "<clinit>" : enclosingName;
   }
 }

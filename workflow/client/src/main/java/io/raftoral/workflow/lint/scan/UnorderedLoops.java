@@ -50,12 +50,12 @@ final class UnorderedLoops {
 
   private final List<CodeElement> code;
   private final Deque<Loop> loops = new ArrayDeque<>();
-  private final Set<String> compared = new HashSet<>();
+  private final Set<String> comparedPlaces = new HashSet<>();
 
   /** The places of accumulators. */
-  private final Set<String> running = new HashSet<>();
+  private final Set<String> accumulators = new HashSet<>();
 
-  private final @Nullable Nondeterminism around;
+  private final @Nullable Nondeterminism callerIteration;
   private Map<Label, Integer> labels = Map.of();
 
   /**
@@ -64,26 +64,26 @@ final class UnorderedLoops {
    * @param end its exclusive end in the code
    * @param carried variables that it assigns and that are read in the next iteration or after the
    *     loop
-   * @param own variables that are local to one iteration
+   * @param iterationLocals variables that are local to one iteration
    * @param counters variables that it only increments
-   * @param emptied the origin of the collection that it drains; -1 if it only iterates
+   * @param drainedOrigin the origin of the collection that it drains; -1 if it only iterates
    */
   private record Loop(
       int end,
       Nondeterminism nondeterminism,
       Set<Integer> carried,
-      Set<Integer> own,
+      Set<Integer> iterationLocals,
       Set<Integer> counters,
-      int emptied) {}
+      int drainedOrigin) {}
 
   /**
    * Creates the tracker for one method.
    *
-   * @param around the caller's unordered iteration, or null
+   * @param callerIteration the caller's unordered iteration, or null
    */
-  UnorderedLoops(List<CodeElement> code, @Nullable Nondeterminism around) {
+  UnorderedLoops(List<CodeElement> code, @Nullable Nondeterminism callerIteration) {
     this.code = code;
-    this.around = around;
+    this.callerIteration = callerIteration;
   }
 
   /** Leaves the loops that end here. */
@@ -95,10 +95,10 @@ final class UnorderedLoops {
 
   /** Returns the innermost unordered iteration around the current code, or null. */
   @Nullable Nondeterminism each() {
-    return loops.isEmpty() ? around : loops.getLast().nondeterminism;
+    return loops.isEmpty() ? callerIteration : loops.getLast().nondeterminism;
   }
 
-  /** Whether a return leaves a loop before its end. */
+  /** Whether the current instruction is inside an unordered loop of this method. */
   boolean isInside() {
     return !loops.isEmpty();
   }
@@ -122,7 +122,7 @@ final class UnorderedLoops {
    *
    * @param origin of the collection
    */
-  void empty(int index, Nondeterminism nondeterminism, int origin) {
+  void enterDrainingLoop(int index, Nondeterminism nondeterminism, int origin) {
     for (int i = index + 1; i < code.size(); i++) {
       switch (code.get(i)) {
         case LabelTarget _,
@@ -158,11 +158,11 @@ final class UnorderedLoops {
   }
 
   /** Whether an enclosing loop drains the collection with this origin. */
-  boolean isEmptied(int origin) {
-    return loops.stream().anyMatch(each -> each.emptied != -1 && each.emptied == origin);
+  boolean isDrained(int origin) {
+    return loops.stream().anyMatch(each -> each.drainedOrigin != -1 && each.drainedOrigin == origin);
   }
 
-  private void enter(int begin, int end, Nondeterminism nondeterminism, int emptied) {
+  private void enter(int begin, int end, Nondeterminism nondeterminism, int drainedOrigin) {
     Set<Integer> read = new HashSet<>();
     Set<Integer> assigned = new HashSet<>();
     Set<Integer> carried = new HashSet<>();
@@ -178,21 +178,21 @@ final class UnorderedLoops {
         default -> {}
       }
     }
-    Set<Integer> settled = new HashSet<>();
-    for (int i = end; i < code.size() && settled.size() < assigned.size(); i++) {
+    Set<Integer> accessedAfterLoop = new HashSet<>();
+    for (int i = end; i < code.size() && accessedAfterLoop.size() < assigned.size(); i++) {
       if (code.get(i) instanceof LoadInstruction load
           && assigned.contains(load.slot())
-          && settled.add(load.slot())) {
+          && accessedAfterLoop.add(load.slot())) {
         carried.add(load.slot());
       } else if (code.get(i) instanceof StoreInstruction store && assigned.contains(store.slot())) {
-        settled.add(store.slot());
+        accessedAfterLoop.add(store.slot());
       }
     }
     counters.removeAll(assigned);
     assigned.stream().filter(read::contains).forEach(carried::add);
-    carried.stream().filter(read::contains).forEach(slot -> running.add("v" + slot));
+    carried.stream().filter(read::contains).forEach(slot -> accumulators.add("v" + slot));
     assigned.removeAll(carried);
-    loops.addLast(new Loop(end, nondeterminism, carried, assigned, counters, emptied));
+    loops.addLast(new Loop(end, nondeterminism, carried, assigned, counters, drainedOrigin));
   }
 
   /** Where the loop ends: {@code iterator; store i; again: load i; hasNext; ifeq end}. */
@@ -207,7 +207,7 @@ final class UnorderedLoops {
           && branch.opcode() == Opcode.IFEQ) {
         return label(branch.target());
       } else {
-        boolean belongs =
+        boolean isLoopHeader =
             switch (each) {
               case LabelTarget _, LineNumber _ -> true;
               case LoadInstruction load -> load.slot() == slot;
@@ -215,7 +215,7 @@ final class UnorderedLoops {
                   call.name().stringValue().matches("hasNext|hasMoreElements");
               default -> false;
             };
-        if (!belongs) {
+        if (!isLoopHeader) {
           return -1;
         }
       }
@@ -258,17 +258,17 @@ final class UnorderedLoops {
   /** What a place that outlives the loop holds after an assignment in it. */
   Value assigned(String place, Value value) {
     Nondeterminism each = each();
-    boolean isSame = isHeld(value.place()) && root(value.place()).equals(place);
+    boolean isSame = isLoopCarried(value.place()) && withoutOperator(value.place()).equals(place);
     if (isSame) {
-      running.add(place);
+      accumulators.add(place);
     } else {
-      running.remove(place);
+      accumulators.remove(place);
     }
-    if (each == null || isSettled(value.place()) || value.known() instanceof Known.Constant) {
+    if (each == null || isLoopIndependent(value.place()) || value.known() instanceof Known.Constant) {
       return value.at("");
     }
     // A maximum is independent of the order, but a sum that stops at a limit is not.
-    boolean isCompared = compared.contains(place);
+    boolean isCompared = comparedPlaces.contains(place);
     return isSame != isCompared
         ? value.at("")
         : value.at("").nondeterminism(each.as(Degree.CHOICE));
@@ -276,7 +276,7 @@ final class UnorderedLoops {
 
   /** Whether the collection in this variable outlives an iteration. */
   boolean isOutside(int slot, Value value) {
-    return !isElement(value.place()) && loops.stream().noneMatch(each -> each.own.contains(slot));
+    return !isElement(value.place()) && loops.stream().noneMatch(each -> each.iterationLocals.contains(slot));
   }
 
   /**
@@ -292,7 +292,7 @@ final class UnorderedLoops {
   private boolean isNumber(String place, int origin) {
     return place.endsWith(COUNT)
         || place.endsWith(COUNT + origin)
-        || isHeld(place) && running.contains(root(place));
+        || isLoopCarried(place) && accumulators.contains(withoutOperator(place));
   }
 
   /** Returns the place of a composite of these values. */
@@ -313,8 +313,8 @@ final class UnorderedLoops {
   /** Records a comparison. */
   void compare(Value one, Value other) {
     for (Value each : List.of(one, other)) {
-      if (isHeld(each.place())) {
-        compared.add(root(each.place()));
+      if (isLoopCarried(each.place())) {
+        comparedPlaces.add(withoutOperator(each.place()));
       }
     }
   }
@@ -322,10 +322,10 @@ final class UnorderedLoops {
   /** Returns the nondeterminism of a floating-point sum, whose rounding depends on the order. */
   @Nullable Nondeterminism rounded(Value one, Value other) {
     Nondeterminism each = each();
-    Value element = isHeld(one.place()) ? other : one;
+    Value element = isLoopCarried(one.place()) ? other : one;
     boolean isExact =
         element.known() instanceof Known.Whole || element.known() instanceof Known.Constant;
-    return each == null || isHeld(one.place()) == isHeld(other.place()) || isExact
+    return each == null || isLoopCarried(one.place()) == isLoopCarried(other.place()) || isExact
         ? null
         : each.as(Degree.CHOICE).warnOnly();
   }
@@ -335,22 +335,22 @@ final class UnorderedLoops {
   }
 
   /** Whether a place derives from neither an element nor a loop-carried value. */
-  static boolean isSettled(String place) {
+  static boolean isLoopIndependent(String place) {
     return place.isEmpty() || place.startsWith(COUNT);
   }
 
   /** Translates a place for another method, in which this method's variables mean nothing. */
   static String outside(String place) {
-    return isHeld(place)
+    return isLoopCarried(place)
         ? ""
         : (isElement(place) ? ELEMENT : "") + (place.endsWith(COUNT) ? COUNT : "");
   }
 
-  private static boolean isHeld(String place) {
-    return !isSettled(place) && !isElement(place);
+  private static boolean isLoopCarried(String place) {
+    return !isLoopIndependent(place) && !isElement(place);
   }
 
-  private static String root(String place) {
+  private static String withoutOperator(String place) {
     return place.isEmpty() || Character.isJavaIdentifierPart(place.charAt(place.length() - 1))
         ? place
         : place.substring(0, place.length() - 1);
@@ -359,22 +359,22 @@ final class UnorderedLoops {
   /**
    * The place of what is computed from two values.
    *
-   * @param sign of an operation that commutes; a blank for any other
+   * @param sign the symbol of a commutative operator, or a space for any other operator
    */
   static String combine(String one, String other, char sign) {
-    if (!isHeld(one) && !isHeld(other)) {
+    if (!isLoopCarried(one) && !isLoopCarried(other)) {
       String count = one.contains(COUNT) ? one : other;
       int at = count.indexOf(COUNT);
       return (isElement(one) || isElement(other) ? ELEMENT : "")
           + (at < 0 ? "" : count.substring(at));
     }
-    if (isHeld(one) && isHeld(other)) {
+    if (isLoopCarried(one) && isLoopCarried(other)) {
       return one.equals(other) ? one : ELEMENT;
     }
-    String held = isHeld(one) ? one : other;
-    boolean isFirst = root(held).equals(held);
-    return sign != ' ' && (isFirst || held.charAt(held.length() - 1) == sign)
-        ? root(held) + sign
+    String carriedPlace = isLoopCarried(one) ? one : other;
+    boolean isFirst = withoutOperator(carriedPlace).equals(carriedPlace);
+    return sign != ' ' && (isFirst || carriedPlace.charAt(carriedPlace.length() - 1) == sign)
+        ? withoutOperator(carriedPlace) + sign
         : ELEMENT;
   }
 }

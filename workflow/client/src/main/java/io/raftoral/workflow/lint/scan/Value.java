@@ -7,7 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An abstract value: a product of small lattices, one per property. {@link #ANY} is the unknown
+ * What the determinism lint's {@link Scan} knows about a run-time value. Each property is tracked, and merged between control flow paths, separately. {@link #ANY} is the unknown
  * value.
  *
  * @param wide whether it is a long or double, which takes two stack slots
@@ -16,13 +16,13 @@ import org.jspecify.annotations.Nullable;
  * @param nondeterminism how it depends on an undefined order
  * @param inner the same for the collections that it contains
  * @param holder the static field that holds it
- * @param given its declared type, if it is a service that was injected into the workflow's
+ * @param injectedType its declared type, if it is a service that was injected into the workflow's
  *     constructor
  * @param taint the rule violation in a static initializer that produced it
  * @param known the constant, lambda or collector that it is known to be
  * @param identity whether its contents depend on object identity
  * @param place what it derives from in an unordered loop; see {@link UnorderedLoops}
- * @param common whether parallel branches share it
+ * @param sharedByBranches whether parallel branches share it
  */
 record Value(
     boolean wide,
@@ -31,16 +31,16 @@ record Value(
     @Nullable Nondeterminism nondeterminism,
     @Nullable Nondeterminism inner,
     @Nullable String holder,
-    @Nullable String given,
+    @Nullable String injectedType,
     @Nullable Finding taint,
     @Nullable Known known,
     Identity identity,
     String place,
-    boolean common) {
+    boolean sharedByBranches) {
 
   /** How much of a value depends on an order that is not defined. */
   enum Degree {
-    /** Nothing yet: a set or map that is iterated in any order. */
+    /** Only the iteration order, as in a hash set or map. That is harmless until the code iterates. */
     BAG,
     /** The order of its elements, which sorting restores. */
     SEQUENCE,
@@ -107,7 +107,7 @@ record Value(
     enum Constant implements Known {
       ONE,
       /** {@code Long.MAX_VALUE}. */
-      MOST,
+      LONG_MAX,
       OTHER
     }
 
@@ -158,7 +158,7 @@ record Value(
     }
 
     /** The result of a log level check. */
-    record Level(String question) implements Known {}
+    record Level(String levelCheck) implements Known {}
 
     /** A comparator that may call different elements equal. */
     enum Ties implements Known {
@@ -172,12 +172,12 @@ record Value(
       new Value(true, "", false, null, null, null, null, null, null, Identity.NONE, "", false);
 
   /** A new object whose constructor has not been called. */
-  static final Value FRESH = ANY.typed("new");
+  static final Value UNINITIALIZED = ANY.typed("new");
 
   static final Value CONSTANT = ANY.known(Known.Constant.OTHER);
   static final Value ONE = ANY.known(Known.Constant.ONE);
   static final Value WIDE_CONSTANT = WIDE.known(Known.Constant.OTHER);
-  static final Value MOST = WIDE.known(Known.Constant.MOST);
+  static final Value LONG_MAX = WIDE.known(Known.Constant.LONG_MAX);
 
   static Value known(boolean wide) {
     return wide ? WIDE : ANY;
@@ -193,46 +193,46 @@ record Value(
             nondeterminism,
             inner,
             holder,
-            given,
+            injectedType,
             taint,
             known,
             identity,
             place,
-            common);
+            sharedByBranches);
   }
 
-  Value ordered(boolean is) {
+  Value ordered(boolean isOrdered) {
     return new Value(
         wide,
         type,
-        is,
-        is ? null : nondeterminism,
+        isOrdered,
+        isOrdered ? null : nondeterminism,
         inner,
         holder,
-        given,
+        injectedType,
         taint,
         known,
         identity,
         place,
-        common);
+        sharedByBranches);
   }
 
-  Value nondeterminism(@Nullable Nondeterminism now) {
-    return Objects.equals(now, nondeterminism)
+  Value nondeterminism(@Nullable Nondeterminism newValue) {
+    return Objects.equals(newValue, nondeterminism)
         ? this
         : new Value(
             wide,
             type,
-            ordered && now == null,
-            now,
+            ordered && newValue == null,
+            newValue,
             inner,
             holder,
-            given,
+            injectedType,
             taint,
             known,
             identity,
             place,
-            common);
+            sharedByBranches);
   }
 
   /** Returns a copy with additional nested nondeterminism. */
@@ -247,31 +247,31 @@ record Value(
             nondeterminism,
             all,
             holder,
-            given,
+            injectedType,
             taint,
             known,
             identity,
             place,
-            common);
+            sharedByBranches);
   }
 
-  Value held(@Nullable String by) {
+  Value heldBy(@Nullable String cause) {
     return new Value(
         wide,
         type,
         ordered,
         nondeterminism,
         inner,
-        by,
-        given,
+        cause,
+        injectedType,
         taint,
         known,
         identity,
         place,
-        common);
+        sharedByBranches);
   }
 
-  Value given(@Nullable String as) {
+  Value injectedType(@Nullable String declaredType) {
     return new Value(
         wide,
         type,
@@ -279,16 +279,16 @@ record Value(
         nondeterminism,
         inner,
         holder,
-        as,
+        declaredType,
         taint,
         known,
         identity,
         place,
-        common);
+        sharedByBranches);
   }
 
-  Value tainted(@Nullable Finding by) {
-    return Objects.equals(by, taint)
+  Value tainted(@Nullable Finding cause) {
+    return Objects.equals(cause, taint)
         ? this
         : new Value(
             wide,
@@ -297,15 +297,15 @@ record Value(
             nondeterminism,
             inner,
             holder,
-            given,
-            by,
+            injectedType,
+            cause,
             known,
             identity,
             place,
-            common);
+            sharedByBranches);
   }
 
-  Value known(@Nullable Known now) {
+  Value known(@Nullable Known newValue) {
     return new Value(
         wide,
         type,
@@ -313,12 +313,12 @@ record Value(
         nondeterminism,
         inner,
         holder,
-        given,
+        injectedType,
         taint,
-        now,
+        newValue,
         identity,
         place,
-        common);
+        sharedByBranches);
   }
 
   Value with(Identity contents) {
@@ -331,16 +331,16 @@ record Value(
             nondeterminism,
             inner,
             holder,
-            given,
+            injectedType,
             taint,
             known,
             contents,
             place,
-            common);
+            sharedByBranches);
   }
 
-  Value at(String now) {
-    return now.equals(place)
+  Value at(String newValue) {
+    return newValue.equals(place)
         ? this
         : new Value(
             wide,
@@ -349,16 +349,16 @@ record Value(
             nondeterminism,
             inner,
             holder,
-            given,
+            injectedType,
             taint,
             known,
             identity,
-            now,
-            common);
+            newValue,
+            sharedByBranches);
   }
 
   Value shared() {
-    return common
+    return sharedByBranches
         ? this
         : new Value(
             wide,
@@ -367,7 +367,7 @@ record Value(
             nondeterminism,
             inner,
             holder,
-            given,
+            injectedType,
             taint,
             known,
             identity,
@@ -381,7 +381,7 @@ record Value(
   }
 
   /** Whether the whole value depends on an undefined order. */
-  boolean isChosen() {
+  boolean isOrderDependent() {
     return nondeterminism != null && nondeterminism.degree == Degree.CHOICE;
   }
 
@@ -405,21 +405,21 @@ record Value(
         Nondeterminism.join(nondeterminism, other.nondeterminism),
         Nondeterminism.join(inner, other.inner),
         holder == null ? other.holder : holder,
-        given == null ? other.given : given,
+        injectedType == null ? other.injectedType : injectedType,
         taint == null ? other.taint : taint,
         known == null || !known.equals(other.known)
             ? isNull ? other.known : isOtherNull ? known : null
             : known,
         identity.join(other.identity),
         place.equals(other.place) ? place : "",
-        common || other.common);
+        sharedByBranches || other.sharedByBranches);
   }
 
   /** Returns the properties that remain valid in another method or in a field. */
   Value outside() {
     boolean isPlainKnown = known != null && !(known instanceof Known.Lambda);
-    String there = UnorderedLoops.outside(place);
-    return there.equals(place) && !isPlainKnown
+    String externalPlace = UnorderedLoops.outside(place);
+    return externalPlace.equals(place) && !isPlainKnown
         ? this
         : new Value(
             wide,
@@ -428,11 +428,11 @@ record Value(
             nondeterminism,
             inner,
             holder,
-            given,
+            injectedType,
             taint,
             isPlainKnown ? null : known,
             identity,
-            there,
-            common);
+            externalPlace,
+            sharedByBranches);
   }
 }

@@ -35,7 +35,7 @@ final class ValueTypes {
   private @Nullable String of(Signature type) {
     return switch (type) {
       case Signature.ArrayTypeSig array -> of(array.componentSignature());
-      case Signature.ClassTypeSig known -> ofClass(known);
+      case Signature.ClassTypeSig signature -> ofClass(signature);
       default -> null;
     };
   }
@@ -76,13 +76,13 @@ final class ValueTypes {
     if (name.endsWith("Map")
         && !arguments.isEmpty()
         && arguments.getFirst() instanceof Signature.ClassTypeSig key) {
-      String named = internal(key);
-      ClassModel model = ClassIndex.isPlatform(named) ? null : index.find(named);
+      String keyClass = internal(key);
+      ClassModel model = ClassIndex.isPlatform(keyClass) ? null : index.find(keyClass);
       if (model != null
           && !isTrusted(model)
           && !model.flags().has(AccessFlag.ENUM)
-          && !hasText(model)) {
-        return simple(named)
+          && !declaresToString(model)) {
+        return simple(keyClass)
             + " cannot be a map key, which JSON writes as a string;"
             + " annotate its identifying property with @JsonKey, or use a list of pairs";
       }
@@ -105,7 +105,7 @@ final class ValueTypes {
    * Whether the class declares {@code toString}. A record's generated one is recognized by being
    * final.
    */
-  private boolean hasText(ClassModel model) {
+  private boolean declaresToString(ClassModel model) {
     return model.flags().has(AccessFlag.INTERFACE)
         || index.lineage(model).stream()
             .flatMap(each -> each.methods().stream())
@@ -159,13 +159,13 @@ final class ValueTypes {
   private @Nullable String ofBean(ClassModel model) {
     for (ClassModel each : index.lineage(model)) {
       for (FieldModel field : each.fields()) {
-        boolean isShown =
+        boolean isSerialized =
             !field.flags().has(AccessFlag.STATIC)
                 && !field.flags().has(AccessFlag.TRANSIENT)
                 && !isTrusted(field)
                 && (field.flags().has(AccessFlag.PUBLIC)
                     || hasGetter(model, field.fieldName().stringValue()));
-        String problem = isShown ? of(type(field, field.fieldType().stringValue())) : null;
+        String problem = isSerialized ? of(type(field, field.fieldType().stringValue())) : null;
         if (problem != null) {
           return within(ClassIndex.name(each), field.fieldName().stringValue(), problem);
         }
@@ -192,7 +192,7 @@ final class ValueTypes {
   private static Signature type(AttributedElement element, String descriptor) {
     return element
         .findAttribute(Attributes.signature())
-        .map(known -> known.asTypeSignature())
+        .map(signature -> signature.asTypeSignature())
         .orElseGet(() -> Signature.parseFrom(descriptor));
   }
 

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param in the method being scanned
  * @param around a lambda's enclosing method; otherwise the method itself
  * @param caller null for the workflow's entry points
- * @param quiet whether this is initialization code, as opposed to workflow code
+ * @param inInitializer whether this is initialization code, as opposed to workflow code
  * @param allowed the IDs of the rules that callers suppress; a star for all
  * @param each the enclosing unordered iteration, or null
  * @param level the log level check that guards the call, or null
@@ -26,7 +26,7 @@ record Visit(
     Declared in,
     Declared around,
     @Nullable Visit caller,
-    boolean quiet,
+    boolean inInitializer,
     Set<String> allowed,
     @Nullable Nondeterminism each,
     @Nullable String level,
@@ -35,9 +35,9 @@ record Visit(
   /** The maximum number of callers in a message. */
   private static final int SHOWN_CALLERS = 4;
 
-  static Visit entry(Scan scan, Declared in, boolean quiet) {
+  static Visit entry(Scan scan, Declared in, boolean inInitializer) {
     return new Visit(
-        scan, in, in, null, quiet, Suppressions.forCallees(in, Set.of()), null, null, false);
+        scan, in, in, null, inInitializer, Suppressions.forCallees(in, Set.of()), null, null, false);
   }
 
   String key() {
@@ -79,20 +79,20 @@ record Visit(
 
   private String name() {
     String type = MethodCall.shown(in.owner().thisClass().asInternalName());
-    String method = Suppressions.around(in.method());
+    String method = Suppressions.sourceMethodName(in.method());
     return method.startsWith("<") ? type : type + "." + method;
   }
 
   /** Reports a rule violation. */
   void report(Rule rule, String what, int line, boolean isWarnOnly) {
-    if (!quiet) {
+    if (!inInitializer) {
       scan.report(this, rule, what, line, isWarnOnly || this.isWarnOnly, "");
     }
   }
 
   /** Reports the use of a nondeterministic value. */
   void report(Nondeterminism nondeterminism, String what, int line) {
-    if (!quiet) {
+    if (!inInitializer) {
       scan.report(
           this,
           nondeterminism.rule(),
