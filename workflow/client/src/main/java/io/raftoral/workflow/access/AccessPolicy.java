@@ -51,7 +51,11 @@ public final class AccessPolicy {
     digest = Grant.sha256(String.join("\n", normalized));
   }
 
-  /** Whether a later line may replace an earlier line with the same token, as in token files of release 0.4.0. Both must allow the same tasks, and either have the same roles or both allow reading. */
+  /**
+   * Whether a later line may replace an earlier line with the same token, as in token files of
+   * release 0.4.0. Both must allow the same tasks, and either have the same roles or both allow
+   * reading.
+   */
   private static boolean mayReplace(Caller earlier, Caller later) {
     return Objects.equals(earlier.tasks(), later.tasks())
         && (earlier.roles().equals(later.roles())
@@ -84,7 +88,10 @@ public final class AccessPolicy {
     return new Caller(name, "proxy " + proxy, roles, null);
   }
 
-  /** Returns a hash that ignores comments and line order. The hashed lines include tokens, so the hash must not be published. */
+  /**
+   * Returns a hash that ignores comments and line order. The hashed lines include tokens, so the
+   * hash must not be published.
+   */
   public String digest() {
     return digest;
   }

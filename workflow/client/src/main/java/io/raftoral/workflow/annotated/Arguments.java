@@ -24,8 +24,8 @@ final class Arguments {
   /**
    * Creates the encoder for a method's parameters.
    *
-   * @param workflowClass the workflow class, against which the type variables of an inherited method are
-   *     resolved
+   * @param workflowClass the workflow class, against which the type variables of an inherited
+   *     method are resolved
    */
   Arguments(Class<?> workflowClass, Method method) {
     this.method = method;

@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Implements client calls for annotated workflow classes on top of the plain API, which identifies workflows and handlers by name instead of by class or method reference. */
+/**
+ * Implements client calls for annotated workflow classes on top of the plain API, which identifies
+ * workflows and handlers by name instead of by class or method reference.
+ */
 public final class Calls implements AnnotatedClasses {
   /** For the service loader. */
   public Calls() {}
@@ -43,7 +46,8 @@ public final class Calls implements AnnotatedClasses {
   }
 
   /**
-   * Returns the suspected causes of a replay divergence in a test: the determinism lint's findings for the workflow, whether it is annotated or plain.
+   * Returns the suspected causes of a replay divergence in a test: the determinism lint's findings
+   * for the workflow, whether it is annotated or plain.
    */
   public static List<String> suspects(WorkflowType<?, ?> type) {
     return type.code() instanceof Registration.Code code

@@ -45,7 +45,8 @@ final class ClassBytes {
     int methods = unsignedShort(offset);
     offset += 2;
     for (int i = 0; i < methods; i++) {
-      if (utf8(unsignedShort(offset + 2)).equals(name) && utf8(unsignedShort(offset + 4)).equals(descriptor)) {
+      if (utf8(unsignedShort(offset + 2)).equals(name)
+          && utf8(unsignedShort(offset + 4)).equals(descriptor)) {
         return code(offset);
       }
       offset = afterMember(offset);
@@ -61,7 +62,8 @@ final class ClassBytes {
         // Name and length of the attribute, then sizes of stack and locals, and the length of the
         // instructions.
         return new Code(
-            (unsignedShort(method) & STATIC) != 0, file.slice(offset + 14, file.getInt(offset + 10)));
+            (unsignedShort(method) & STATIC) != 0,
+            file.slice(offset + 14, file.getInt(offset + 10)));
       }
       offset = afterAttribute(offset);
     }

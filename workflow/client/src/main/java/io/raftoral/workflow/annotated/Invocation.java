@@ -15,7 +15,8 @@ final class Invocation {
   }
 
   /**
-   * Makes the call, and rethrows the target method's exception. Its stack trace names the application's original classes instead of their woven copies.
+   * Makes the call, and rethrows the target method's exception. Its stack trace names the
+   * application's original classes instead of their woven copies.
    */
   static <T extends @Nullable Object> T call(Reflective<T> call) throws Exception {
     try {

@@ -19,8 +19,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a workflow class's {@link WorkflowShape} (its name, version, entry method and handlers) by reflection, for clients on Java 21, which has no class file
- * API. The nodes validate the class, so only a missing entry method is reported here.
+ * Reads a workflow class's {@link WorkflowShape} (its name, version, entry method and handlers) by
+ * reflection, for clients on Java 21, which has no class file API. The nodes validate the class, so
+ * only a missing entry method is reported here.
  */
 final class LoadedShape {
   private final Class<?> type;
@@ -84,8 +85,7 @@ final class LoadedShape {
             .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata")));
   }
 
-
-/** Whether a method is a side effect, a side effect's helper or a handler. */
+  /** Whether a method is a side effect, a side effect's helper or a handler. */
   private static boolean hasRole(Method method) {
     return method.isAnnotationPresent(SideEffect.class)
         || Arrays.stream(Kind.values()).anyMatch(each -> nameOf(method, each) != null)
@@ -108,7 +108,8 @@ final class LoadedShape {
     Set<String> overridden = new HashSet<>();
     for (Class<?> owner : classHierarchy) {
       for (Method method : owner.getDeclaredMethods()) {
-        // A bridge method copies its target's annotations, so it is skipped. Its signature is still recorded, to hide the generic superclass method that it overrides.
+        // A bridge method copies its target's annotations, so it is skipped. Its signature is still
+        // recorded, to hide the generic superclass method that it overrides.
         if (overridden.add(method.getName() + WorkflowClass.descriptor(method))
             && !method.isBridge()) {
           for (Kind kind : Kind.values()) {

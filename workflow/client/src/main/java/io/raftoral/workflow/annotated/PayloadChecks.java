@@ -31,7 +31,8 @@ final class PayloadChecks {
   private PayloadChecks() {}
 
   /**
-   * Checks the parameters and results of the entry method and the handlers, the results of side effects, and the replicated fields.
+   * Checks the parameters and results of the entry method and the handlers, the results of side
+   * effects, and the replicated fields.
    *
    * @throws ConfigurationException listing what would be lost
    */
@@ -83,8 +84,8 @@ final class PayloadChecks {
   }
 
   /**
-   * Checks a type and then each component, because the sample value that tests the round trip has null for components that cannot be
-   * created.
+   * Checks a type and then each component, because the sample value that tests the round trip has
+   * null for components that cannot be created.
    */
   private void check(String what, Type type) {
     if (type == void.class || !seen.add(type)) {

@@ -63,8 +63,12 @@ final class PlainValues {
     checkDeclaredType(index, "its result", type.resultType(), problems);
     for (Map.Entry<String, WorkflowQuery<?, ?>> each : type.queries().entrySet()) {
       checkDeclaredType(
-          index, "the argument of query " + each.getKey(), each.getValue().argumentType(), problems);
-      checkDeclaredType(index, "the result of query " + each.getKey(), each.getValue().resultType(), problems);
+          index,
+          "the argument of query " + each.getKey(),
+          each.getValue().argumentType(),
+          problems);
+      checkDeclaredType(
+          index, "the result of query " + each.getKey(), each.getValue().resultType(), problems);
     }
     // A lambda has no class file, so use its enclosing class.
     int lambda = code.indexOf("$$Lambda");
@@ -140,7 +144,8 @@ final class PlainValues {
     }
   }
 
-  private static void checkDeclaredType(ClassIndex index, String what, Type type, List<String> into) {
+  private static void checkDeclaredType(
+      ClassIndex index, String what, Type type, List<String> into) {
     String problem =
         type instanceof Payloads.Parts ? null : LostValues.problem(index, signature(type));
     if (problem != null) {

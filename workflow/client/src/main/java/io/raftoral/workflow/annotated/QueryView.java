@@ -38,7 +38,8 @@ final class QueryView implements InvocationHandler {
       case "headers" -> run.headers();
       case "dueTime" -> run.dueTime();
       case "logger" -> LoggerFactory.getLogger(query);
-      case "replicated" -> new InaccessibleVariable(String.valueOf(arguments == null ? "" : arguments[0]));
+      case "replicated" ->
+          new InaccessibleVariable(String.valueOf(arguments == null ? "" : arguments[0]));
       case "toString" -> "query " + query + " of " + run.workflowId();
       default -> throw refused("called " + method.getName() + "()");
     };

@@ -32,7 +32,8 @@ record Reference(WorkflowClass type, String method, String descriptor) {
         return ofClass(referenceClass);
       }
       replace.setAccessible(true);
-      return ofLambda((SerializedLambda) replace.invoke(reference), referenceClass.getClassLoader());
+      return ofLambda(
+          (SerializedLambda) replace.invoke(reference), referenceClass.getClassLoader());
     } catch (ReflectiveOperationException e) {
       throw new ConfigurationException(
           "a workflow method must be given as a method reference, such as Checkout::run", e);

@@ -29,7 +29,11 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Creates a workflow type from an annotated class. The type runs the <em>woven</em> class, whose bytecode is rewritten to record side effects and assignments to replicated fields; see {@link Twin}. */
+/**
+ * Creates a workflow type from an annotated class. The type runs the <em>woven</em> class, whose
+ * bytecode is rewritten to record side effects and assignments to replicated fields; see {@link
+ * Twin}.
+ */
 public final class Registration {
   private final WorkflowClass workflow;
   private final WorkflowObject objects;
@@ -214,8 +218,8 @@ public final class Registration {
             (run, argument) -> queryStoredState(handler, run, argument));
   }
 
-  private @Nullable Object queryStoredState(TypedHandler handler, RunState run, @Nullable Object argument)
-      throws Exception {
+  private @Nullable Object queryStoredState(
+      TypedHandler handler, RunState run, @Nullable Object argument) throws Exception {
     WorkflowContext view = QueryView.of(run, handler.name());
     Object object = ScopedValue.where(Current.CONTEXT, view).call(objects::create);
     objects.fill(object, run);
@@ -252,7 +256,8 @@ public final class Registration {
       }
       Current.CONTEXT
           .get()
-          .<@Nullable Object>replicated(variable, (Class<? super @Nullable Object>) type, currentValue)
+          .<@Nullable Object>replicated(
+              variable, (Class<? super @Nullable Object>) type, currentValue)
           .set(newValue);
     }
   }

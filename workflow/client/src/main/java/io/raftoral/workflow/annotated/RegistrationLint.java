@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Runs the determinism lint on a workflow and the code that it calls, when the workflow is registered. */
+/**
+ * Runs the determinism lint on a workflow and the code that it calls, when the workflow is
+ * registered.
+ */
 final class RegistrationLint {
   private static final Logger LOG = LoggerFactory.getLogger(RegistrationLint.class);
 

@@ -12,7 +12,10 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Implements signals, queries and updates that take a method reference. Each resolves the reference to a handler name, and sends the arguments as JSON. */
+/**
+ * Implements signals, queries and updates that take a method reference. Each resolves the reference
+ * to a handler name, and sends the arguments as JSON.
+ */
 public interface RunCalls<W> extends WorkflowCalls<W> {
   /** Returns the client that sends the calls. */
   RaftoralClient client();
@@ -255,7 +258,8 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   }
 
   @SuppressWarnings("TypeParameterUnusedInFormals") // the method reference determines R
-  private <R extends @Nullable Object> R sendQuery(Serializable method, @Nullable Object... arguments) {
+  private <R extends @Nullable Object> R sendQuery(
+      Serializable method, @Nullable Object... arguments) {
     TypedHandler query = Reference.of(method).handler(Kind.QUERY);
     return decodeResult(query, client().query(id(), query.name(), json(query, arguments)));
   }
@@ -264,7 +268,8 @@ public interface RunCalls<W> extends WorkflowCalls<W> {
   private <R extends @Nullable Object> R sendUpdate(
       Serializable method, String requestId, @Nullable Object... arguments) {
     TypedHandler update = Reference.of(method).handler(Kind.UPDATE);
-    return decodeResult(update, client().update(id(), update.name(), requestId, json(update, arguments)));
+    return decodeResult(
+        update, client().update(id(), update.name(), requestId, json(update, arguments)));
   }
 
   private String json(TypedHandler method, @Nullable Object... arguments) {

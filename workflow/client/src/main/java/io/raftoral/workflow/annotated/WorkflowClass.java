@@ -34,7 +34,8 @@ final class WorkflowClass {
 
   private WorkflowClass(Class<?> type) {
     this.type = type;
-    WorkflowShape parsedShape = JavaRelease.RUNS_NODES ? ShapeReader.ofLoaded(type) : LoadedShape.of(type);
+    WorkflowShape parsedShape =
+        JavaRelease.RUNS_NODES ? ShapeReader.ofLoaded(type) : LoadedShape.of(type);
     if (parsedShape == null) {
       throw new ConfigurationException(
           "the class file of " + type.getName() + " is not on the class path");
@@ -62,7 +63,8 @@ final class WorkflowClass {
    * @throws ConfigurationException listing everything that is wrong with it, each with the fix
    */
   public static WorkflowClass of(Class<?> type) {
-    // Inside woven code, references to the workflow class name its woven copy, which has no class file.
+    // Inside woven code, references to the workflow class name its woven copy, which has no class
+    // file.
     return CACHE.get(JavaRelease.RUNS_NODES ? Twin.original(type) : type);
   }
 

@@ -199,7 +199,8 @@ final class WorkflowObject {
         Arrays.stream(dependencies)
             .map(
                 each ->
-                    (each instanceof PerRun<?> perRun ? perRun.type() : each.getClass()).getSimpleName())
+                    (each instanceof PerRun<?> perRun ? perRun.type() : each.getClass())
+                        .getSimpleName())
             .collect(Collectors.joining(", "));
     String signatures =
         Arrays.stream(type.getDeclaredConstructors())

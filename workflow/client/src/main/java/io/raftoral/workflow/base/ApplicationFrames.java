@@ -6,12 +6,16 @@ import java.util.regex.Pattern;
 
 /** Finds the application's frames in a stack trace, for error messages. */
 public final class ApplicationFrames {
-  /** The name suffix of a <em>twin</em>: the copy of a workflow class whose bytecode is woven (rewritten) at registration. */
+  /**
+   * The name suffix of a <em>twin</em>: the copy of a workflow class whose bytecode is woven
+   * (rewritten) at registration.
+   */
   public static final String TWIN = "$$Woven";
 
   /**
-   * The suffix for classes with OpenTelemetry's annotations, which is as long as {@link #TWIN}. The OpenTelemetry agent ignores names with two dollar signs. Other classes keep their suffix, because journals
-   * may contain it.
+   * The suffix for classes with OpenTelemetry's annotations, which is as long as {@link #TWIN}. The
+   * OpenTelemetry agent ignores names with two dollar signs. Other classes keep their suffix,
+   * because journals may contain it.
    */
   public static final String TRACED_TWIN = "$_Woven";
 

@@ -38,7 +38,8 @@ public final class ChangingFile<T> implements Callable<T> {
   public T call() throws Exception {
     // Lock-free, because workflow and request threads call this for every value.
     BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-    Stamp currentStamp = new Stamp(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());
+    Stamp currentStamp =
+        new Stamp(attributes.lastModifiedTime(), attributes.size(), attributes.fileKey());
     CacheEntry<T> entry = cachedEntry;
     if (entry == null || !currentStamp.equals(entry.stamp)) {
       entry = new CacheEntry<>(currentStamp, reader.read(file));

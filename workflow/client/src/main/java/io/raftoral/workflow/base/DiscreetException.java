@@ -3,7 +3,9 @@ package io.raftoral.workflow.base;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A redacted exception for logs and traces, used if values are encrypted, because messages can contain those values in plaintext. It keeps the class name, the stack trace and the redacted causes.
+ * A redacted exception for logs and traces, used if values are encrypted, because messages can
+ * contain those values in plaintext. It keeps the class name, the stack trace and the redacted
+ * causes.
  */
 public final class DiscreetException extends Exception {
   private static final long serialVersionUID = 1L;

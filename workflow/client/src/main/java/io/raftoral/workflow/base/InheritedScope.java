@@ -1,6 +1,9 @@
 package io.raftoral.workflow.base;
 
-/** Holds the scoped value for {@link InheritedVariables}. That class must also load on Java 21, where {@link ScopedValue} is only a preview API. */
+/**
+ * Holds the scoped value for {@link InheritedVariables}. That class must also load on Java 21,
+ * where {@link ScopedValue} is only a preview API.
+ */
 final class InheritedScope {
   private static final ScopedValue<InheritedVariables> CURRENT = ScopedValue.newInstance();
 

@@ -5,7 +5,10 @@ import java.lang.reflect.Type;
 import java.util.Map;
 import java.util.Set;
 
-/** Exposes the handlers, replicated fields and side effects that an annotated workflow class declares. A run's stored values are matched to the code by these names. */
+/**
+ * Exposes the handlers, replicated fields and side effects that an annotated workflow class
+ * declares. A run's stored values are matched to the code by these names.
+ */
 public interface DeclaredNames {
   /** The key of the entry method in {@link #methods}. */
   String ENTRY = "";

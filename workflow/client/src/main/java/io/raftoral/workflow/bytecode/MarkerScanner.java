@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MarkerScanner {
   /**
-   * The maximum number of markers that a workflow type announces to the cluster. Further markers are omitted, like those whose IDs are computed at run time.
+   * The maximum number of markers that a workflow type announces to the cluster. Further markers
+   * are omitted, like those whose IDs are computed at run time.
    */
   static final int MAX_MARKERS = 256;
 
@@ -104,8 +105,8 @@ public final class MarkerScanner {
   }
 
   /**
-   * Returns the instruction that created the lambda or, if that is unknown, all instructions in its class that create
-   * workflow code.
+   * Returns the instruction that created the lambda or, if that is unknown, all instructions in its
+   * class that create workflow code.
    */
   public static List<InvokeDynamicInstruction> lambdaCandidates(ClassModel host, Class<?> lambda) {
     for (LambdaSites.Call call : LambdaSites.calls(lambda)) {

@@ -6,7 +6,10 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 
-/** Encodes and decodes the messages of the replay check, in which a node with a new build replays the open runs before it takes work. */
+/**
+ * Encodes and decodes the messages of the replay check, in which a node with a new build replays
+ * the open runs before it takes work.
+ */
 final class BuildCodec {
   private BuildCodec() {}
 

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits how many asynchronous calls are in flight, and queues the others. A call's timeout starts
- * when it is sent, so a large burst does not time out. A queued call fails only if no call has made progress for a whole timeout. Thread-safe.
+ * when it is sent, so a large burst does not time out. A queued call fails only if no call has made
+ * progress for a whole timeout. Thread-safe.
  */
 final class CallQueue {
   private final Semaphore permits;

@@ -85,7 +85,10 @@ final class ClusterCodec {
     return new Answer.Members(new Roster(in.getRevision(), nodes), founders, in.getOrigin());
   }
 
-  /** Decodes a member's standing, such as voter or learner. A member with an unknown standing is not treated as a voter. */
+  /**
+   * Decodes a member's standing, such as voter or learner. A member with an unknown standing is not
+   * treated as a voter.
+   */
   private static Roster.Standing standing(String name) {
     return enumConstant(Roster.Standing.class, name, Roster.Standing.LEARNER);
   }

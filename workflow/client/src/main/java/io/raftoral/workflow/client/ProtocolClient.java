@@ -69,8 +69,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the client API over the client protocol. The embedded and the remote client differ in their
- * {@link Requester} alone.
+ * Implements the client API over the client protocol. The embedded and the remote client differ in
+ * their {@link Requester} alone.
  */
 public final class ProtocolClient implements RaftoralClient {
   static final Payloads PAYLOADS = Payloads.ofRequests();
@@ -167,12 +167,14 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public RaftoralClient with(StartOptions changed) {
-    return new ProtocolClient(requester, timeout, changed, strict, run, callerIdentity, interceptors, async);
+    return new ProtocolClient(
+        requester, timeout, changed, strict, run, callerIdentity, interceptors, async);
   }
 
   @Override
   public RaftoralClient strict() {
-    return new ProtocolClient(requester, timeout, options, true, run, callerIdentity, interceptors, async);
+    return new ProtocolClient(
+        requester, timeout, options, true, run, callerIdentity, interceptors, async);
   }
 
   @Override
@@ -180,7 +182,8 @@ public final class ProtocolClient implements RaftoralClient {
     if (meant < 1) {
       throw new ConfigurationException("a run number must be at least 1, but is " + meant);
     }
-    return new ProtocolClient(requester, timeout, options, strict, meant, callerIdentity, interceptors, async);
+    return new ProtocolClient(
+        requester, timeout, options, strict, meant, callerIdentity, interceptors, async);
   }
 
   @Override
@@ -206,7 +209,8 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public void signal(String id, String signal, String requestId, String json) {
-    sendCommand(new Request.Signal(id, requestId, signal, bytes(json), false, run, false, callerIdentity));
+    sendCommand(
+        new Request.Signal(id, requestId, signal, bytes(json), false, run, false, callerIdentity));
   }
 
   @Override
@@ -392,7 +396,8 @@ public final class ProtocolClient implements RaftoralClient {
 
   CompletableFuture<String> updateAsync(String id, String update, String requestId, String json) {
     return submit(
-        new Request.Signal(id, requestId, update, bytes(json), true, run, false, callerIdentity), this::update);
+        new Request.Signal(id, requestId, update, bytes(json), true, run, false, callerIdentity),
+        this::update);
   }
 
   CompletableFuture<String> queryAsync(String id, String query, String json) {
@@ -436,7 +441,9 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public void restart(String id, long position, LaterSignals later, String requestId) {
-    sendCommand(new Request.Restart(id, position, 0, requestId, run, callerIdentity, later == LaterSignals.DROP));
+    sendCommand(
+        new Request.Restart(
+            id, position, 0, requestId, run, callerIdentity, later == LaterSignals.DROP));
   }
 
   @Override
@@ -505,7 +512,10 @@ public final class ProtocolClient implements RaftoralClient {
     changeMember(Request.ChangeMember.Kind.MOVE, name, memberAddress(name, address), false);
   }
 
-  /** Resolves the name to a member ID first, so that a late retry cannot affect a replacement member with the same name. */
+  /**
+   * Resolves the name to a member ID first, so that a late retry cannot affect a replacement member
+   * with the same name.
+   */
   private void changeMember(
       Request.ChangeMember.Kind kind, String name, String address, boolean vote) {
     long id =
@@ -846,7 +856,8 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   /** Starts a run and returns its number. */
-  private long start(String type, int version, String id, byte[] inputJson, StartOptions callOptions) {
+  private long start(
+      String type, int version, String id, byte[] inputJson, StartOptions callOptions) {
     StartCall start = prepareStart(type, version, id, inputJson, callOptions);
     return intercepted(0, start.call(), () -> sendStart(start.request().get()));
   }
@@ -860,14 +871,18 @@ public final class ProtocolClient implements RaftoralClient {
 
   private StartCall prepareStart(
       String type, int version, String id, byte[] inputJson, StartOptions callOptions) {
-    StartOptions effectiveOptions = callOptions.equals(StartOptions.DEFAULT) ? options : callOptions;
+    StartOptions effectiveOptions =
+        callOptions.equals(StartOptions.DEFAULT) ? options : callOptions;
     Duration limit = effectiveOptions.timeout();
     long limitMs = limit == null ? Request.Start.NO_TIMEOUT : limit.toMillis();
     // Round up, so that the run never starts early.
     long delayMs = effectiveOptions.delay().plusNanos(999_999).toMillis();
     boolean plain = effectiveOptions.equals(new StartOptions(limit));
     // Generated once, so that an interceptor's retries share the ID.
-    String requestId = effectiveOptions.requestId() != null ? effectiveOptions.requestId() : plain ? "" : requestId();
+    String requestId =
+        effectiveOptions.requestId() != null
+            ? effectiveOptions.requestId()
+            : plain ? "" : requestId();
     ClientCall call = new ClientCall("start", id, type, effectiveOptions.headers());
     return new StartCall(
         call,
@@ -883,14 +898,26 @@ public final class ProtocolClient implements RaftoralClient {
     StartSignal signal = effectiveOptions.signal();
     if (signal == null) {
       return new Request.StartAgain(
-          start, requestId, effectiveOptions.idReuse(), "", new byte[0], false, effectiveOptions.queue());
+          start,
+          requestId,
+          effectiveOptions.idReuse(),
+          "",
+          new byte[0],
+          false,
+          effectiveOptions.queue());
     }
     String json =
         signal.json()
             ? String.valueOf(signal.value())
             : json("the value of signal " + signal.name(), signal.value());
     return new Request.StartAgain(
-        start, requestId, effectiveOptions.idReuse(), signal.name(), bytes(json), false, effectiveOptions.queue());
+        start,
+        requestId,
+        effectiveOptions.idReuse(),
+        signal.name(),
+        bytes(json),
+        false,
+        effectiveOptions.queue());
   }
 
   static String json(String what, @Nullable Object value) {

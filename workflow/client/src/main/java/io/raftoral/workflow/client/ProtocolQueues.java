@@ -32,12 +32,14 @@ final class ProtocolQueues implements Queues {
 
   @Override
   public void put(String name, QueueLimits limits) {
-    sendCommand(new Request.PutQueue(name, limits, false, ProtocolClient.requestId(), expectedRevision));
+    sendCommand(
+        new Request.PutQueue(name, limits, false, ProtocolClient.requestId(), expectedRevision));
   }
 
   @Override
   public void declare(String name, QueueLimits limits) {
-    sendCommand(new Request.PutQueue(name, limits, true, ProtocolClient.requestId(), expectedRevision));
+    sendCommand(
+        new Request.PutQueue(name, limits, true, ProtocolClient.requestId(), expectedRevision));
   }
 
   @Override

@@ -30,7 +30,8 @@ final class ProtocolSchedules implements Schedules {
     this(sender, payloads, "");
   }
 
-  private ProtocolSchedules(Function<Request, Answer> sender, Payloads payloads, String expectedRevision) {
+  private ProtocolSchedules(
+      Function<Request, Answer> sender, Payloads payloads, String expectedRevision) {
     this.sender = sender;
     this.payloads = payloads;
     this.expectedRevision = expectedRevision;
@@ -96,7 +97,9 @@ final class ProtocolSchedules implements Schedules {
                 0,
                 Schedule.Progress.NONE)
             .withQueue(options.queue());
-    sendCommand(new Request.CreateSchedule(schedule, ProtocolClient.requestId(), replace, expectedRevision));
+    sendCommand(
+        new Request.CreateSchedule(
+            schedule, ProtocolClient.requestId(), replace, expectedRevision));
   }
 
   @Override
@@ -128,7 +131,9 @@ final class ProtocolSchedules implements Schedules {
   }
 
   private void change(String id, Kind kind, long fromMs, long toMs) {
-    sendCommand(new Request.ChangeSchedule(id, kind, fromMs, toMs, ProtocolClient.requestId(), expectedRevision));
+    sendCommand(
+        new Request.ChangeSchedule(
+            id, kind, fromMs, toMs, ProtocolClient.requestId(), expectedRevision));
   }
 
   private void sendCommand(Request.Command command) {

@@ -42,7 +42,12 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link Tasks} on the worker protocol. A <em>take</em> long-polls all nodes and leases tasks from one that has some. A <em>report</em> sends the heartbeat or outcome of a leased task. Leases and reports both use the {@link Request.ExchangeTasks} request, called an <em>exchange</em>. */
+/**
+ * Implements {@link Tasks} on the worker protocol. A <em>take</em> long-polls all nodes and leases
+ * tasks from one that has some. A <em>report</em> sends the heartbeat or outcome of a leased task.
+ * Leases and reports both use the {@link Request.ExchangeTasks} request, called an
+ * <em>exchange</em>.
+ */
 final class ProtocolTasks implements Tasks {
   /**
    * The timeout of one request to one node. It exceeds the time for which a node holds a response.

@@ -31,7 +31,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes and decodes the run filters and descriptions of the client protocol. The {@code knows} field of a response says which {@link SearchConditions} the responding node supports. */
+/**
+ * Encodes and decodes the run filters and descriptions of the client protocol. The {@code knows}
+ * field of a response says which {@link SearchConditions} the responding node supports.
+ */
 final class RunCodec {
   private RunCodec() {}
 
@@ -160,7 +163,8 @@ final class RunCodec {
     for (ClientProto.RunStatus status : in.getStatusesList()) {
       statuses.add(status(status));
     }
-    RunSearch.@Nullable Order order = ClusterCodec.enumConstant(RunSearch.Order.class, in.getOrder());
+    RunSearch.@Nullable Order order =
+        ClusterCodec.enumConstant(RunSearch.Order.class, in.getOrder());
     if (order == null) {
       throw new InvalidProtocolBufferException(
           "an order of runs that this version does not know: " + in.getOrder());
@@ -543,7 +547,8 @@ final class RunCodec {
 
   private static RunProblem problem(ClientProto.RunProblem in) {
     RunProblem.Kind kind =
-        ClusterCodec.enumConstant(RunProblem.Kind.class, in.getKind(), RunProblem.Kind.ENGINE_FAILURE);
+        ClusterCodec.enumConstant(
+            RunProblem.Kind.class, in.getKind(), RunProblem.Kind.ENGINE_FAILURE);
     return new RunProblem(
         kind,
         kind.name().equals(in.getKind()) ? in.getMessage() : in.getKind() + ": " + in.getMessage(),

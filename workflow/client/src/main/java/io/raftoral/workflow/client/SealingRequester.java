@@ -33,9 +33,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Seals the values of requests in {@link Envelopes}, and opens those of responses. Sealing encrypts a value or moves it to the payload store, and opening reverses that. A result that
- * cannot be opened stays sealed, so that decoding it reports the reason. Values for display are
- * marked as encrypted instead.
+ * Seals the values of requests in {@link Envelopes}, and opens those of responses. Sealing encrypts
+ * a value or moves it to the payload store, and opening reverses that. A result that cannot be
+ * opened stays sealed, so that decoding it reports the reason. Values for display are marked as
+ * encrypted instead.
  */
 public record SealingRequester(Requester next, Envelopes envelopes) implements Requester {
 

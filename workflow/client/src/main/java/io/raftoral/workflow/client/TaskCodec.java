@@ -185,7 +185,10 @@ final class TaskCodec {
     return receipt.equals(Tasks.STOP_REQUESTED) ? "STOP" : receipt.verdict().name();
   }
 
-  /** Decodes a verdict. An unknown one, from a newer release, is taken to mean that the execution has ended. */
+  /**
+   * Decodes a verdict. An unknown one, from a newer release, is taken to mean that the execution
+   * has ended.
+   */
   private static Tasks.Verdict verdict(String name) {
     for (Tasks.Verdict verdict : Tasks.Verdict.values()) {
       if (verdict.name().equals(name)) {

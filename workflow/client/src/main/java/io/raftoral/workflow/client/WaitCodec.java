@@ -8,7 +8,10 @@ import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes and decodes the messages of a {@link WaitSession}, which awaits many results with one long poll. */
+/**
+ * Encodes and decodes the messages of a {@link WaitSession}, which awaits many results with one
+ * long poll.
+ */
 final class WaitCodec {
   private WaitCodec() {}
 

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 final class WaitMultiplexer {
   private static final int MAX_DIRECT_WAITS = 256;
 
-  /** The limit on waits that fall back from the session to a request of their own. That is needed for large results and for nodes of release 0.4.0, which have no sessions. */
+  /**
+   * The limit on waits that fall back from the session to a request of their own. That is needed
+   * for large results and for nodes of release 0.4.0, which have no sessions.
+   */
   private static final int MAX_FALLBACK_WAITS = 650;
 
   /** Longer IDs could make a batch too large. */

@@ -23,9 +23,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers a client's waits for run and update results with one node in batches, and collects their results with one long poll. After
- * any failure it registers all waits again, in a new session on the next node. A lost request or
- * response therefore loses no result.
+ * Registers a client's waits for run and update results with one node in batches, and collects
+ * their results with one long poll. After any failure it registers all waits again, in a new
+ * session on the next node. A lost request or response therefore loses no result.
  *
  * <p>Thread-safe. A platform thread sends the requests while there are waits, so that it does not
  * queue behind the virtual threads that it wakes.

@@ -84,8 +84,8 @@ public final class JsonLinesExporter implements HistoryExporter {
   }
 
   /**
-   * Returns a file name that includes the first run, the last run and the number of runs, so that a former leader's late write cannot replace a file with
-   * fewer runs.
+   * Returns a file name that includes the first run, the last run and the number of runs, so that a
+   * former leader's late write cannot replace a file with fewer runs.
    */
   private static String name(List<FinishedRun> runs) {
     FinishedRun first = runs.getFirst();

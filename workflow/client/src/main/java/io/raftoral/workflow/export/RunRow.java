@@ -39,7 +39,10 @@ final class RunRow {
   private int index = HISTORY;
   private long chars;
 
-/** Whether a character was replaced. The column {@code original} then gets the unaltered run as JSON. */
+  /**
+   * Whether a character was replaced. The column {@code original} then gets the unaltered run as
+   * JSON.
+   */
   private boolean altered;
 
   private RunRow(PreparedStatement insert) {

@@ -72,7 +72,10 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
     }
   }
 
-  /** Hashes a task's input. The hash reveals calls that changed code has moved to another journal position. A different input alone is not reported. */
+  /**
+   * Hashes a task's input. The hash reveals calls that changed code has moved to another journal
+   * position. A different input alone is not reported.
+   */
   public static ArgumentFingerprints ofTask(@Nullable Object input) {
     return new ArgumentFingerprints(null, hash(0, new @Nullable Object[] {input}));
   }
@@ -94,7 +97,9 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
   /** Returns the first comparable argument that differs from the recorded call, or null. */
   public @Nullable String difference(byte[] recorded) {
     int index = firstDifference(recorded);
-    return site != null && index >= 0 && Arrays.equals(recorded, 0, HEADER_BYTES, prints, 0, HEADER_BYTES)
+    return site != null
+            && index >= 0
+            && Arrays.equals(recorded, 0, HEADER_BYTES, prints, 0, HEADER_BYTES)
         ? site.argument(index)
         : null;
   }
@@ -110,7 +115,9 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
   }
 
   private int firstDifference(byte[] recorded) {
-    for (int from = HEADER_BYTES; recorded.length == prints.length && from < prints.length; from += BYTES_PER_ARGUMENT) {
+    for (int from = HEADER_BYTES;
+        recorded.length == prints.length && from < prints.length;
+        from += BYTES_PER_ARGUMENT) {
       int to = from + BYTES_PER_ARGUMENT;
       if (!Arrays.equals(recorded, from, to, prints, from, to)
           && isKnown(recorded, from)

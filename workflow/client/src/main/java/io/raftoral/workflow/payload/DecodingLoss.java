@@ -15,10 +15,14 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonPointer;
 
 /**
- * Finds data that was silently lost when stored JSON was decoded into classes that have changed since. It encodes the decoded value again, and compares the result with the stored JSON.
+ * Finds data that was silently lost when stored JSON was decoded into classes that have changed
+ * since. It encodes the decoded value again, and compares the result with the stored JSON.
  */
 public final class DecodingLoss {
-  /** Confirms every suspected change. Use it for JSON that was encoded from a class, which therefore declared every name in it. */
+  /**
+   * Confirms every suspected change. Use it for JSON that was encoded from a class, which therefore
+   * declared every name in it.
+   */
   public static final Predicate<Change> ALL_DECLARED = change -> true;
 
   /** A change of a class that would explain a difference between stored and decoded JSON. */
@@ -125,7 +129,8 @@ public final class DecodingLoss {
     Map<String, Object> reencodedProperties = JsonTrees.properties(reencoded);
     if (properties != null && reencodedProperties != null) {
       compareObjects(pointer, properties, reencodedProperties);
-    } else if (stored instanceof List<?> elements && reencoded instanceof List<?> reencodedElements) {
+    } else if (stored instanceof List<?> elements
+        && reencoded instanceof List<?> reencodedElements) {
       for (int i = 0; i < Math.min(elements.size(), reencodedElements.size()); i++) {
         compare(pointer.appendIndex(i), elements.get(i), reencodedElements.get(i));
       }
@@ -154,7 +159,8 @@ public final class DecodingLoss {
                       resolved.get(name),
                       reencoded.get(name)));
     }
-    resolved.forEach((name, value) -> compare(pointer.appendProperty(name), value, reencoded.get(name)));
+    resolved.forEach(
+        (name, value) -> compare(pointer.appendProperty(name), value, reencoded.get(name)));
   }
 
   private void checkConversion(
@@ -181,7 +187,10 @@ public final class DecodingLoss {
   }
 
   private void compareNames(
-      JsonPointer pointer, Class<?> bean, Map<String, Object> stored, Map<String, Object> reencoded) {
+      JsonPointer pointer,
+      Class<?> bean,
+      Map<String, Object> stored,
+      Map<String, Object> reencoded) {
     Set<String> declared = BeanProperties.of(bean).types().keySet();
     List<String> absent = declared.stream().filter(name -> !stored.containsKey(name)).toList();
     absent.forEach(name -> remember(missing, new Property(pointer + "/", bean, name)));

@@ -185,8 +185,9 @@ final class Elements extends ValueSerializerModifier {
   /** Transforms or rejects a value before serializing it. */
   static class Prepared extends ValueSerializer<Object> {
 
-/** The serializer that Jackson would otherwise use, to which this one delegates. */
+    /** The serializer that Jackson would otherwise use, to which this one delegates. */
     final ValueSerializer<Object> usual;
+
     private final BiFunction<Object, SerializationContext, Object> preparation;
 
     @SuppressWarnings("unchecked") // the serializer only receives its own type

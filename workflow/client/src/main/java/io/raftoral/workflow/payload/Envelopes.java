@@ -437,7 +437,9 @@ public final class Envelopes {
   /** Prepares a string with embedded envelopes, such as a stack trace, for display. */
   public String showText(String text) {
     return text.contains(PREFIX)
-        ? EMBEDDED_ENVELOPE.matcher(text).replaceAll(match -> Matcher.quoteReplacement(shown(match)))
+        ? EMBEDDED_ENVELOPE
+            .matcher(text)
+            .replaceAll(match -> Matcher.quoteReplacement(shown(match)))
         : text;
   }
 

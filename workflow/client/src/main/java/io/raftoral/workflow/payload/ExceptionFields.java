@@ -107,7 +107,8 @@ public final class ExceptionFields {
       while (!isPlatform(platform)) {
         platform = platform.getSuperclass();
       }
-      boolean hasLostFields = json.isEmpty() && !fields.isEmpty() || isPartial(json) || !areStorable(fields);
+      boolean hasLostFields =
+          json.isEmpty() && !fields.isEmpty() || isPartial(json) || !areStorable(fields);
       if (hasLostFields || platform == type && !isSql(type)) {
         return null;
       }
@@ -173,7 +174,8 @@ public final class ExceptionFields {
   /**
    * Returns whether a recorded field would be lost, because the class has changed since.
    *
-   * @param strict whether every unreadable value counts as lost. That is valid only if the node that recorded the value checked that it was readable
+   * @param strict whether every unreadable value counts as lost. That is valid only if the node
+   *     that recorded the value checked that it was readable
    */
   public static boolean losesField(
       Class<? extends Exception> type, Map<String, String> json, boolean strict) {
@@ -233,7 +235,8 @@ public final class ExceptionFields {
         | ReflectiveOperationException
         | RuntimeException
         | LinkageError notDeserializable) {
-      Exception made = (Exception) serializationConstructor(type, jdkConstructor).newInstance(arguments);
+      Exception made =
+          (Exception) serializationConstructor(type, jdkConstructor).newInstance(arguments);
       values.forEach((field, value) -> assign(made, field, value));
       return made;
     }
@@ -252,8 +255,8 @@ public final class ExceptionFields {
    * Returns a constructor that instantiates {@code type} but runs only a superclass's constructor,
    * as deserialization does.
    */
-  private static Constructor<?> serializationConstructor(Class<?> type, Constructor<?> superConstructor)
-      throws ReflectiveOperationException {
+  private static Constructor<?> serializationConstructor(
+      Class<?> type, Constructor<?> superConstructor) throws ReflectiveOperationException {
     if (superConstructor.getDeclaringClass() == type) {
       return superConstructor;
     }

@@ -72,7 +72,8 @@ public final class Generics {
       case TypeVariable<?> variable -> bindings.getOrDefault(variable, Object.class);
       case WildcardType wildcard -> substitute(bindings, wildcard.getUpperBounds()[0]);
       case GenericArrayType array
-          when substitute(bindings, array.getGenericComponentType()) instanceof Class<?> component ->
+          when substitute(bindings, array.getGenericComponentType())
+              instanceof Class<?> component ->
           Array.newInstance(component, 0).getClass();
       case ParameterizedType generic ->
           new Parameterized(

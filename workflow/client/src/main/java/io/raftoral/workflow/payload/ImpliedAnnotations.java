@@ -26,9 +26,10 @@ import tools.jackson.databind.jsontype.NamedType;
  * Supplies default Jackson annotations. Explicit annotations take precedence.
  *
  * <p>A value that is declared as a sealed type is written with its simple class name in the
- * property {@value #PROPERTY}, and only permitted subclasses can be read. Runs of release 0.1.0 use only this rule. Newer formats name a permitted subclass wherever it is written, because
- * the reader may declare only the sealed type. They also serialize a class without visible
- * properties by its fields.
+ * property {@value #PROPERTY}, and only permitted subclasses can be read. Runs of release 0.1.0 use
+ * only this rule. Newer formats name a permitted subclass wherever it is written, because the
+ * reader may declare only the sealed type. They also serialize a class without visible properties
+ * by its fields.
  */
 final class ImpliedAnnotations extends JacksonAnnotationIntrospector {
   private static final long serialVersionUID = 1L;

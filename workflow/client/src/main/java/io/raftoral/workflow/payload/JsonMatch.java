@@ -27,7 +27,9 @@ public final class JsonMatch {
           .build()
           .reader();
 
-  /** Returns 0 for equal values. Any other result means only that they differ, and defines no order. */
+  /**
+   * Returns 0 for equal values. Any other result means only that they differ, and defines no order.
+   */
   private static final Comparator<JsonNode> EQUALITY =
       (one, other) ->
           one.isNumber() && other.isNumber()

@@ -158,7 +158,8 @@ final class CompilationLint implements TaskListener {
   }
 
   /** Reports API misuse, and returns whether there is an error. */
-  private boolean report(List<Misuse> misuses, SourceDiagnostics diagnostics, Set<String> reported) {
+  private boolean report(
+      List<Misuse> misuses, SourceDiagnostics diagnostics, Set<String> reported) {
     Severity severity = severityOfErrors();
     if (severity == Severity.OFF) {
       return false;
@@ -171,7 +172,10 @@ final class CompilationLint implements TaskListener {
     return severity == Severity.ERROR && !misuses.isEmpty();
   }
 
-  /** Returns the severity of API misuse, which has no rule of its own: the highest severity of any rule. */
+  /**
+   * Returns the severity of API misuse, which has no rule of its own: the highest severity of any
+   * rule.
+   */
   private Severity severityOfErrors() {
     Collection<Severity> severities = policy.severities().values();
     return severities.contains(Severity.ERROR)

@@ -186,7 +186,8 @@ final class CompiledClasses implements ClassSource {
           }
         }
       } catch (IOException e) {
-        throw new UncheckedIOException("class files below " + outputDirectory + " cannot be read", e);
+        throw new UncheckedIOException(
+            "class files below " + outputDirectory + " cannot be read", e);
       }
     }
     return found;

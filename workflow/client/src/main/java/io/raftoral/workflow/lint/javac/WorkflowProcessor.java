@@ -13,10 +13,13 @@ import javax.lang.model.element.TypeElement;
 import javax.tools.Diagnostic;
 
 /**
- * Checks workflow classes when they are compiled. It reports invalid declarations, which prevent weaving (bytecode rewriting), and nondeterministic code. The option {@code raftoral.lint} sets severities, as {@link LintPolicy#parse}
- * reads them: {@code -Araftoral.lint=lock=error,locale=off}.
+ * Checks workflow classes when they are compiled. It reports invalid declarations, which prevent
+ * weaving (bytecode rewriting), and nondeterministic code. The option {@code raftoral.lint} sets
+ * severities, as {@link LintPolicy#parse} reads them: {@code
+ * -Araftoral.lint=lock=error,locale=off}.
  *
- * <p>Since JDK 23 javac runs annotation processors only on request. Pass {@code -proc:full} to find this one on the class path, or list it in Maven's {@code annotationProcessorPaths}.
+ * <p>Since JDK 23 javac runs annotation processors only on request. Pass {@code -proc:full} to find
+ * this one on the class path, or list it in Maven's {@code annotationProcessorPaths}.
  */
 public final class WorkflowProcessor extends AbstractProcessor {
   private static final String OPTION = "raftoral.lint";
@@ -38,7 +41,8 @@ public final class WorkflowProcessor extends AbstractProcessor {
     } catch (ConfigurationException e) {
       environment
           .getMessager()
-          .printMessage(Diagnostic.Kind.ERROR, "-A" + OPTION + "=" + optionValue + ": " + e.getMessage());
+          .printMessage(
+              Diagnostic.Kind.ERROR, "-A" + OPTION + "=" + optionValue + ": " + e.getMessage());
     } catch (IllegalArgumentException e) {
       environment
           .getMessager()
@@ -53,7 +57,9 @@ public final class WorkflowProcessor extends AbstractProcessor {
     return Set.of(OPTION);
   }
 
-  /** Matches all sources, so that a workflow is checked again when code that it calls has changed. */
+  /**
+   * Matches all sources, so that a workflow is checked again when code that it calls has changed.
+   */
   @Override
   public Set<String> getSupportedAnnotationTypes() {
     return Set.of("*");

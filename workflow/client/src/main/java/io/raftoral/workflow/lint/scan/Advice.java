@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Explanations and fixes that are more specific than those of a finding's rule. The advice is selected by the phrases below, which the scan puts into a {@link Finding}'s description. */
+/**
+ * Explanations and fixes that are more specific than those of a finding's rule. The advice is
+ * selected by the phrases below, which the scan puts into a {@link Finding}'s description.
+ */
 final class Advice {
   /** Marks a call of something that the workflow's constructor was given. */
   static final String ON_INJECTED_OBJECT = " on a constructor argument";

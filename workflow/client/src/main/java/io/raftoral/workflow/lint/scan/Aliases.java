@@ -8,7 +8,10 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What a value may refer to, as far as {@link StateTrace} knows. A {@link Target} is a piece of a run's state, such as a field or a replicated variable. Immutable. */
+/**
+ * What a value may refer to, as far as {@link StateTrace} knows. A {@link Target} is a piece of a
+ * run's state, such as a field or a replicated variable. Immutable.
+ */
 record Aliases(Set<Alias> all) {
   static final Aliases NONE = new Aliases(Set.of());
 
@@ -69,7 +72,10 @@ record Aliases(Set<Alias> all) {
     return map(alias -> alias instanceof Part ? alias : null);
   }
 
-  /** Keeps only the {@link Loaded} aliases, because no others apply to a primitive or immutable value. */
+  /**
+   * Keeps only the {@link Loaded} aliases, because no others apply to a primitive or immutable
+   * value.
+   */
   Aliases loads() {
     return map(alias -> alias instanceof Loaded ? alias : null);
   }

@@ -19,7 +19,10 @@ import java.util.Set;
  * effect there, because Raftoral creates the workflow objects.
  */
 final class BeanAnnotations {
-  /** The annotations' simple names, because several frameworks define annotations with the same name. */
+  /**
+   * The annotations' simple names, because several frameworks define annotations with the same
+   * name.
+   */
   private static final Set<String> NAMES =
       Set.of(
           "Transactional",

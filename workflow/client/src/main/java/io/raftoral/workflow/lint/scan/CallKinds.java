@@ -3,7 +3,10 @@ package io.raftoral.workflow.lint.scan;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** Classifies calls for the determinism lint: whether they run side effects, start branches, log, or write to the journal. */
+/**
+ * Classifies calls for the determinism lint: whether they run side effects, start branches, log, or
+ * write to the journal.
+ */
 final class CallKinds {
   private static final Pattern LOG =
       Pattern.compile(

@@ -53,8 +53,8 @@ final class CallRules {
   private CallRules() {}
 
   /** The rule that a call breaks by its name, unless its arguments show that it does no harm. */
-  static KnownCalls.@Nullable Violation violation(Scan scan, MethodCall call) {
-    KnownCalls.Violation violation = scan.violation(call.owner(), call.name(), call.descriptor());
+  static KnownCalls.@Nullable Broken broken(Scan scan, MethodCall call) {
+    KnownCalls.Broken violation = scan.broken(call.owner(), call.name(), call.descriptor());
     boolean isPattern = call.isOf("java/time/format/DateTimeFormatter", "ofPattern");
     return violation != null
             && isPattern
@@ -64,7 +64,10 @@ final class CallRules {
         : violation;
   }
 
-  /** Reports a call that changes shared state, runs in parallel, encrypts with random parameters or formats with the default locale. */
+  /**
+   * Reports a call that changes shared state, runs in parallel, encrypts with random parameters or
+   * formats with the default locale.
+   */
   static void check(Visit visit, MethodCall call, int line) {
     Value receiver = call.receiver();
     String holder = receiver == null ? null : receiver.holder();

@@ -125,11 +125,13 @@ final class CallScan {
     if (CallKinds.isLog(call)) {
       return call.returned().equals("Z") ? result.known(new Known.Level(call.shown())) : result;
     }
-    KnownCalls.Violation violation = CallRules.violation(scan, call);
+    KnownCalls.Broken violation = CallRules.broken(scan, call);
     if (violation != null) {
       visit.report(violation.rule(), call.shown(), line, violation.isWarnOnly());
       Value newValue = result.nondeterminism(DefaultZone.ofNewFormat(call));
-      return visit.inInitializer() ? newValue.tainted(scan.taint(visit, violation, call.shown(), line)) : newValue;
+      return visit.inInitializer()
+          ? newValue.tainted(scan.taint(visit, violation, call.shown(), line))
+          : newValue;
     }
     sinks.call(call, opcode, line, isReference);
     Declared callee = scan.index().resolve(call.owner(), call.name(), call.descriptor());
@@ -139,7 +141,8 @@ final class CallScan {
         visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.UNWOVEN, line, true);
       }
       if (level != null) {
-        visit.report(Rule.ENVIRONMENT, call.shown() + Advice.GUARDED_BY_LOG_LEVEL + level, line, true);
+        visit.report(
+            Rule.ENVIRONMENT, call.shown() + Advice.GUARDED_BY_LOG_LEVEL + level, line, true);
       }
       sinks.effect(call, line, each);
     }
@@ -163,10 +166,12 @@ final class CallScan {
     }
     trackInsertion(call, origins, frame, each);
     markTainted(call, origins, frame);
-    Value known = isEffect ? result : trackCounter(call, origins, results.ofPlatform(call, result), each);
+    Value known =
+        isEffect ? result : trackCounter(call, origins, results.ofPlatform(call, result), each);
     return callbackNondeterminism == null
         ? known
-        : known.nondeterminism(Nondeterminism.join(known.nondeterminism(), callbackNondeterminism.warnOnly()));
+        : known.nondeterminism(
+            Nondeterminism.join(known.nondeterminism(), callbackNondeterminism.warnOnly()));
   }
 
   private void exempt(Known.@Nullable Lambda lambda) {
@@ -233,7 +238,9 @@ final class CallScan {
                   : value.nondeterminism(value.nondeterminism().warnOnly()));
     }
     Outcome outcome =
-        scan.isScannable(callee) ? scan.visit(calleeVisit(callee, callee, enclosingIteration, false), operands) : null;
+        scan.isScannable(callee)
+            ? scan.visit(calleeVisit(callee, callee, enclosingIteration, false), operands)
+            : null;
     boolean isVirtual = opcode == Opcode.INVOKEVIRTUAL || opcode == Opcode.INVOKEINTERFACE;
     for (Declared other : isVirtual ? scan.overriding(call, callee) : List.<Declared>of()) {
       Outcome more = scan.visit(calleeVisit(other, other, enclosingIteration, false), operands);
@@ -258,7 +265,7 @@ final class CallScan {
     boolean isObjectMethod = OBJECT_METHODS.contains(call.name());
     if (!declaring.equals(call.owner()) && !isObjectMethod) {
       // An application class may inherit the method from the JDK: new MyThread().start().
-      KnownCalls.Violation violation = scan.violation(declaring, call.name(), call.descriptor());
+      KnownCalls.Broken violation = scan.broken(declaring, call.name(), call.descriptor());
       if (violation != null) {
         visit.report(violation.rule(), call.shown(), line, violation.isWarnOnly());
       }
@@ -268,7 +275,9 @@ final class CallScan {
       return null;
     }
     Declared implementation = scan.index().resolve(receiver.type(), call.name(), call.descriptor());
-    return implementation != null && scan.isApplication(ClassIndex.name(implementation.owner())) && scan.isScannable(implementation)
+    return implementation != null
+            && scan.isApplication(ClassIndex.name(implementation.owner()))
+            && scan.isScannable(implementation)
         ? scan.visit(calleeVisit(implementation, implementation, each, true), operands)
         : null;
   }
@@ -319,7 +328,11 @@ final class CallScan {
    * @return the nondeterminism of their results, or null
    */
   private @Nullable Nondeterminism scanCallbacks(
-      MethodCall call, List<Integer> origins, Frame frame, int line, @Nullable Nondeterminism each) {
+      MethodCall call,
+      List<Integer> origins,
+      Frame frame,
+      int line,
+      @Nullable Nondeterminism each) {
     if (!ClassIndex.isPlatform(call.owner())) {
       return null;
     }
@@ -351,8 +364,10 @@ final class CallScan {
         }
         outcome
             .unorderedArguments()
-            .forEach((index, captureOrder) -> markUnordered(lambda.site(), index, captureOrder, frame));
-        markUnordered(new Outcome(Value.ANY, Map.of(), outcome.unorderedCaptures()), List.of(), frame);
+            .forEach(
+                (index, captureOrder) -> markUnordered(lambda.site(), index, captureOrder, frame));
+        markUnordered(
+            new Outcome(Value.ANY, Map.of(), outcome.unorderedCaptures()), List.of(), frame);
         callbackNondeterminism =
             outcome.result().isOrderDependent()
                 ? Nondeterminism.join(callbackNondeterminism, outcome.result().nondeterminism())
@@ -443,7 +458,11 @@ final class CallScan {
    * @param operands the captured values, followed by the arguments
    */
   Outcome perform(
-      Known.Lambda lambda, List<Value> operands, int line, @Nullable Nondeterminism each, Frame frame) {
+      Known.Lambda lambda,
+      List<Value> operands,
+      int line,
+      @Nullable Nondeterminism each,
+      Frame frame) {
     DirectMethodHandleDesc target = lambda.target();
     String owner = MethodScan.internal(target.owner());
     if (target.methodName().startsWith("lambda$")) {
@@ -554,10 +573,15 @@ final class CallScan {
       Nondeterminism argumentOrder =
           isText && isOfObject ? results.text(argument) : argument.nondeterminism();
       if (argumentOrder != null
-          && (argumentOrder.degree() == Degree.CHOICE || !isSorted && call.name().endsWith("All"))) {
+          && (argumentOrder.degree() == Degree.CHOICE
+              || !isSorted && call.name().endsWith("All"))) {
         Nondeterminism resultingOrder =
-            isText ? argumentOrder.as(Degree.CHOICE) : IterationOrder.atLeast(argumentOrder, Degree.SEQUENCE);
-        nondeterminism = Nondeterminism.join(nondeterminism, comparatorHasTies ? resultingOrder.warnOnly() : resultingOrder);
+            isText
+                ? argumentOrder.as(Degree.CHOICE)
+                : IterationOrder.atLeast(argumentOrder, Degree.SEQUENCE);
+        nondeterminism =
+            Nondeterminism.join(
+                nondeterminism, comparatorHasTies ? resultingOrder.warnOnly() : resultingOrder);
       }
     }
     int outerOrigin = Frame.collectionOrigin(origin);

@@ -94,7 +94,10 @@ record CallTrace(
                   alias instanceof Aliases.Part part && trace.storedObjects.contains(part)
                       ? new Aliases.Wrapper(part)
                       : null);
-      caller.frame().addToSame(receiver(), argumentAliases.copy().or(results.isEmpty() ? Aliases.NONE : wrapped));
+      caller
+          .frame()
+          .addToSame(
+              receiver(), argumentAliases.copy().or(results.isEmpty() ? Aliases.NONE : wrapped));
     }
     return result;
   }
@@ -147,7 +150,10 @@ record CallTrace(
             || caller.context().role() != Role.BODY && trace.isApplication(type));
   }
 
-  /** Traces a call of the workflow API, and returns its result. Returns null for a call that behaves like any library call. */
+  /**
+   * Traces a call of the workflow API, and returns its result. Returns null for a call that behaves
+   * like any library call.
+   */
   private @Nullable Aliases callApi(String type) {
     Context context = caller.context();
     switch (type.equals("Workflow") || type.equals("WorkflowContext") ? name : type + "." + name) {
@@ -162,9 +168,11 @@ record CallTrace(
         return Aliases.of(new Aliases.Handle(target));
       }
       case "ReplicatedVar.get" -> {
-        return valueOfVariables().or(Aliases.union(variables().stream().map(caller::read).toList()));
+        return valueOfVariables()
+            .or(Aliases.union(variables().stream().map(caller::read).toList()));
       }
-      case "ReplicatedVar.set" -> variables().forEach(each -> caller.assign(each, operands.getLast()));
+      case "ReplicatedVar.set" ->
+          variables().forEach(each -> caller.assign(each, operands.getLast()));
       case "ReplicatedVar.update" -> {
         callFunctions(context, valueOfVariables());
         variables().forEach(each -> caller.emit(Kind.REASSIGN, each, shown()));
@@ -254,7 +262,9 @@ record CallTrace(
       return argumentAliases.copy();
     }
     if (opcode == Opcode.INVOKESTATIC) {
-      return caller.newObject().or(owner.startsWith("java/util/") ? argumentAliases.copy() : Aliases.NONE);
+      return caller
+          .newObject()
+          .or(owner.startsWith("java/util/") ? argumentAliases.copy() : Aliases.NONE);
     }
     if (name.matches("map|flatMap|mapToObj")) {
       return computed.copy();
@@ -280,8 +290,10 @@ record CallTrace(
       caller.frame().locks +=
           name.matches("lock|lockInterruptibly|tryLock") ? 1 : name.equals("unlock") ? -1 : 0;
     }
-    KnownCalls.Violation violation =
-        caller.context().isWorkflowCode() ? KnownCalls.SHIPPED.violation(owner, name, descriptor) : null;
+    KnownCalls.Broken violation =
+        caller.context().isWorkflowCode()
+            ? KnownCalls.SHIPPED.broken(owner, name, descriptor)
+            : null;
     if (violation != null && (violation.rule() == Rule.THREAD || violation.rule() == Rule.WAIT)) {
       caller.emit(Kind.THREAD, Target.NONE, shown());
     }

@@ -20,9 +20,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects two misuses of {@code @SideEffect}. In a class that is not woven (whose bytecode Raftoral does not rewrite), the method runs on
- * every node. In a woven class, its assignments to plain fields are visible only on the node that
- * executes it.
+ * Detects two misuses of {@code @SideEffect}. In a class that is not woven (whose bytecode Raftoral
+ * does not rewrite), the method runs on every node. In a woven class, its assignments to plain
+ * fields are visible only on the node that executes it.
  */
 final class EffectVisibility {
   private final ClassIndex index;

@@ -21,7 +21,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the abstract values of fields. The analysis is flow-insensitive: it merges all assignments. {@link Scan} defines the terms, such as origin and taint.
+ * Tracks the abstract values of fields. The analysis is flow-insensitive: it merges all
+ * assignments. {@link Scan} defines the terms, such as origin and taint.
  */
 final class Fields {
   private final Scan scan;
@@ -125,9 +126,13 @@ final class Fields {
       value = value.typed(content.type());
     }
     value =
-        reportTaint(visit, value, receiver == null ? "static field " + displayName : "field " + displayName);
+        reportTaint(
+            visit,
+            value,
+            receiver == null ? "static field " + displayName : "field " + displayName);
     if (receiver == null) {
-      return readStatic(visit, declaring, field, value, "static field " + displayName, isObject, line);
+      return readStatic(
+          visit, declaring, field, value, "static field " + displayName, isObject, line);
     }
     String effect =
         visit.inInitializer() || Annotated.has(field, "Replicated")
@@ -168,7 +173,8 @@ final class Fields {
     boolean isInitializer =
         visit.inInitializer() || visit.in().method().methodName().equalsString("<clinit>");
     if (!field.flags().has(AccessFlag.FINAL) && isChanged(declaring, field) && !isInitializer) {
-      visit.report(Rule.STATIC_STATE, "read of " + displayName + ", which is not final", line, false);
+      visit.report(
+          Rule.STATIC_STATE, "read of " + displayName + ", which is not final", line, false);
     }
     Nondeterminism nondeterminism = value.nondeterminism();
     Value known =
@@ -237,7 +243,8 @@ final class Fields {
           line,
           true);
     } else if (isReplicated && !isConstructor && each != null) {
-      visit.report(each, "assignment to " + displayName + " for each element of " + each.source(), line);
+      visit.report(
+          each, "assignment to " + displayName + " for each element of " + each.source(), line);
     } else if (isReplicated
         && value.nondeterminism() != null
         && value.nondeterminism().degree() != Degree.BAG) {
@@ -252,7 +259,10 @@ final class Fields {
     if (field != null) {
       // Objects without a known constructor call come from JSON, which fills their fields.
       boolean isFromJson =
-          isConstructor && visit.inInitializer() && visit.caller() != null && !visit.caller().inInitializer();
+          isConstructor
+              && visit.inInitializer()
+              && visit.caller() != null
+              && !visit.caller().inInitializer();
       Value storedValue = isFromJson ? value.tainted(null) : value;
       Nondeterminism nondeterminism = storedValue.nondeterminism();
       if (nondeterminism != null && !isInitializer && !isConstructor) {

@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Finds the state that an entry method uses before any handler can have run: in its first side
- * effect or child start, or as its result. In case of doubt, it finds nothing. {@link StateLint} warns if only handlers change that state, because it then still has its initial value.
+ * effect or child start, or as its result. In case of doubt, it finds nothing. {@link StateLint}
+ * warns if only handlers change that state, because it then still has its initial value.
  */
 final class FirstStep {
   private static final Pattern NEVER_YIELDS =

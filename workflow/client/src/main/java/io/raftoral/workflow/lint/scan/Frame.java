@@ -4,7 +4,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 
-/** The abstract operand stack and local variables at one instruction of a {@link MethodScan}. A value's <em>origin</em> is the slot of the local variable that it was loaded from, a number below -1 for a field, or -1 if it is unknown. */
+/**
+ * The abstract operand stack and local variables at one instruction of a {@link MethodScan}. A
+ * value's <em>origin</em> is the slot of the local variable that it was loaded from, a number below
+ * -1 for a field, or -1 if it is unknown.
+ */
 final class Frame {
   /** Added to an origin to denote an element of that collection. */
   private static final int ELEMENT_OFFSET = 1 << 20;
@@ -148,7 +152,10 @@ final class Frame {
     return isChanged;
   }
 
-  /** Copies the top {@code size} slots beneath the next {@code below} slots, as the JVM's {@code dup} instructions do. A long or double takes two slots. */
+  /**
+   * Copies the top {@code size} slots beneath the next {@code below} slots, as the JVM's {@code
+   * dup} instructions do. A long or double takes two slots.
+   */
   void dup(int size, int below) {
     List<Value> moved = take(size);
     List<Value> under = take(below);

@@ -53,7 +53,9 @@ final class Functions {
   void recordDeclaration(Known.Lambda function, Visit visit, int line) {
     Declaration before = declarations.get(function.site());
     boolean inInitializer = visit.inInitializer() && (before == null || before.inInitializer);
-    declarations.put(function.site(), new Declaration(function, visit.in(), visit.around(), line, inInitializer));
+    declarations.put(
+        function.site(),
+        new Declaration(function, visit.in(), visit.around(), line, inInitializer));
   }
 
   /** Records that a function is passed to code that cannot be analyzed. */
@@ -82,7 +84,9 @@ final class Functions {
    */
   void callUnknown(MethodCall call, Visit from, @Nullable Nondeterminism each) {
     if (unresolvedInterfaces.add(call.owner())) {
-      hasNewFacts |= declarations.values().stream().anyMatch(candidate -> implementsType(candidate.function, call.owner()));
+      hasNewFacts |=
+          declarations.values().stream()
+              .anyMatch(candidate -> implementsType(candidate.function, call.owner()));
     }
     for (Declaration candidate : List.copyOf(declarations.values())) {
       if (candidate.inInitializer

@@ -69,7 +69,8 @@ final class Identities {
         text = text.isEmpty() ? components.get(i).text() : text;
       }
     }
-    return new Identity(propagateReason(model, HASH_CODE, hash), propagateReason(model, TO_STRING, text));
+    return new Identity(
+        propagateReason(model, HASH_CODE, hash), propagateReason(model, TO_STRING, text));
   }
 
   /** Propagates a component's reason to the record, if the record's method uses its components. */

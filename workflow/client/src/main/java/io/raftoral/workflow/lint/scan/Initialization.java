@@ -16,7 +16,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The point in a workflow's code at which it has registered its handlers and initialized the state that they use. A signal or update that is sent with the start is handled at that point. In this class, code <em>yields</em> when it calls a side effect, waits or forks.
+ * The point in a workflow's code at which it has registered its handlers and initialized the state
+ * that they use. A signal or update that is sent with the start is handled at that point. In this
+ * class, code <em>yields</em> when it calls a side effect, waits or forks.
  *
  * @param end the kind of the last initialization step
  * @param name the variable, field or handler of that step; otherwise empty

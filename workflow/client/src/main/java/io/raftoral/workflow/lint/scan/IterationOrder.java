@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Models which JDK collection, stream and string operations lose, preserve or restore a deterministic order. {@link Degree} defines how much of a value depends on the order.
+ * Models which JDK collection, stream and string operations lose, preserve or restore a
+ * deterministic order. {@link Degree} defines how much of a value depends on the order.
  */
 final class IterationOrder {
   private static final Set<String> HASHED =
@@ -53,7 +54,8 @@ final class IterationOrder {
               + "|.*\\.(plus|add|sum|max|min|merge|union)\\(.*");
 
   /** Matches floating-point sums, whose rounding depends on the order. */
-  private static final Pattern FLOATING_POINT_SUM = Pattern.compile("java/lang/(Double|Float)\\.sum.*");
+  private static final Pattern FLOATING_POINT_SUM =
+      Pattern.compile("java/lang/(Double|Float)\\.sum.*");
 
   private static final Pattern COLLECTIONS =
       Pattern.compile(
@@ -145,7 +147,8 @@ final class IterationOrder {
         return ofReceiver;
       }
     }
-    Nondeterminism ofNewObject = DefaultZone.ofNewFormat(call) == null ? ofFactory(call) : DefaultZone.ofNewFormat(call);
+    Nondeterminism ofNewObject =
+        DefaultZone.ofNewFormat(call) == null ? ofFactory(call) : DefaultZone.ofNewFormat(call);
     return ofNewObject != null ? ofNewObject : arguments(call);
   }
 
@@ -283,7 +286,8 @@ final class IterationOrder {
       return MUTATORS.contains(call.name()) ? null : nondeterminism;
     }
     boolean isText = call.returned().equals("Ljava/lang/String;") || call.returned().equals("[B");
-    if (call.owner().equals("java/util/Collections") && ORDER_INDEPENDENT_UTILITIES.contains(call.name())) {
+    if (call.owner().equals("java/util/Collections")
+        && ORDER_INDEPENDENT_UTILITIES.contains(call.name())) {
       return call.last().known() == Known.Ties.TIES
           ? nondeterminism.as(Degree.CHOICE).warnOnly()
           : null;
@@ -363,10 +367,13 @@ final class IterationOrder {
     boolean hasMapFactory = call.descriptor().contains("Ljava/util/function/Supplier;");
     return switch (call.name()) {
       case "toSet", "toUnmodifiableSet", "toUnmodifiableMap" -> new Known.Collects(bag, true, null);
-      case "toMap", "toConcurrentMap" -> new Known.Collects(hasMapFactory ? null : bag, !hasMapFactory, null);
+      case "toMap", "toConcurrentMap" ->
+          new Known.Collects(hasMapFactory ? null : bag, !hasMapFactory, null);
       case "groupingBy", "groupingByConcurrent" ->
           new Known.Collects(
-              hasMapFactory ? null : bag, !hasMapFactory, call.arguments().size() == 1 ? list : inner);
+              hasMapFactory ? null : bag,
+              !hasMapFactory,
+              call.arguments().size() == 1 ? list : inner);
       case "partitioningBy" ->
           new Known.Collects(null, false, call.arguments().size() == 1 ? list : inner);
       case "toCollection" -> {
@@ -381,7 +388,9 @@ final class IterationOrder {
       case "toList", "toUnmodifiableList" -> list;
       case "reducing" ->
           new Known.Collects(
-              commutes(call) ? null : new Nondeterminism(Degree.CHOICE, source, false), false, null);
+              commutes(call) ? null : new Nondeterminism(Degree.CHOICE, source, false),
+              false,
+              null);
       case "joining", "teeing", "summingDouble", "averagingDouble" ->
           new Known.Collects(new Nondeterminism(Degree.CHOICE, source, false), false, null);
       default -> new Known.Collects(null, false, null);

@@ -29,7 +29,7 @@ public final class KnownCalls {
   }
 
   /** A rule that a call breaks; it only warns at registration if release 0.1.0 did not know it. */
-  record Violation(Rule rule, boolean isWarnOnly) {}
+  record Broken(Rule rule, boolean isWarnOnly) {}
 
   private static final class Shipped {
     static final RuleFile FILE = read();
@@ -58,10 +58,10 @@ public final class KnownCalls {
   }
 
   /** The rule that a call breaks whatever its arguments are, or null. */
-  @Nullable Violation violation(String owner, String name, String descriptor) {
+  @Nullable Broken broken(String owner, String name, String descriptor) {
     RuleFile.Line customRule = inFiles(owner, name, descriptor);
     if (customRule != null) {
-      return customRule.rule() == null ? null : new Violation(customRule.rule(), false);
+      return customRule.rule() == null ? null : new Broken(customRule.rule(), false);
     }
     if (ClassIndex.isThrowable(owner)) {
       // Using a library's exception is harmless, even if the library itself violates a rule.
@@ -70,9 +70,9 @@ public final class KnownCalls {
     RuleFile.Line line = Shipped.FILE.find(owner, name, descriptor);
     RuleTable.Entry tableEntry = RuleTable.of(owner, name, descriptor);
     if (tableEntry != null && (line == null || line.weight() <= tableEntry.owner().length())) {
-      return new Violation(tableEntry.rule(), false);
+      return new Broken(tableEntry.rule(), false);
     }
-    return line == null || line.rule() == null ? null : new Violation(line.rule(), true);
+    return line == null || line.rule() == null ? null : new Broken(line.rule(), true);
   }
 
   /** Whether a call is known to be a pure function. */

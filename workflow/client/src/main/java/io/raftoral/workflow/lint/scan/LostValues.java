@@ -63,7 +63,9 @@ public final class LostValues {
         case InvokeInstruction call when API.contains(call.owner().asInternalName()) -> {
           int classes = call.type().stringValue().split("Ljava/lang/Class;", -1).length - 1;
           // Class literals of primitive types are not in the constant pool.
-          for (ClassDesc type : classLiterals.subList(Math.max(0, classLiterals.size() - classes), classLiterals.size())) {
+          for (ClassDesc type :
+              classLiterals.subList(
+                  Math.max(0, classLiterals.size() - classes), classLiterals.size())) {
             checkType(method, line, call.name().stringValue(), Signature.of(type));
           }
           classLiterals.clear();

@@ -52,7 +52,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Interprets a method's bytecode in order, with an abstract value for each variable. A method with
- * loops is scanned repeatedly, until the state at each loop head reaches a fixed point. <p>This is the part of the determinism lint that follows nondeterministic values through one method; {@link CallScan} analyzes its calls. {@link Scan} defines the terms origin, taint and {@code each}, and {@link UnorderedLoops} defines a value's place.
+ * loops is scanned repeatedly, until the state at each loop head reaches a fixed point.
+ *
+ * <p>This is the part of the determinism lint that follows nondeterministic values through one
+ * method; {@link CallScan} analyzes its calls. {@link Scan} defines the terms origin, taint and
+ * {@code each}, and {@link UnorderedLoops} defines a value's place.
  */
 final class MethodScan {
   /** Enough passes for typical code. */
@@ -65,11 +69,12 @@ final class MethodScan {
   private UnorderedLoops loops;
   private CallScan calls;
 
-/** The merged frames of the jumps to each label. */
+  /** The merged frames of the jumps to each label. */
   private Map<Label, Frame> incomingFrames = new HashMap<>();
 
-/** The merged frames of backward jumps, with which the next pass starts. */
+  /** The merged frames of backward jumps, with which the next pass starts. */
   private final Map<Label, Frame> loopHeadFrames = new HashMap<>();
+
   private final Set<Label> visitedLabels = new HashSet<>();
 
   /** Whether the state at a loop head has changed, so that another pass is needed. */
@@ -81,8 +86,11 @@ final class MethodScan {
   private final List<Integer> lambdaLines = new ArrayList<>();
   private final List<Condition> conditions = new ArrayList<>();
 
-/** The state at the current instruction; null after an unconditional jump, a return or a throw. */
+  /**
+   * The state at the current instruction; null after an unconditional jump, a return or a throw.
+   */
   private @Nullable Frame frame = new Frame();
+
   private int index;
   private int line;
   private @Nullable Value returnValue;
@@ -103,8 +111,8 @@ final class MethodScan {
    * @param result the return value
    * @param unorderedArguments the arguments that it filled in a nondeterministic order, by
    *     parameter index
-   * @param unorderedCaptures the same for the captured values of lambdas that are declared elsewhere, by
-   *     declaration site
+   * @param unorderedCaptures the same for the captured values of lambdas that are declared
+   *     elsewhere, by declaration site
    */
   record Outcome(
       Value result,
@@ -152,7 +160,9 @@ final class MethodScan {
       calls.body(lambdas.get(i), lambdaLines.get(i));
     }
     return new Outcome(
-        returnValue == null ? Value.ANY : returnValue, calls.unorderedArguments(), calls.unorderedCaptures());
+        returnValue == null ? Value.ANY : returnValue,
+        calls.unorderedArguments(),
+        calls.unorderedCaptures());
   }
 
   private void pass(Frame entry, Map<Integer, Integer> slots) {
@@ -223,7 +233,10 @@ final class MethodScan {
         int origin = state.origin(1);
         state.pop();
         Value array = state.pop();
-        boolean isCount = isCompoundAssignment() && loops.each() != null && calls.predatesIteration(origin, array);
+        boolean isCount =
+            isCompoundAssignment()
+                && loops.each() != null
+                && calls.predatesIteration(origin, array);
         Nondeterminism nondeterminism = array.nondeterminism();
         state.push(
             Value.known(load.typeKind().slotSize() == 2)
@@ -233,7 +246,9 @@ final class MethodScan {
                 .at(
                     isCount
                         ? UnorderedLoops.COUNT
-                        : UnorderedLoops.isLoopIndependent(array.place()) ? "" : UnorderedLoops.ELEMENT));
+                        : UnorderedLoops.isLoopIndependent(array.place())
+                            ? ""
+                            : UnorderedLoops.ELEMENT));
       }
       case ArrayStoreInstruction _ -> storeArrayElement(state);
       case StackInstruction stack -> stack(state, stack.opcode());
@@ -282,8 +297,10 @@ final class MethodScan {
         }
       }
       case BranchInstruction branch -> branch(state, branch);
-      case LookupSwitchInstruction choice -> scanSwitch(state, choice.cases(), choice.defaultTarget());
-      case TableSwitchInstruction choice -> scanSwitch(state, choice.cases(), choice.defaultTarget());
+      case LookupSwitchInstruction choice ->
+          scanSwitch(state, choice.cases(), choice.defaultTarget());
+      case TableSwitchInstruction choice ->
+          scanSwitch(state, choice.cases(), choice.defaultTarget());
       case ReturnInstruction instruction -> {
         if (instruction.typeKind() != TypeKind.VOID) {
           Value value = withConditionTaint(calls.sinks().returned(state.pop(), line));
@@ -311,7 +328,8 @@ final class MethodScan {
     while (before > 0 && !(code.get(before) instanceof Instruction)) {
       before--;
     }
-    return code.get(before) instanceof StackInstruction duplication && duplication.opcode() == Opcode.DUP2;
+    return code.get(before) instanceof StackInstruction duplication
+        && duplication.opcode() == Opcode.DUP2;
   }
 
   private static Value constant(ConstantInstruction constant) {
@@ -451,7 +469,9 @@ final class MethodScan {
   }
 
   /**
-   * Handles a branch on a log level. Nodes may have different log levels, so durable operations in the guarded code are reported. The branch is ignored if both paths call the application or Raftoral, because they may do the same work, for example if one only adds timing.
+   * Handles a branch on a log level. Nodes may have different log levels, so durable operations in
+   * the guarded code are reported. The branch is ignored if both paths call the application or
+   * Raftoral, because they may do the same work, for example if one only adds timing.
    */
   private void enterLogGuard(String levelCheck, Label target) {
     int elseStart = loops.label(target);
@@ -466,8 +486,8 @@ final class MethodScan {
   }
 
   /**
-   * Returns the end of the else block that starts at {@code elseStart}, or {@code elseStart} if there is
-   * none.
+   * Returns the end of the else block that starts at {@code elseStart}, or {@code elseStart} if
+   * there is none.
    */
   private int endOfElse(int elseStart) {
     int last = elseStart - 1;
@@ -484,7 +504,8 @@ final class MethodScan {
   /** Returns the index of the backward jump of the loop that starts at a label. */
   private int endOfLoop(int from, Label begin) {
     for (int i = code.size() - 1; i > from; i--) {
-      if (code.get(i) instanceof BranchInstruction instruction && instruction.target().equals(begin)) {
+      if (code.get(i) instanceof BranchInstruction instruction
+          && instruction.target().equals(begin)) {
         return i;
       }
     }
@@ -559,7 +580,9 @@ final class MethodScan {
       }
       case GETSTATIC -> {
         Value value = visit.scan().fields().read(visit, owner, name, type, null, line);
-        state.push(visit.inInitializer() ? value.at(place) : value, visit.scan().fields().origin(owner, name));
+        state.push(
+            visit.inInitializer() ? value.at(place) : value,
+            visit.scan().fields().origin(owner, name));
       }
       case PUTFIELD -> {
         Value value = state.pop();
@@ -567,7 +590,8 @@ final class MethodScan {
         boolean isWorkflowField =
             visit.scan().isWorkflow(owner)
                 && !visit.in().method().methodName().equalsString("<init>");
-        Value assigned = withConditionTaint(isWorkflowField ? loops.assigned(place, value) : value.at(""));
+        Value assigned =
+            withConditionTaint(isWorkflowField ? loops.assigned(place, value) : value.at(""));
         visit.scan().fields().write(visit, owner, name, receiver, assigned, line, loops.each());
         if (calls.level() != null && visit.scan().fields().isReplicated(owner, name)) {
           String shown = MethodCall.shown(owner) + "." + name;
@@ -579,7 +603,10 @@ final class MethodScan {
         }
       }
       default ->
-          visit.scan().fields().write(visit, owner, name, null, withConditionTaint(state.pop()), line, null);
+          visit
+              .scan()
+              .fields()
+              .write(visit, owner, name, null, withConditionTaint(state.pop()), line, null);
     }
   }
 
@@ -619,7 +646,8 @@ final class MethodScan {
         && receiver.nondeterminism() != null) {
       boolean mayBeDrainCondition = call.name().equals("isEmpty") || call.name().startsWith("poll");
       if (mayBeDrainCondition && !loops.isDrained(origins.getFirst())) {
-        loops.enterDrainingLoop(index, receiver.nondeterminism().from(sourceLocation()), origins.getFirst());
+        loops.enterDrainingLoop(
+            index, receiver.nondeterminism().from(sourceLocation()), origins.getFirst());
       }
       if (Nested.returnsElement(call) && loops.isDrained(origins.getFirst())) {
         state.push(Value.ANY.at(UnorderedLoops.ELEMENT).containing(receiver.inner()));
@@ -641,14 +669,19 @@ final class MethodScan {
       boolean returnsReceiver = receiver != null && CallRules.isText(call);
       boolean returnsElement = receiver != null && Nested.returnsElement(call);
       state.push(
-          result, returnsReceiver ? origins.getFirst() : returnsElement ? Frame.elementOrigin(origins.getFirst()) : -1);
+          result,
+          returnsReceiver
+              ? origins.getFirst()
+              : returnsElement ? Frame.elementOrigin(origins.getFirst()) : -1);
     }
   }
 
   /** Returns the exceptions that are caught at the current instruction. */
   private List<String> caught() {
     return catches.stream()
-        .filter(each -> visitedLabels.contains(each.tryStart()) && !visitedLabels.contains(each.tryEnd()))
+        .filter(
+            each ->
+                visitedLabels.contains(each.tryStart()) && !visitedLabels.contains(each.tryEnd()))
         .flatMap(each -> each.catchType().stream())
         .map(ClassEntry::asInternalName)
         .toList();

@@ -49,7 +49,11 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Traces one invocation of a method for {@link StateTrace}, in a single forward pass. It tracks what each value may refer to ({@link Aliases}), and emits a {@link StateEvent} for each access to the run's state. */
+/**
+ * Traces one invocation of a method for {@link StateTrace}, in a single forward pass. It tracks
+ * what each value may refer to ({@link Aliases}), and emits a {@link StateEvent} for each access to
+ * the run's state.
+ */
 final class MethodTrace {
   private static final Pattern IMMUTABLE =
       Pattern.compile(
@@ -395,7 +399,10 @@ final class MethodTrace {
     return Aliases.of(new Aliases.Loaded(target, trace.events.size() - 1));
   }
 
-  /** Whether other code of the run can execute during an event. None can during a handler's side effects. */
+  /**
+   * Whether other code of the run can execute during an event. None can during a handler's side
+   * effects.
+   */
   private boolean letsOthersRun(StateEvent event) {
     return context.isHandler() ? event.kind() == Kind.WAIT : event.yields();
   }

@@ -74,7 +74,8 @@ final class MisusedEffects {
   }
 
   /**
-   * Reports catches of application exceptions around code that only runs side effects. Those never match, because a side effect wraps its exception in a {@code SideEffectFailedException}.
+   * Reports catches of application exceptions around code that only runs side effects. Those never
+   * match, because a side effect wraps its exception in a {@code SideEffectFailedException}.
    */
   private void checkCatchBlocks(MethodModel method, List<CodeElement> code) {
     Map<Label, Integer> labels = UnorderedLoops.labelsOf(code);

@@ -59,7 +59,10 @@ final class Nested {
     return returnsElement(call) ? taken(result, inner) : result.containing(inner);
   }
 
-  /** Returns a retrieved element with {@code inner}, the nondeterminism that its collection tracks for its elements. */
+  /**
+   * Returns a retrieved element with {@code inner}, the nondeterminism that its collection tracks
+   * for its elements.
+   */
   static Value taken(Value element, @Nullable Nondeterminism inner) {
     return inner == null
         ? element

@@ -94,7 +94,8 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
   }
 
   /**
-   * Guesses the workflow's name: the nearest preceding string constant that is followed by a version number, as in {@code WorkflowType.of("checkout", 1, …)}.
+   * Guesses the workflow's name: the nearest preceding string constant that is followed by a
+   * version number, as in {@code WorkflowType.of("checkout", 1, …)}.
    */
   private static String name(List<CodeElement> code, int before) {
     boolean precedesVersion = false;

@@ -11,7 +11,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Computes the abstract {@link Value} that a call returns, for the determinism lint's {@link Scan}. */
+/**
+ * Computes the abstract {@link Value} that a call returns, for the determinism lint's {@link Scan}.
+ */
 final class ReturnedValues {
   private static final Set<String> COLLECTIONS =
       Set.of(
@@ -69,7 +71,8 @@ final class ReturnedValues {
       Nondeterminism text = text(call.receiver());
       return result.nondeterminism(text == null ? null : text.warnOnly());
     }
-    boolean isMoreExact = !inferredValue.type().isEmpty() && !scan.services().isConcrete(result.type());
+    boolean isMoreExact =
+        !inferredValue.type().isEmpty() && !scan.services().isConcrete(result.type());
     return (isMoreExact ? inferredValue : inferredValue.typed(result.type())).at(place(call));
   }
 
@@ -87,7 +90,8 @@ final class ReturnedValues {
 
   private static Value created(MethodCall call, Value result) {
     // Exception messages are only diagnostic.
-    Value inferredValue = ClassIndex.isThrowable(call.owner()) ? result : IterationOrder.created(call);
+    Value inferredValue =
+        ClassIndex.isThrowable(call.owner()) ? result : IterationOrder.created(call);
     return call.owner().equals("java/lang/Object")
         ? inferredValue.with(new Identity("Object", "Object"))
         : inferredValue;
@@ -104,7 +108,8 @@ final class ReturnedValues {
       boolean isVarargs = !call.name().equals("valueOf") && each.type().startsWith("[");
       inferredValue =
           inferredValue.nondeterminism(
-              Nondeterminism.join(inferredValue.nondeterminism(), text(isVarargs ? each.typed("") : each)));
+              Nondeterminism.join(
+                  inferredValue.nondeterminism(), text(isVarargs ? each.typed("") : each)));
     }
     if (call.returned().length() == 1) {
       return inferredValue;
@@ -116,7 +121,10 @@ final class ReturnedValues {
               inferredValue
                   .identity()
                   .join(each.type().startsWith("[") ? each.identity() : scan.identity(each)));
-      inferredValue = inferredValue.injectedType() == null ? inferredValue.injectedType(each.injectedType()) : inferredValue;
+      inferredValue =
+          inferredValue.injectedType() == null
+              ? inferredValue.injectedType(each.injectedType())
+              : inferredValue;
     }
     Value receiver = call.receiver();
     return receiver != null && receiver.injectedType() != null && Services.isContainer(call.owner())

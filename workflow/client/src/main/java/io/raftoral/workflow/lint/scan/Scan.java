@@ -34,8 +34,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds nondeterministic code for the lint. Analyzes all application code that is reachable from a workflow's entry method and constructors,
- * except the bodies of side effects.
+ * Finds nondeterministic code for the lint. Analyzes all application code that is reachable from a
+ * workflow's entry method and constructors, except the bodies of side effects.
  *
  * <p>This is an abstract interpretation. Each method is scanned once per distinct set of arguments,
  * with a {@link Value} for each variable. Fields are tracked per class, so the scan repeats until
@@ -84,7 +84,7 @@ public final class Scan {
   private final Set<String> instantiated = new LinkedHashSet<>();
   private final Map<String, List<Declared>> overriding = new HashMap<>();
   private final Map<String, Boolean> effects = new HashMap<>();
-  private final Map<String, Optional<KnownCalls.Violation>> violation = new HashMap<>();
+  private final Map<String, Optional<KnownCalls.Broken>> violationsByCall = new HashMap<>();
   private final Set<String> exempt = new HashSet<>();
   private final Map<Finding, Finding> findings = new LinkedHashMap<>();
   private final Map<String, Finding> consequences = new HashMap<>();
@@ -165,14 +165,15 @@ public final class Scan {
       }
     }
     scan.instantiated.add(ClassIndex.name(workflow));
-    scan.scanToFixedPoint(entries.stream().map(each -> new EntryPoint(each, scan.arguments(each), false)).toList());
+    scan.scanToFixedPoint(
+        entries.stream().map(each -> new EntryPoint(each, scan.arguments(each), false)).toList());
     BeanAnnotations.check(scan, workflow);
     return new Result(scan.sorted(), scan.catches.found());
   }
 
   /**
-   * Scans the code of plain workflows. The objects that the code captured when its workflow type was created were
-   * constructed outside of workflows, and are shared by all runs.
+   * Scans the code of plain workflows. The objects that the code captured when its workflow type
+   * was created were constructed outside of workflows, and are shared by all runs.
    *
    * @param isApplication whether a class (with slashes) is the application's own
    */
@@ -197,7 +198,9 @@ public final class Scan {
               : scan.services.parameter(type, "");
       // The receiver and captured functions are part of the workflow's code.
       arguments.add(
-          type.equals(receiverType) || LOGIC_INTERFACES.matcher(type).matches() ? capturedValue.injectedType(null) : capturedValue);
+          type.equals(receiverType) || LOGIC_INTERFACES.matcher(type).matches()
+              ? capturedValue.injectedType(null)
+              : capturedValue);
     }
     entryPoints.add(new EntryPoint(method, arguments, false));
     return scan.run(entryPoints);
@@ -306,7 +309,9 @@ public final class Scan {
       String type = MethodScan.internal(each);
       boolean isWide = type.equals("J") || type.equals("D");
       arguments.add(
-          isWorkflowConstructor && type.length() > 1 ? services.parameter(type, signature) : Value.known(isWide));
+          isWorkflowConstructor && type.length() > 1
+              ? services.parameter(type, signature)
+              : Value.known(isWide));
     }
     return arguments;
   }
@@ -406,11 +411,11 @@ public final class Scan {
   }
 
   /** The rule that a call breaks by its name alone, or null. */
-  KnownCalls.@Nullable Violation violation(String owner, String name, String descriptor) {
-    return violation
+  KnownCalls.@Nullable Broken broken(String owner, String name, String descriptor) {
+    return violationsByCall
         .computeIfAbsent(
             owner + "." + name + descriptor,
-            key -> Optional.ofNullable(calls.violation(owner, name, descriptor)))
+            key -> Optional.ofNullable(calls.broken(owner, name, descriptor)))
         .orElse(null);
   }
 
@@ -447,13 +452,19 @@ public final class Scan {
     List<Value> simplifiedArguments = arguments.stream().map(this::simplified).toList();
     VisitKey key =
         new VisitKey(
-            visit.key(), simplifiedArguments, visit.inInitializer(), visit.allowed(), visit.each(), visit.level());
+            visit.key(),
+            simplifiedArguments,
+            visit.inInitializer(),
+            visit.allowed(),
+            visit.each(),
+            visit.level());
     Outcome outcome = outcomes.get(key);
     if (outcome == null) {
       boolean hasFunctions = simplifiedArguments.stream().anyMatch(each -> each.lambda() != null);
       int limit = hasFunctions ? MAX_VISITS_WITH_FUNCTIONS : MAX_VISITS_OF_A_METHOD;
       List<Value> all = mergedArguments.merge(visit.key(), simplifiedArguments, Scan::join);
-      if (visits.merge(visit.key(), 1, Integer::sum) > limit && !isCovered(all, simplifiedArguments)) {
+      if (visits.merge(visit.key(), 1, Integer::sum) > limit
+          && !isCovered(all, simplifiedArguments)) {
         // Otherwise one caller that passes static state would cause findings for all callers.
         return visit(visit, all.stream().map(each -> each.heldBy(null)).toList());
       }
@@ -541,7 +552,7 @@ public final class Scan {
   }
 
   /** Returns the taint for a violation in a static initializer, or null if it is suppressed. */
-  @Nullable Finding taint(Visit visit, KnownCalls.Violation violation, String what, int line) {
+  @Nullable Finding taint(Visit visit, KnownCalls.Broken violation, String what, int line) {
     return Suppressions.of(visit, violation.rule()) == Suppressions.Coverage.FULL
         ? null
         : finding(visit, violation.rule(), what, line, "", violation.isWarnOnly());
@@ -552,7 +563,8 @@ public final class Scan {
     Suppressions.Coverage coverage = Suppressions.of(reader, taint.rule());
     if (coverage != Suppressions.Coverage.FULL) {
       String what = taint.what() + " for " + field;
-      boolean warns = isWarnOnly || reader.isWarnOnly() || coverage == Suppressions.Coverage.LEGACY_OVERLOAD;
+      boolean warns =
+          isWarnOnly || reader.isWarnOnly() || coverage == Suppressions.Coverage.LEGACY_OVERLOAD;
       Finding found =
           new Finding(
               taint.rule(),

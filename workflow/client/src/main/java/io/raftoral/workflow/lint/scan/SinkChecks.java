@@ -11,7 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports where a value that is not deterministic has an effect: in calls, branch conditions and results. Data flow analysis calls these uses <em>sinks</em>.
+ * Reports where a value that is not deterministic has an effect: in calls, branch conditions and
+ * results. Data flow analysis calls these uses <em>sinks</em>.
  */
 final class SinkChecks {
   private final Visit visit;
@@ -73,7 +74,8 @@ final class SinkChecks {
     if (clock.injectedType() != null
         && clock.type().equals("java/time/Clock")
         && call.name().equals("now")) {
-      visit.report(Rule.CLOCK, call.shown() + " of a clock" + Advice.ON_INJECTED_OBJECT, line, true);
+      visit.report(
+          Rule.CLOCK, call.shown() + " of a clock" + Advice.ON_INJECTED_OBJECT, line, true);
     }
     Value receiver = call.receiver();
     if (receiver == null || receiver.injectedType() == null || isHarmless(call)) {
@@ -142,7 +144,8 @@ final class SinkChecks {
   Value returned(Value value, int line) {
     Nondeterminism each = loops.each();
     boolean isElement =
-        !UnorderedLoops.isLoopIndependent(value.place()) && !(value.known() instanceof Known.Constant);
+        !UnorderedLoops.isLoopIndependent(value.place())
+            && !(value.known() instanceof Known.Constant);
     Value result =
         each != null && loops.isInside() && isElement
             ? value.nondeterminism(each.as(Degree.CHOICE))

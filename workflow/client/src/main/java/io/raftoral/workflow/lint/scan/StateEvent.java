@@ -105,8 +105,7 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
     return assigns() || kind == Kind.MUTATE;
   }
 
-
-/** Whether the code pauses here, so that handlers or other branches may run. */
+  /** Whether the code pauses here, so that handlers or other branches may run. */
   boolean yields() {
     return kind == Kind.EFFECT || kind == Kind.WAIT || kind == Kind.FORK;
   }

@@ -31,7 +31,10 @@ public final class StateLint {
    * A finding in code that earlier releases accepted. {@code owner} is a class name with slashes.
    */
   public record Advisory(Rule rule, String owner, int line, String message) {
-    /** Returns the severity. Both at compile time and at registration, an advisory is an error only if its rule was explicitly set to that severity. */
+    /**
+     * Returns the severity. Both at compile time and at registration, an advisory is an error only
+     * if its rule was explicitly set to that severity.
+     */
     public Severity severity(LintPolicy policy) {
       return policy.atRegistration(rule, true);
     }
@@ -154,14 +157,16 @@ public final class StateLint {
                     && (each.context().isHandler() || cooperative && rules.isInBranch(each)));
     concurrentlyChanged.removeAll(rules.targets(each -> each.is(Kind.DECLARE, Role.BRANCH)));
     concurrentlyChanged.remove(Target.UNNAMED);
-    Set<Target> changedByHandlers = rules.targets(each -> each.changes() && each.context().isHandler());
+    Set<Target> changedByHandlers =
+        rules.targets(each -> each.changes() && each.context().isHandler());
     report(
         Rule.THREAD,
         rules.select(
             each ->
                 each.kind() == Kind.ASSIGN_STALE
                     && concurrentlyChanged.contains(each.target())
-                    && (each.context().role() != Role.MAIN || changedByHandlers.contains(each.target()))),
+                    && (each.context().role() != Role.MAIN
+                        || changedByHandlers.contains(each.target()))),
         each ->
             (each.target().storage() == Storage.LOCAL ? "a shared value" : each.target().name())
                 + " is read before "

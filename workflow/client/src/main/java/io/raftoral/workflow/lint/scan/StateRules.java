@@ -15,7 +15,14 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Searches the events of a {@link StateTrace} for unrecorded mutations, and for code whose behavior depends on the scheduler. <p>Under the {@code THREADS} scheduler, each branch has its own thread, sees a snapshot of the variables taken at the fork, and cannot assign its parent's variables. Under {@code COOPERATIVE}, branches take turns and see current values. */
+/**
+ * Searches the events of a {@link StateTrace} for unrecorded mutations, and for code whose behavior
+ * depends on the scheduler.
+ *
+ * <p>Under the {@code THREADS} scheduler, each branch has its own thread, sees a snapshot of the
+ * variables taken at the fork, and cannot assign its parent's variables. Under {@code COOPERATIVE},
+ * branches take turns and see current values.
+ */
 final class StateRules {
   private final StateTrace trace;
 
@@ -95,13 +102,15 @@ final class StateRules {
                         && awaited.contains(each.target()))
             .map(StateEvent::context)
             .collect(Collectors.toSet());
-    Set<Target> expectedCurrent = targets(each -> each.assigns() && handlers.contains(each.context()));
+    Set<Target> expectedCurrent =
+        targets(each -> each.assigns() && handlers.contains(each.context()));
     expectedCurrent.remove(Target.UNNAMED);
     Set<StateEvent> failingForkEvents = eventsOfAssigningForks();
     return Stream.concat(
         snapshotReads()
             .filter(each -> !failingForkEvents.contains(each))
-            .filter(each -> !each.context().inCondition() && !expectedCurrent.contains(each.target())),
+            .filter(
+                each -> !each.context().inCondition() && !expectedCurrent.contains(each.target())),
         others);
   }
 
@@ -147,13 +156,16 @@ final class StateRules {
     Set<StateEvent> failingForkEvents = new HashSet<>();
     Set<StateEvent> workingForkEvents = new HashSet<>();
     for (Set<StateEvent> fork : trace.forks) {
-      (assignments.stream().anyMatch(fork::contains) ? failingForkEvents : workingForkEvents).addAll(fork);
+      (assignments.stream().anyMatch(fork::contains) ? failingForkEvents : workingForkEvents)
+          .addAll(fork);
     }
     failingForkEvents.removeAll(workingForkEvents);
     return failingForkEvents;
   }
 
-  /** Returns the reads of state that only handlers change, if it is used before any handler has run. */
+  /**
+   * Returns the reads of state that only handlers change, if it is used before any handler has run.
+   */
   Stream<StateEvent> readsBeforeHandlers() {
     Set<Target> state =
         targets(

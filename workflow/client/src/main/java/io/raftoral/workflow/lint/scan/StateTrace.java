@@ -121,7 +121,10 @@ final class StateTrace {
     return trace;
   }
 
-  /** Returns the non-replicated fields that are assigned in methods that the trace did not reach. A library may still call those methods. */
+  /**
+   * Returns the non-replicated fields that are assigned in methods that the trace did not reach. A
+   * library may still call those methods.
+   */
   Set<Target> fieldsAssignedByCallbacks() {
     Set<Target> assigned = new HashSet<>();
     ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
@@ -222,7 +225,9 @@ final class StateTrace {
     Call call = new Call(Scan.key(method), arguments, context, caller.hasAssigned);
     Aliases cachedResult = callsWithoutEvents.get(call);
     Call recursion = new Call(call.method, List.of(), context, false);
-    if (cachedResult != null || method.method().code().isEmpty() || activeCalls.contains(recursion)) {
+    if (cachedResult != null
+        || method.method().code().isEmpty()
+        || activeCalls.contains(recursion)) {
       return cachedResult == null ? Aliases.NONE : cachedResult;
     }
     if (++visits > MAX_VISITS || activeCalls.size() > Scan.MAX_DEPTH) {

@@ -15,7 +15,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether {@code @AllowNondeterminism} suppresses a finding. The annotation may be on the method, on a lambda's enclosing method, on an enclosing class, or on a caller.
+ * Decides whether {@code @AllowNondeterminism} suppresses a finding. The annotation may be on the
+ * method, on a lambda's enclosing method, on an enclosing class, or on a caller.
  */
 final class Suppressions {
   private static final String ALL = "*";
@@ -36,7 +37,8 @@ final class Suppressions {
     }
     ClassModel owner = visit.in().owner();
     if (allows(visit.around().method(), rule)
-        || withEnclosingClasses(owner, visit.scan().index()).stream().anyMatch(each -> allows(each, rule))) {
+        || withEnclosingClasses(owner, visit.scan().index()).stream()
+            .anyMatch(each -> allows(each, rule))) {
       return Coverage.FULL;
     }
     String name = sourceMethodName(visit.in().method());
@@ -120,6 +122,8 @@ final class Suppressions {
     }
     int end = name.lastIndexOf('$');
     String enclosingName = end > 7 ? name.substring(7, end) : name;
-    return enclosingName.equals("new") ? "<init>" : enclosingName.equals("static") ? "<clinit>" : enclosingName;
+    return enclosingName.equals("new")
+        ? "<init>"
+        : enclosingName.equals("static") ? "<clinit>" : enclosingName;
   }
 }

@@ -159,7 +159,8 @@ final class UnorderedLoops {
 
   /** Whether an enclosing loop drains the collection with this origin. */
   boolean isDrained(int origin) {
-    return loops.stream().anyMatch(each -> each.drainedOrigin != -1 && each.drainedOrigin == origin);
+    return loops.stream()
+        .anyMatch(each -> each.drainedOrigin != -1 && each.drainedOrigin == origin);
   }
 
   private void enter(int begin, int end, Nondeterminism nondeterminism, int drainedOrigin) {
@@ -264,7 +265,9 @@ final class UnorderedLoops {
     } else {
       accumulators.remove(place);
     }
-    if (each == null || isLoopIndependent(value.place()) || value.known() instanceof Known.Constant) {
+    if (each == null
+        || isLoopIndependent(value.place())
+        || value.known() instanceof Known.Constant) {
       return value.at("");
     }
     // A maximum is independent of the order, but a sum that stops at a limit is not.
@@ -276,7 +279,8 @@ final class UnorderedLoops {
 
   /** Whether the collection in this variable outlives an iteration. */
   boolean isOutside(int slot, Value value) {
-    return !isElement(value.place()) && loops.stream().noneMatch(each -> each.iterationLocals.contains(slot));
+    return !isElement(value.place())
+        && loops.stream().noneMatch(each -> each.iterationLocals.contains(slot));
   }
 
   /**

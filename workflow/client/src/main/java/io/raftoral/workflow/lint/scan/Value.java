@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the determinism lint's {@link Scan} knows about a run-time value. Each property is tracked, and merged between control flow paths, separately. {@link #ANY} is the unknown
- * value.
+ * What the determinism lint's {@link Scan} knows about a run-time value. Each property is tracked,
+ * and merged between control flow paths, separately. {@link #ANY} is the unknown value.
  *
  * @param wide whether it is a long or double, which takes two stack slots
  * @param type its internal class name or array descriptor; empty if unknown
@@ -40,7 +40,9 @@ record Value(
 
   /** How much of a value depends on an order that is not defined. */
   enum Degree {
-    /** Only the iteration order, as in a hash set or map. That is harmless until the code iterates. */
+    /**
+     * Only the iteration order, as in a hash set or map. That is harmless until the code iterates.
+     */
     BAG,
     /** The order of its elements, which sorting restores. */
     SEQUENCE,

@@ -37,7 +37,15 @@ record Visit(
 
   static Visit entry(Scan scan, Declared in, boolean inInitializer) {
     return new Visit(
-        scan, in, in, null, inInitializer, Suppressions.forCallees(in, Set.of()), null, null, false);
+        scan,
+        in,
+        in,
+        null,
+        inInitializer,
+        Suppressions.forCallees(in, Set.of()),
+        null,
+        null,
+        false);
   }
 
   String key() {
