@@ -28,7 +28,7 @@ class AesGcmTest {
     return key;
   }
 
-  private final EncryptionKeys first = EncryptionKeys.NONE.withEncrypting("k1", key(32, 1));
+  private final EncryptionKeys initialKeys = EncryptionKeys.NONE.withEncrypting("k1", key(32, 1));
 
   @ParameterizedTest
   @ValueSource(ints = {16, 32})
@@ -44,8 +44,8 @@ class AesGcmTest {
 
   @Test
   void aNewKeyEncryptsAndTheOldOneStillReads() {
-    AesGcm before = AesGcm.of(first);
-    AesGcm after = AesGcm.of(first.withEncrypting("k2", key(16, 2)));
+    AesGcm before = AesGcm.of(initialKeys);
+    AesGcm after = AesGcm.of(initialKeys.withEncrypting("k2", key(16, 2)));
     assertThat(after.encode(VALUE).key()).isEqualTo("k2");
     assertThat(after.decode(before.encode(VALUE))).isEqualTo(VALUE);
     assertThatThrownBy(() -> before.decode(after.encode(VALUE)))
@@ -57,12 +57,12 @@ class AesGcmTest {
   void decryptOnlyKeysLeaveNewValuesUnencrypted() {
     AesGcm codec = AesGcm.of(EncryptionKeys.NONE.withDecrypting("k1", key(32, 1)));
     assertThat(codec.encodes()).isFalse();
-    assertThat(codec.decode(AesGcm.of(first).encode(VALUE))).isEqualTo(VALUE);
+    assertThat(codec.decode(AesGcm.of(initialKeys).encode(VALUE))).isEqualTo(VALUE);
   }
 
   @Test
   void anyTamperingIsDetected() {
-    AesGcm codec = AesGcm.of(first.withDecrypting("k9", key(32, 1)));
+    AesGcm codec = AesGcm.of(initialKeys.withDecrypting("k9", key(32, 1)));
     Encoded good = codec.encode(VALUE);
     for (int i = 0; i < good.bytes().length; i++) {
       byte[] changed = good.bytes().clone();
@@ -78,20 +78,22 @@ class AesGcmTest {
 
   @Test
   void equalValuesHaveOneDigestAsLongAsTheKeyIsTheSame() {
-    AesGcm codec = AesGcm.of(first);
-    assertThat(codec.digest(VALUE)).isEqualTo(AesGcm.of(first).digest(VALUE.clone())).hasSize(16);
+    AesGcm codec = AesGcm.of(initialKeys);
+    assertThat(codec.digest(VALUE))
+        .isEqualTo(AesGcm.of(initialKeys).digest(VALUE.clone()))
+        .hasSize(16);
     assertThat(codec.digest(VALUE)).isNotEqualTo(codec.digest(new byte[] {1}));
     assertThat(codec.digest(VALUE))
-        .isNotEqualTo(AesGcm.of(first.withEncrypting("k2", key(32, 2))).digest(VALUE));
+        .isNotEqualTo(AesGcm.of(initialKeys.withEncrypting("k2", key(32, 2))).digest(VALUE));
   }
 
   @Test
   void largeValuesAreCompressedAndOversizedOnesAreRejected() {
-    AesGcm codec = AesGcm.of(first).withCompression();
+    AesGcm codec = AesGcm.of(initialKeys).withCompression();
     byte[] text = "all work and no play ".repeat(500).getBytes(StandardCharsets.UTF_8);
     Encoded encoded = codec.encode(text);
     assertThat(encoded.bytes()).hasSizeLessThan(text.length / 10);
-    assertThat(AesGcm.of(first).decode(encoded)).isEqualTo(text);
+    assertThat(AesGcm.of(initialKeys).decode(encoded)).isEqualTo(text);
     assertThat(codec.decode(codec.encode(VALUE))).isEqualTo(VALUE);
     byte[] large = new byte[AesGcm.MAX_VALUE_BYTES + 1];
     assertThat(codec.decode(codec.encode(large))).isEqualTo(large);
@@ -126,9 +128,10 @@ class AesGcmTest {
       throws IOException {
     String old = Base64.getEncoder().encodeToString(key(32, 1));
     String lines = "encrypt k1 " + old + "\r\n\r\n# für später\r\ndecrypt k2 " + old + "\r\n";
-    for (String mark : List.of("", "\ufeff")) {
+    for (String byteOrderMark : List.of("", "\ufeff")) {
       Path file =
-          Files.writeString(directory.resolve("keys"), mark + lines, Charset.forName(charset));
+          Files.writeString(
+              directory.resolve("keys"), byteOrderMark + lines, Charset.forName(charset));
       EncryptionKeys read = EncryptionKeys.read(file);
       assertThat(read.encrypting()).isEqualTo("k1");
       assertThat(read.ids()).containsExactly("k1", "k2");

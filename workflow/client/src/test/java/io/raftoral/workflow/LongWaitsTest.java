@@ -12,18 +12,18 @@ import org.junit.jupiter.api.Test;
 class LongWaitsTest {
   private final List<Duration> waits = new ArrayList<>();
 
-  private String silent(Duration wait) {
+  private String timeOut(Duration wait) {
     waits.add(wait);
     throw new RequestOutcomeUnknownException("no answer in time");
   }
 
-  private Duration waited() {
+  private Duration totalWait() {
     return waits.stream().reduce(Duration.ZERO, Duration::plus);
   }
 
   @Test
   void aWaitSurvivesAnOutageOfSeveralMinutes() {
-    String result = LongWaits.untilEnd(wait -> waited().toMinutes() < 4 ? silent(wait) : "end");
+    String result = LongWaits.untilEnd(wait -> totalWait().toMinutes() < 4 ? timeOut(wait) : "end");
     assertThat(result).isEqualTo("end");
   }
 
@@ -36,23 +36,23 @@ class LongWaitsTest {
                 waits.add(wait);
                 throw new StillRunningException("it goes on", "");
               }
-              return waits.size() < 40 ? silent(wait) : "end";
+              return waits.size() < 40 ? timeOut(wait) : "end";
             });
     assertThat(result).isEqualTo("end");
   }
 
   @Test
   void givesUpWhenNoNodeAnswersForFiveMinutes() {
-    assertThatThrownBy(() -> LongWaits.untilEnd(this::silent))
+    assertThatThrownBy(() -> LongWaits.untilEnd(this::timeOut))
         .isInstanceOf(RequestOutcomeUnknownException.class);
-    assertThat(waited()).isEqualTo(Duration.ofMinutes(5));
+    assertThat(totalWait()).isEqualTo(Duration.ofMinutes(5));
   }
 
   @Test
   void endsAtOnceWhenTheThreadIsInterrupted() {
     Thread.currentThread().interrupt();
     try {
-      assertThatThrownBy(() -> LongWaits.untilEnd(this::silent))
+      assertThatThrownBy(() -> LongWaits.untilEnd(this::timeOut))
           .isInstanceOf(RequestOutcomeUnknownException.class);
       assertThat(waits).hasSize(1);
     } finally {

@@ -20,13 +20,13 @@ class PagesTest {
           "b", new Page(List.of(), "c"),
           "c", new Page(List.of(3), ""));
 
-  private final List<String> asked = new ArrayList<>();
+  private final List<String> requestedTokens = new ArrayList<>();
 
   private Stream<Integer> numbers(String from) {
     return Pages.contents(
         from,
         token -> {
-          asked.add(token);
+          requestedTokens.add(token);
           return Objects.requireNonNull(PAGES.get(token));
         },
         Page::numbers,
@@ -37,15 +37,15 @@ class PagesTest {
   void iterationReturnsTheItemsOfAllPagesInOrder() {
     assertThat(numbers("")).containsExactly(1, 2, 3);
     assertThat(numbers("b")).containsExactly(3);
-    assertThat(asked).containsExactly("", "b", "c", "b", "c");
+    assertThat(requestedTokens).containsExactly("", "b", "c", "b", "c");
   }
 
   @Test
   void pagesAreFetchedLazily() {
     Stream<Integer> numbers = numbers("");
-    assertThat(asked).isEmpty();
+    assertThat(requestedTokens).isEmpty();
 
     assertThat(numbers.limit(2)).containsExactly(1, 2);
-    assertThat(asked).containsExactly("");
+    assertThat(requestedTokens).containsExactly("");
   }
 }

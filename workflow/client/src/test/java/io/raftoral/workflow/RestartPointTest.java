@@ -6,6 +6,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
+/** Tests the choice of the journal position from which a run is restarted. */
 class RestartPointTest {
   private static final String DECLINED = "shop.Declined: card ends with 4242";
 

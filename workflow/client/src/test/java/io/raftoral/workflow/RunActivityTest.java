@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 
 /** Tests how a run's current activity is described, and when it counts as stuck. */
 class RunActivityTest {
-  private static final Instant NINE = Instant.parse("2026-12-20T09:00:00.123Z");
-  private static final Instant TEN = Instant.parse("2026-12-20T10:00:00Z");
+  private static final Instant NINE_AM = Instant.parse("2026-12-20T09:00:00.123Z");
+  private static final Instant TEN_AM = Instant.parse("2026-12-20T10:00:00Z");
 
   private static RunActivity waiting(String kind, String name, @Nullable Instant until) {
-    return new RunActivity("", kind, name, 0, NINE, until, "n2", null, "", null);
+    return new RunActivity("", kind, name, 0, NINE_AM, until, "n2", null, "", null);
   }
 
   @Test
@@ -25,10 +25,10 @@ class RunActivityTest {
                     "effect",
                     "charge",
                     3,
-                    TEN,
-                    TEN.plusSeconds(30),
+                    TEN_AM,
+                    TEN_AM.plusSeconds(30),
                     "n2",
-                    NINE,
+                    NINE_AM,
                     "IOException: no",
                     null)
                 .text())
@@ -37,33 +37,42 @@ class RunActivityTest {
                 + "failing since 2026-12-20T09:00:00Z with IOException: no");
     assertThat(
             new RunActivity(
-                    "", "retry", "charge", 4, NINE, TEN, "n2", NINE, "IOException: no", null)
+                    "",
+                    "retry",
+                    "charge",
+                    4,
+                    NINE_AM,
+                    TEN_AM,
+                    "n2",
+                    NINE_AM,
+                    "IOException: no",
+                    null)
                 .text())
         .isEqualTo(
             "retries effect charge at 2026-12-20T10:00:00Z, attempt 4, since 2026-12-20T09:00:00Z, "
                 + "failing since 2026-12-20T09:00:00Z with IOException: no");
-    assertThat(waiting("signal", "approve", TEN).text())
+    assertThat(waiting("signal", "approve", TEN_AM).text())
         .isEqualTo(
             "waits for signal approve, since 2026-12-20T09:00:00Z, deadline 2026-12-20T10:00:00Z");
-    assertThat(waiting("timer", "", TEN).text())
+    assertThat(waiting("timer", "", TEN_AM).text())
         .isEqualTo("waits until 2026-12-20T10:00:00Z, since 2026-12-20T09:00:00Z");
   }
 
   @Test
   void waitsForChildrenAndUnknownActivityKindsAreNotStuck() {
     assertThat(waiting("child", "c", null).stuckSince()).isNull();
-    assertThat(waiting("lease", "c", null).isStuckFor(Duration.ZERO, TEN)).isFalse();
+    assertThat(waiting("lease", "c", null).isStuckFor(Duration.ZERO, TEN_AM)).isFalse();
     assertThat(waiting("lease", "c", null).brief()).isEqualTo("lease c");
-    assertThat(waiting("code", "", null).isStuckFor(Duration.ofMinutes(59), TEN)).isTrue();
-    assertThat(waiting("code", "", null).isStuckFor(Duration.ofMinutes(60), TEN)).isFalse();
+    assertThat(waiting("code", "", null).isStuckFor(Duration.ofMinutes(59), TEN_AM)).isTrue();
+    assertThat(waiting("code", "", null).isStuckFor(Duration.ofMinutes(60), TEN_AM)).isFalse();
   }
 
   @Test
   void theLongestStuckBranchRepresentsTheRun() {
     RunActivity late =
-        new RunActivity("1.0.", "effect", "late", 1, TEN, null, "n2", null, "", null);
+        new RunActivity("1.0.", "effect", "late", 1, TEN_AM, null, "n2", null, "", null);
     RunActivity early =
-        new RunActivity("1.1.", "effect", "early", 1, NINE, null, "n2", null, "", null);
+        new RunActivity("1.1.", "effect", "early", 1, NINE_AM, null, "n2", null, "", null);
     RunActivity join = waiting("branches", "", null);
     assertThat(RunActivity.foremost(List.of(join, late, early))).contains(early);
     assertThat(RunActivity.foremost(List.of(join, waiting("signal", "go", null))))
@@ -74,7 +83,7 @@ class RunActivityTest {
   @Test
   void theTextIncludesReportedProgress() {
     RunActivity copies =
-        new RunActivity("", "effect", "copy", 1, NINE, null, "n2", null, "", TEN)
+        new RunActivity("", "effect", "copy", 1, NINE_AM, null, "n2", null, "", TEN_AM)
             .withReported("[7]");
     assertThat(copies.text()).endsWith(": [7]");
   }

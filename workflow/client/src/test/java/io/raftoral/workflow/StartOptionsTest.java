@@ -18,23 +18,23 @@ class StartOptionsTest {
 
   @Test
   void headersAreLimitedInCountAndLength() {
-    Map<String, String> many = new TreeMap<>();
+    Map<String, String> maxHeaders = new TreeMap<>();
     for (int i = 0; i < StartOptions.MAX_HEADERS; i++) {
-      many.put("h" + i, "");
+      maxHeaders.put("h" + i, "");
     }
-    StartOptions full = StartOptions.DEFAULT.withHeaders(many);
-    assertThatThrownBy(() -> full.withHeader("one more", ""))
+    StartOptions atCountLimit = StartOptions.DEFAULT.withHeaders(maxHeaders);
+    assertThatThrownBy(() -> atCountLimit.withHeader("one more", ""))
         .hasMessageContaining("at most 64 headers");
 
-    String most = "ü".repeat(StartOptions.MAX_HEADER_BYTES / 2 - 1);
-    StartOptions full2 = StartOptions.DEFAULT.withHeader("ab", most);
-    assertThatThrownBy(() -> full2.withHeader("c", ""))
+    String longestValue = "ü".repeat(StartOptions.MAX_HEADER_BYTES / 2 - 1);
+    StartOptions atSizeLimit = StartOptions.DEFAULT.withHeader("ab", longestValue);
+    assertThatThrownBy(() -> atSizeLimit.withHeader("c", ""))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("but [ab, c] have 16385; move large values into the run's input");
   }
 
   @Test
-  void headersAreText() {
+  void emptyHeaderNamesAndUnpairedSurrogatesAreRejected() {
     assertThatThrownBy(() -> StartOptions.DEFAULT.withHeader("", "x"))
         .hasMessageContaining("needs a name");
     assertThatThrownBy(() -> StartOptions.DEFAULT.withHeader("h", "\ud83d"))

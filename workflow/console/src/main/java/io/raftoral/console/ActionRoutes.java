@@ -144,8 +144,8 @@ final class ActionRoutes {
 
   private RaftoralClient clientFor(Call call) {
     long run = target(call);
-    RaftoralClient acting = client.actingFor(call.caller().user());
-    return run == 0 ? acting : acting.forRun(run);
+    RaftoralClient userClient = client.actingFor(call.caller().user());
+    return run == 0 ? userClient : userClient.forRun(run);
   }
 
   /** Starts a CLI command for the target run. */
@@ -159,7 +159,7 @@ final class ActionRoutes {
     String id = call.path("id");
     String name = call.path("name");
     String value = call.json();
-    return done(
+    return executeUnlessDryRun(
         call,
         command("workflow signal", call).json("value", value).about(id, name),
         () -> clientFor(call).signal(id, name, call.idempotencyKey(), value));
@@ -192,15 +192,15 @@ final class ActionRoutes {
   }
 
   private record Reason(@Nullable String reason) {
-    String given() {
+    String orDefault() {
       return reason == null || reason.isBlank() ? DEFAULT_REASON : reason;
     }
   }
 
   private HttpAnswer cancel(Call call) {
     String id = call.path("id");
-    String reason = call.body(Reason.class).given();
-    return done(
+    String reason = call.body(Reason.class).orDefault();
+    return executeUnlessDryRun(
         call,
         command("workflow cancel", call).option("reason", reason).about(id),
         () -> clientFor(call).cancel(id, reason, call.idempotencyKey()));
@@ -208,8 +208,8 @@ final class ActionRoutes {
 
   private HttpAnswer terminate(Call call) {
     String id = call.path("id");
-    String reason = call.body(Reason.class).given();
-    return done(
+    String reason = call.body(Reason.class).orDefault();
+    return executeUnlessDryRun(
         call,
         command("workflow terminate", call).option("reason", reason).about(id),
         () -> clientFor(call).terminate(id, reason, call.idempotencyKey()));
@@ -219,16 +219,19 @@ final class ActionRoutes {
 
   private HttpAnswer restart(Call call) {
     String id = call.path("id");
-    Restart asked = call.body(Restart.class);
-    Long given = asked.position();
+    Restart request = call.body(Restart.class);
+    Long requestedPosition = request.position();
     LaterSignals later =
-        Boolean.TRUE.equals(asked.dropSignals()) ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
-    if (given != null && given < 0) {
-      throw ProblemException.badRequest("position must not be negative, and is " + given);
+        Boolean.TRUE.equals(request.dropSignals()) ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
+    if (requestedPosition != null && requestedPosition < 0) {
+      throw ProblemException.badRequest(
+          "position must not be negative, and is " + requestedPosition);
     }
     long run = target(call);
     long position =
-        given != null ? given : run == 0 ? client.restartPoint(id) : client.restartPoint(id, run);
+        requestedPosition != null
+            ? requestedPosition
+            : run == 0 ? client.restartPoint(id) : client.restartPoint(id, run);
     Shell shell = command("workflow restart", call).option("position", String.valueOf(position));
     String command = (later == LaterSignals.DROP ? shell.flag("drop-signals") : shell).about(id);
     if (call.dryRun()) {
@@ -250,7 +253,7 @@ final class ActionRoutes {
   private HttpAnswer delete(Call call) {
     String id = call.path("id");
     long run = target(call);
-    return done(
+    return executeUnlessDryRun(
         call,
         command("workflow delete", call).about(id),
         () -> {
@@ -287,8 +290,8 @@ final class ActionRoutes {
     String id = call.path("id");
     String node = call.body(Node.class).node();
     String command = Shell.command("workflow skip").about(id);
-    List<String> active = ownersOf(id);
-    if (node != null && active.contains(node)) {
+    List<String> owners = ownersOf(id);
+    if (node != null && owners.contains(node)) {
       throw ProblemException.badRequest(
           node
               + " is the owner of \""
@@ -298,7 +301,7 @@ final class ActionRoutes {
     List<RunReplica> replicas = client.replicas(id);
     for (RunReplica replica : call.dryRun() ? List.<RunReplica>of() : replicas) {
       boolean target =
-          node == null ? !active.contains(replica.node()) : node.equals(replica.node());
+          node == null ? !owners.contains(replica.node()) : node.equals(replica.node());
       if (target && replica.state() == RunReplica.State.BLOCKED) {
         replicas = client.skip(id, replica.node());
       }
@@ -320,7 +323,7 @@ final class ActionRoutes {
             .toList();
   }
 
-  private static HttpAnswer done(Call call, String command, Runnable action) {
+  private static HttpAnswer executeUnlessDryRun(Call call, String command, Runnable action) {
     if (!call.dryRun()) {
       action.run();
     }
@@ -330,7 +333,7 @@ final class ActionRoutes {
   /**
    * The result of an action.
    *
-   * @param done false for a dry run
+   * @param executeUnlessDryRun false for a dry run
    * @param command the equivalent CLI command
    * @param answer the result of a query or update; otherwise null
    */
@@ -412,6 +415,7 @@ final class ActionRoutes {
       /** Previews a restart from a position of this journal. */
       static Plan of(
           Stream<HistoryEntry> journal, long position, LaterSignals later, Scheduling scheduling) {
+        // The numbers of kept entries, repeated operations and later signals, in that order.
         long[] counts = new long[3];
         List<Again> again = new ArrayList<>();
         journal.forEach(

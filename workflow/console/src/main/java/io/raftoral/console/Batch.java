@@ -34,14 +34,14 @@ final class Batch {
   private final @Nullable String[] details;
 
   /** The runs that resuming the batch would process. */
-  private final boolean[] left;
+  private final boolean[] pending;
 
   private final Map<Result, Integer> counts = new EnumMap<>(Result.class);
-  private int leftCount;
-  private int detailed;
+  private int pendingCount;
+  private int storedDetailCount;
   private int next;
   private int endOfStage;
-  private int working;
+  private int activeWorkers;
   private boolean stopped;
   private Instant endedAt;
 
@@ -54,19 +54,19 @@ final class Batch {
     Arrays.fill(results, Result.WAITING);
     codes = new String[size];
     details = new String[size];
-    left = new boolean[size];
-    Arrays.fill(left, true);
-    leftCount = size;
+    pending = new boolean[size];
+    Arrays.fill(pending, true);
+    pendingCount = size;
     endedAt = head.startedAt();
   }
 
   /** Restores a batch from its file. */
-  Batch(BatchFile.Kept kept) {
-    this(kept.head(), kept.file());
-    kept.lines().stream()
+  Batch(BatchFile.StoredBatch stored) {
+    this(stored.head(), stored.file());
+    stored.lines().stream()
         .filter(line -> line.at() >= 0 && line.at() < results.length)
-        .forEach(this::note);
-    endedAt = kept.changedAt();
+        .forEach(this::applyOutcome);
+    endedAt = stored.changedAt();
   }
 
   String key() {
@@ -83,7 +83,7 @@ final class Batch {
 
   /** Starts or resumes the batch. Runs without an outcome are retried with the same request IDs. */
   synchronized void begin(RaftoralClient client) {
-    if (working > 0 || leftCount == 0) {
+    if (activeWorkers > 0 || pendingCount == 0) {
       return;
     }
     stopped = false;
@@ -93,21 +93,21 @@ final class Batch {
 
   private synchronized void beginStage(RaftoralClient client) {
     List<Integer> stages = Objects.requireNonNullElse(head.stages(), List.of());
-    endOfStage = stages.stream().filter(place -> place > next).findFirst().orElse(results.length);
-    working = Math.min(WORKERS, endOfStage - next);
-    for (int i = 0; i < working; i++) {
+    endOfStage = stages.stream().filter(index -> index > next).findFirst().orElse(results.length);
+    activeWorkers = Math.min(WORKERS, endOfStage - next);
+    for (int i = 0; i < activeWorkers; i++) {
       var _ = Thread.ofVirtual().name("raftoral-batch").start(() -> work(client));
     }
   }
 
   private void work(RaftoralClient client) {
-    for (int place = take(client); place >= 0; place = take(client)) {
+    for (int index = take(client); index >= 0; index = take(client)) {
       try {
         List<Long> runs = head.runs();
-        RaftoralClient acting = client.actingFor(head.by());
-        RaftoralClient meant = runs == null ? acting : acting.forRun(runs.get(place));
-        head.task().apply(meant, head.workflows().get(place), head.requestId(place));
-        record(new BatchFile.Line(place, Result.DONE, null, null), false);
+        RaftoralClient userClient = client.actingFor(head.by());
+        RaftoralClient runClient = runs == null ? userClient : userClient.forRun(runs.get(index));
+        head.task().apply(runClient, head.workflows().get(index), head.requestId(index));
+        record(new BatchFile.Line(index, Result.DONE, null, null), false);
       } catch (NodeStoppedException e) {
         // The node is shutting down. The remaining runs can be resumed after a restart.
         stop();
@@ -115,10 +115,10 @@ final class Batch {
         Problem problem = Problem.of(e);
         Result result = problem.status() == 504 ? Result.UNKNOWN : Result.REFUSED;
         record(
-            new BatchFile.Line(place, result, problem.code(), problem.detail()),
+            new BatchFile.Line(index, result, problem.code(), problem.detail()),
             problem.retryable());
       } catch (RuntimeException e) {
-        record(new BatchFile.Line(place, Result.UNKNOWN, "FAILED", e.toString()), false);
+        record(new BatchFile.Line(index, Result.UNKNOWN, "FAILED", e.toString()), false);
       }
     }
   }
@@ -128,13 +128,13 @@ final class Batch {
    * worker to finish starts the next stage or ends the batch.
    */
   private synchronized int take(RaftoralClient client) {
-    while (next < endOfStage && !left[next]) {
+    while (next < endOfStage && !pending[next]) {
       next++;
     }
     if (next < endOfStage && !stopped) {
       return next++;
     }
-    if (--working > 0) {
+    if (--activeWorkers > 0) {
       return -1;
     }
     if (next < results.length && !stopped) {
@@ -152,34 +152,34 @@ final class Batch {
    * Records an outcome. A temporary refusal is not persisted, so the run stays pending in the file.
    */
   private synchronized void record(BatchFile.Line line, boolean temporary) {
-    note(line);
+    applyOutcome(line);
     if (temporary) {
-      leave(line.at(), true);
+      setPending(line.at(), true);
     } else if (file != null) {
       file.add(line);
     }
   }
 
-  private synchronized void note(BatchFile.Line line) {
-    int place = line.at();
-    if (results[place] != Result.WAITING) {
-      counts.merge(results[place], -1, Integer::sum);
+  private synchronized void applyOutcome(BatchFile.Line line) {
+    int index = line.at();
+    if (results[index] != Result.WAITING) {
+      counts.merge(results[index], -1, Integer::sum);
     }
-    results[place] = line.outcome();
+    results[index] = line.outcome();
     counts.merge(line.outcome(), 1, Integer::sum);
-    codes[place] = line.code() == null ? null : line.code().intern();
+    codes[index] = line.code() == null ? null : line.code().intern();
     if (line.detail() == null) {
-      details[place] = null;
-    } else if (detailed < MAX_DETAILS) {
-      details[place] = line.detail();
-      detailed++;
+      details[index] = null;
+    } else if (storedDetailCount < MAX_DETAILS) {
+      details[index] = line.detail();
+      storedDetailCount++;
     }
-    leave(place, line.outcome() == Result.UNKNOWN);
+    setPending(index, line.outcome() == Result.UNKNOWN);
   }
 
-  private void leave(int place, boolean leaves) {
-    leftCount += left[place] == leaves ? 0 : leaves ? 1 : -1;
-    left[place] = leaves;
+  private void setPending(int index, boolean isPending) {
+    pendingCount += pending[index] == isPending ? 0 : isPending ? 1 : -1;
+    pending[index] = isPending;
   }
 
   /** Stops the batch after the actions in flight. */
@@ -188,7 +188,7 @@ final class Batch {
   }
 
   synchronized boolean isOver() {
-    return working == 0;
+    return activeWorkers == 0;
   }
 
   synchronized BatchView view() {
@@ -196,7 +196,7 @@ final class Batch {
     int refused = counts.getOrDefault(Result.REFUSED, 0);
     int unknown = counts.getOrDefault(Result.UNKNOWN, 0);
     State state =
-        working > 0
+        activeWorkers > 0
             ? State.RUNNING
             : done + refused + unknown < results.length ? State.STOPPED : State.FINISHED;
     return new BatchView(
@@ -207,11 +207,11 @@ final class Batch {
         done,
         refused,
         unknown,
-        leftCount,
+        pendingCount,
         head.leftOut(),
         head.asOf(),
         head.startedAt(),
-        working > 0 ? null : endedAt,
+        activeWorkers > 0 ? null : endedAt,
         head.by(),
         head.command());
   }
@@ -231,14 +231,14 @@ final class Batch {
    */
   synchronized BatchView.Outcomes outcomes(@Nullable Result only, int from, int limit) {
     List<Outcome> found = new ArrayList<>();
-    int place = from;
-    for (; place < results.length && found.size() < limit; place++) {
-      if (only == null || results[place] == only) {
+    int index = from;
+    for (; index < results.length && found.size() < limit; index++) {
+      if (only == null || results[index] == only) {
         found.add(
-            new Outcome(head.workflows().get(place), results[place], codes[place], details[place]));
+            new Outcome(head.workflows().get(index), results[index], codes[index], details[index]));
       }
     }
-    return new BatchView.Outcomes(found, place < results.length ? String.valueOf(place) : null);
+    return new BatchView.Outcomes(found, index < results.length ? String.valueOf(index) : null);
   }
 
   /**

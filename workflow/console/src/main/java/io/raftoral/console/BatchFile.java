@@ -24,13 +24,13 @@ import org.slf4j.Logger;
 import tools.jackson.core.JacksonException;
 
 /**
- * Persists a batch across console restarts, as a header line and one line per outcome. Only the
- * header is synced. Runs whose lines are lost in a crash are processed again, and their request IDs
- * deduplicate the action.
+ * Persists a {@link Batch} across console restarts, as a header line and one line per outcome. Only
+ * the header is synced. Runs whose lines are lost in a crash are processed again, and their request
+ * IDs deduplicate the action.
  */
 final class BatchFile {
   private static final Logger LOG = QueuedLog.of(BatchFile.class);
-  private static final String ENDING = ".ndjson";
+  private static final String EXTENSION = ".ndjson";
 
   private final Path file;
   private final Envelopes envelopes;
@@ -68,19 +68,19 @@ final class BatchFile {
      * The name prefix of batches whose request IDs omit the run's index. Batches of release 0.2.0
      * include it.
      */
-    private static final String NAMED = "b-";
+    private static final String NAME_PREFIX = "b-";
 
     /** Derives a batch's name from the idempotency key, so that it is the same on every console. */
     static String nameOf(String key) {
-      return NAMED + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
+      return NAME_PREFIX + UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8));
     }
 
     /**
      * Returns the request ID for a run. It is the same on every console, even if their searches
      * found different runs.
      */
-    String requestId(int place) {
-      return batch.startsWith(NAMED) ? batch : batch + "-" + place;
+    String requestId(int index) {
+      return batch.startsWith(NAME_PREFIX) ? batch : batch + "-" + index;
     }
   }
 
@@ -89,39 +89,39 @@ final class BatchFile {
   record Line(int at, Result outcome, @Nullable String code, @Nullable String detail) {}
 
   /** A batch that was read from its file. */
-  record Kept(Head head, List<Line> lines, Instant changedAt, BatchFile file) {}
+  record StoredBatch(Head head, List<Line> lines, Instant changedAt, BatchFile file) {}
 
   /**
-   * Creates the file and, if necessary, its directory. Lines are sealed, because signals and error
-   * messages can contain values.
+   * Creates the file and, if necessary, its directory. Lines are encrypted if there is a value
+   * codec, because signals and error messages can contain values.
    */
   static BatchFile create(Path directory, Head head, Envelopes envelopes) {
-    BatchFile made = new BatchFile(directory.resolve(head.batch() + ENDING), envelopes);
+    BatchFile batchFile = new BatchFile(directory.resolve(head.batch() + EXTENSION), envelopes);
     try {
       Files.createDirectories(directory);
       Files.write(
-          made.file,
-          made.line(head),
+          batchFile.file,
+          batchFile.line(head),
           StandardOpenOption.CREATE_NEW,
           StandardOpenOption.WRITE,
           StandardOpenOption.DSYNC);
     } catch (IOException | PayloadException e) {
-      made.failed(e);
+      batchFile.failed(e);
     }
-    return made;
+    return batchFile;
   }
 
   /** All batches in a directory, the oldest first. */
-  static List<Kept> all(Path directory, Envelopes envelopes) {
+  static List<StoredBatch> all(Path directory, Envelopes envelopes) {
     if (!Files.isDirectory(directory)) {
       return List.of();
     }
-    List<Kept> found = new ArrayList<>();
+    List<StoredBatch> found = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {
-      for (Path each : files.filter(path -> path.toString().endsWith(ENDING)).toList()) {
-        Kept kept = read(each, envelopes);
-        if (kept != null) {
-          found.add(kept);
+      for (Path each : files.filter(path -> path.toString().endsWith(EXTENSION)).toList()) {
+        StoredBatch storedBatch = read(each, envelopes);
+        if (storedBatch != null) {
+          found.add(storedBatch);
         }
       }
     } catch (IOException e) {
@@ -136,7 +136,7 @@ final class BatchFile {
         .getBytes(StandardCharsets.UTF_8);
   }
 
-  private static @Nullable Kept read(Path file, Envelopes envelopes) {
+  private static @Nullable StoredBatch read(Path file, Envelopes envelopes) {
     // A torn line may end in the middle of a character.
     try (BufferedReader in =
         new BufferedReader(
@@ -151,7 +151,7 @@ final class BatchFile {
           lines.add(Json.MAPPER.readValue(line, Line.class));
         }
       }
-      return new Kept(
+      return new StoredBatch(
           head, lines, Files.getLastModifiedTime(file).toInstant(), new BatchFile(file, envelopes));
     } catch (IOException | JacksonException | PayloadException e) {
       LOG.warn("{} is not a readable batch file: {}", file, e.toString());

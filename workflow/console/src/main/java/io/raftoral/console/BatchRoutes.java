@@ -109,13 +109,13 @@ final class BatchRoutes {
               Targets targets = targets(start, asOf);
               // A retry applies to any run, and older members support neither queues nor run
               // numbers.
-              boolean byNumbers = action != BatchAction.RETRY && supportsRunNumbers();
+              boolean usesRunNumbers = action != BatchAction.RETRY && supportsRunNumbers();
               EndingOrder order =
-                  task.ends() && byNumbers
+                  task.ends() && usesRunNumbers
                       ? EndingOrder.of(client, targets.workflows(), targets.found())
                       : new EndingOrder(targets.workflows(), List.of());
               List<String> workflows = order.workflows();
-              List<Long> runs = byNumbers ? targets.runsOf(workflows) : null;
+              List<Long> runs = usesRunNumbers ? targets.runsOf(workflows) : null;
               List<Integer> stages = order.stages().isEmpty() ? null : order.stages();
               String id = BatchFile.Head.nameOf(key);
               AUDIT.info(
@@ -188,14 +188,16 @@ final class BatchRoutes {
     }
 
     @Nullable List<Long> runsOf(List<String> ordered) {
-      Map<String, Long> known = runs;
-      return known == null
+      Map<String, Long> runNumbers = runs;
+      return runNumbers == null
           ? null
-          : ordered.stream().map(workflow -> Objects.requireNonNull(known.get(workflow))).toList();
+          : ordered.stream()
+              .map(workflow -> Objects.requireNonNull(runNumbers.get(workflow)))
+              .toList();
     }
   }
 
-  private static Targets chosen(List<String> ids, @Nullable List<Long> runs) {
+  private static Targets targetsByIds(List<String> ids, @Nullable List<Long> runs) {
     if (ids.size() > MAX_IDS) {
       throw ProblemException.badRequest("at most " + MAX_IDS + " ids; give a filter for more");
     }
@@ -215,7 +217,7 @@ final class BatchRoutes {
 
   private Targets targets(Start start, Instant asOf) {
     if (start.ids() != null) {
-      return chosen(start.ids(), start.runs());
+      return targetsByIds(start.ids(), start.runs());
     }
     RunSearch search =
         Objects.requireNonNull(start.filter())
@@ -230,7 +232,7 @@ final class BatchRoutes {
                     search.filter().startedFrom(),
                     before == null || asOf.isBefore(before) ? asOf : before));
     Map<String, RunSummary> found = new LinkedHashMap<>();
-    Set<String> earlier = new HashSet<>();
+    Set<String> supersededIds = new HashSet<>();
     for (RunMatches page = client.search(search); ; page = client.search(search.after(page))) {
       RunRoutes.requireNoneOmitted(page);
       for (RunMatches.Match match : page.matches()) {
@@ -239,7 +241,7 @@ final class BatchRoutes {
           found.put(run.workflowId(), run);
         } else {
           // This run was superseded, and its successor may be healthy.
-          earlier.add(run.workflowId());
+          supersededIds.add(run.workflowId());
         }
       }
       if (found.size() > MAX_RUNS) {
@@ -247,14 +249,14 @@ final class BatchRoutes {
             "more than " + MAX_RUNS + " runs match; narrow the filter, and use several batches");
       }
       if (page.nextPageToken().isEmpty()) {
-        earlier.removeAll(found.keySet());
-        return Targets.of(found, earlier.size());
+        supersededIds.removeAll(found.keySet());
+        return Targets.of(found, supersededIds.size());
       }
     }
   }
 
   private static String command(BatchTask task, Start start) {
-    String one = "xargs -0 -I{} " + task.command();
+    String xargsCommand = "xargs -0 -I{} " + task.command();
     if (start.ids() == null) {
       String list =
           Objects.requireNonNull(start.filter())
@@ -270,14 +272,14 @@ final class BatchRoutes {
           + " --json | jq -j '"
           + runs
           + ".workflow + \"\\u0000\"' | "
-          + one;
+          + xargsCommand;
     }
     return start.ids().size() > MAX_IDS_IN_COMMAND
-        ? "tr '\\n' '\\0' < ids.txt | " + one
+        ? "tr '\\n' '\\0' < ids.txt | " + xargsCommand
         : "printf '%s\\0' "
             + String.join(" ", start.ids().stream().map(Shell::quote).toList())
             + " | "
-            + one;
+            + xargsCommand;
   }
 
   private HttpAnswer stop(Call call) {
@@ -289,17 +291,18 @@ final class BatchRoutes {
   private HttpAnswer outcomes(Call call) {
     Batch batch = batches.find(call.path("batch"));
     List<Result> only = call.constants("outcome", Result.class);
-    Result wanted = only.isEmpty() ? null : only.getFirst();
+    Result resultFilter = only.isEmpty() ? null : only.getFirst();
     int from = call.number("pageToken", 0, MAX_RUNS, 0);
     if (!call.wantsLines()) {
-      return Json.ok(batch.outcomes(wanted, from, call.number("limit", 1, 1000, 100)));
+      return Json.ok(batch.outcomes(resultFilter, from, call.number("limit", 1, 1000, 100)));
     }
     return new HttpAnswer(
         200,
         Map.of("Content-Type", "application/x-ndjson"),
         new HttpAnswer.Streamed(
             sink -> {
-              for (BatchView.Outcome outcome : batch.outcomes(wanted, 0, MAX_RUNS).outcomes()) {
+              for (BatchView.Outcome outcome :
+                  batch.outcomes(resultFilter, 0, MAX_RUNS).outcomes()) {
                 sink.write(Json.line(outcome));
               }
             }));

@@ -37,8 +37,8 @@ record BatchTask(
    */
   void apply(RaftoralClient client, String workflow, String key) {
     switch (action) {
-      case CANCEL -> client.cancel(workflow, why(), key);
-      case TERMINATE -> client.terminate(workflow, why(), key);
+      case CANCEL -> client.cancel(workflow, reasonOrDefault(), key);
+      case TERMINATE -> client.terminate(workflow, reasonOrDefault(), key);
       case RETRY -> {
         var _ = client.retry(workflow);
       }
@@ -58,19 +58,20 @@ record BatchTask(
    * Returns the equivalent CLI command, with the {@code xargs} placeholder {@code {}} as the ID.
    */
   String command() {
-    Shell each = Shell.command("workflow " + action.name().toLowerCase(Locale.ROOT));
+    Shell shell = Shell.command("workflow " + action.name().toLowerCase(Locale.ROOT));
     String command =
         switch (action) {
-          case CANCEL, TERMINATE -> each.option("reason", why()).about("{}");
+          case CANCEL, TERMINATE -> shell.option("reason", reasonOrDefault()).about("{}");
           case RESTART ->
-              (position == null ? each : each.option("position", position.toString())).about("{}");
-          case SIGNAL -> each.option("value", json()).about("{}", name());
-          case RETRY -> each.about("{}");
+              (position == null ? shell : shell.option("position", position.toString()))
+                  .about("{}");
+          case SIGNAL -> shell.option("value", json()).about("{}", name());
+          case RETRY -> shell.about("{}");
         };
     return command.replace("'{}'", "{}");
   }
 
-  private String why() {
+  private String reasonOrDefault() {
     return reason == null || reason.isBlank() ? ActionRoutes.DEFAULT_REASON : reason;
   }
 

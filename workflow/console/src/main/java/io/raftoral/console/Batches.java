@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This console's recent batches, which stop when it stops. If the console has a directory, they can
- * be resumed after a restart.
+ * Tracks this console's recent batches, each of which applies one action to many runs. They stop
+ * when the console stops. If the console has a directory, they can be resumed after a restart.
  */
 final class Batches {
   private static final int MAX_RUNNING = 2;
@@ -28,7 +28,7 @@ final class Batches {
   private final Envelopes envelopes;
 
   /** By idempotency key, oldest first. Loaded on first use. */
-  private @Nullable Map<String, Batch> kept;
+  private @Nullable Map<String, Batch> batchesByKey;
 
   /** Creates a registry that stores batches in {@code directory}, sealed with {@code envelopes}. */
   Batches(RaftoralClient client, @Nullable Path directory, Envelopes envelopes) {
@@ -37,45 +37,47 @@ final class Batches {
     this.directory = directory;
   }
 
-  private Map<String, Batch> kept() {
-    Map<String, Batch> known = kept;
-    if (known == null) {
-      known = new LinkedHashMap<>();
-      for (BatchFile.Kept each :
-          directory == null ? List.<BatchFile.Kept>of() : BatchFile.all(directory, envelopes)) {
-        known.put(each.head().key(), new Batch(each));
+  private Map<String, Batch> loadedBatches() {
+    Map<String, Batch> existing = batchesByKey;
+    if (existing == null) {
+      existing = new LinkedHashMap<>();
+      for (BatchFile.StoredBatch each :
+          directory == null
+              ? List.<BatchFile.StoredBatch>of()
+              : BatchFile.all(directory, envelopes)) {
+        existing.put(each.head().key(), new Batch(each));
       }
-      kept = known;
+      batchesByKey = existing;
     }
-    return known;
+    return existing;
   }
 
   /** Starts a batch, or returns the existing one with this idempotency key. */
-  synchronized Batch begin(String key, Supplier<BatchFile.Head> making) {
-    Batch known = kept().get(key);
-    if (known != null) {
-      return known;
+  synchronized Batch begin(String key, Supplier<BatchFile.Head> definition) {
+    Batch existing = loadedBatches().get(key);
+    if (existing != null) {
+      return existing;
     }
-    checkRoom();
-    BatchFile.Head head = making.get();
-    Batch begun =
+    checkRunningLimit();
+    BatchFile.Head head = definition.get();
+    Batch newBatch =
         new Batch(head, directory == null ? null : BatchFile.create(directory, head, envelopes));
-    kept().put(key, begun);
-    begun.begin(client);
+    loadedBatches().put(key, newBatch);
+    newBatch.begin(client);
     forgetOldest();
-    return begun;
+    return newBatch;
   }
 
   /** Resumes a batch. */
   synchronized void resume(Batch batch) {
     if (batch.isOver()) {
-      checkRoom();
+      checkRunningLimit();
     }
     batch.begin(client);
   }
 
-  private void checkRoom() {
-    if (kept().values().stream().filter(batch -> !batch.isOver()).count() >= MAX_RUNNING) {
+  private void checkRunningLimit() {
+    if (loadedBatches().values().stream().filter(batch -> !batch.isOver()).count() >= MAX_RUNNING) {
       throw new ProblemException(
           429,
           "OVERLOADED",
@@ -84,9 +86,9 @@ final class Batches {
   }
 
   private void forgetOldest() {
-    int runs = kept().values().stream().mapToInt(Batch::size).sum();
-    for (Iterator<Batch> each = kept().values().iterator();
-        each.hasNext() && (kept().size() > MAX_KEPT || runs > MAX_RUNS); ) {
+    int runs = loadedBatches().values().stream().mapToInt(Batch::size).sum();
+    for (Iterator<Batch> each = loadedBatches().values().iterator();
+        each.hasNext() && (loadedBatches().size() > MAX_KEPT || runs > MAX_RUNS); ) {
       Batch oldest = each.next();
       if (oldest.isOver()) {
         runs -= oldest.size();
@@ -97,7 +99,7 @@ final class Batches {
   }
 
   synchronized Batch find(String id) {
-    return kept().values().stream()
+    return loadedBatches().values().stream()
         .filter(batch -> id.equals(batch.id()))
         .findFirst()
         .orElseThrow(
@@ -110,13 +112,13 @@ final class Batches {
 
   /** Returns the recent batches, newest first. */
   synchronized List<BatchView> latest() {
-    return List.copyOf(kept().values()).reversed().stream().map(Batch::view).toList();
+    return List.copyOf(loadedBatches().values()).reversed().stream().map(Batch::view).toList();
   }
 
   /** Stops all batches after the actions in flight. */
   synchronized void stop() {
-    if (kept != null) {
-      kept.values().forEach(Batch::stop);
+    if (batchesByKey != null) {
+      batchesByKey.values().forEach(Batch::stop);
     }
   }
 }

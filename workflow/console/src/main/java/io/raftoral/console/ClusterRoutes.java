@@ -82,13 +82,13 @@ final class ClusterRoutes {
   record Failed(long workflows, List<FailureCount> errors) {}
 
   private Failed failedLately() {
-    RunSearch lately =
+    RunSearch recentFailures =
         RunSearch.ALL
             .withFilter(RunFilter.ALL.withPageSize(1).withNewest())
             .withStatuses(Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT))
             .withEnded(Instant.now().minus(RECENT), null);
     try {
-      RunMatches found = client.search(lately);
+      RunMatches found = client.search(recentFailures);
       return new Failed(found.total(), found.failures().stream().limit(MAX_ERRORS).toList());
     } catch (RefusedException older) {
       // Nodes of an older release cannot exclude superseded runs.
@@ -190,7 +190,8 @@ final class ClusterRoutes {
         List<String> warnings) {}
 
     static ClusterView of(ClusterStatus status) {
-      long newest = status.nodes().stream().mapToLong(NodeStatus::commitIndex).max().orElse(0);
+      long maxCommitIndex =
+          status.nodes().stream().mapToLong(NodeStatus::commitIndex).max().orElse(0);
       // An old leader may not know yet that it was deposed.
       String leader =
           status.nodes().stream()
@@ -202,7 +203,7 @@ final class ClusterRoutes {
           status.cluster(),
           leader,
           status.nodes().stream().mapToLong(NodeStatus::term).max().orElse(0),
-          status.nodes().stream().map(node -> node(node, newest)).toList());
+          status.nodes().stream().map(node -> node(node, maxCommitIndex)).toList());
     }
 
     /**
@@ -211,14 +212,15 @@ final class ClusterRoutes {
      */
     private static @Nullable String reachable(NodeStatus node) {
       String console = node.console();
-      boolean here = LOOPBACK.matcher(node.address()).lookingAt();
+      boolean nodeIsLocal = LOOPBACK.matcher(node.address()).lookingAt();
       return console == null
-              || !here && LOOPBACK.matcher(console.replaceFirst("^https?://", "")).lookingAt()
+              || !nodeIsLocal
+                  && LOOPBACK.matcher(console.replaceFirst("^https?://", "")).lookingAt()
           ? null
           : console;
     }
 
-    private static Node node(NodeStatus node, long newest) {
+    private static Node node(NodeStatus node, long maxCommitIndex) {
       return new Node(
           node.node(),
           node.address(),
@@ -230,7 +232,7 @@ final class ClusterRoutes {
           node.share(),
           node.commitIndex(),
           node.appliedIndex(),
-          node.reachable() ? Math.max(0, newest - node.appliedIndex()) : 0,
+          node.reachable() ? Math.max(0, maxCommitIndex - node.appliedIndex()) : 0,
           node.digestIndex(),
           node.stateDigest(),
           node.openRuns(),
@@ -316,7 +318,7 @@ final class ClusterRoutes {
                       new Kind(
                           type.name(),
                           type.versions(),
-                          known(type.input()),
+                          emptyToNull(type.input()),
                           handlers(type.signals()),
                           handlers(type.updates()),
                           handlers(type.queries()),
@@ -326,11 +328,11 @@ final class ClusterRoutes {
 
     private static List<Handler> handlers(Map<String, String> shapes) {
       return shapes.entrySet().stream()
-          .map(shape -> new Handler(shape.getKey(), known(shape.getValue())))
+          .map(shape -> new Handler(shape.getKey(), emptyToNull(shape.getValue())))
           .toList();
     }
 
-    private static @Nullable String known(String shape) {
+    private static @Nullable String emptyToNull(String shape) {
       return shape.isEmpty() ? null : shape;
     }
   }
@@ -348,10 +350,10 @@ final class ClusterRoutes {
     /** Aggregates per-second counts into buckets, aligned so that the newest bucket is complete. */
     static ActivityView of(RunStatistics statistics, int stepSeconds) {
       List<Second> seconds = statistics.seconds();
-      int left = seconds.size() % stepSeconds;
-      List<Second> used = seconds.subList(left, seconds.size());
+      int remainder = seconds.size() % stepSeconds;
+      List<Second> used = seconds.subList(remainder, seconds.size());
       return new ActivityView(
-          statistics.from().plusSeconds(left),
+          statistics.from().plusSeconds(remainder),
           statistics.since(),
           stepSeconds,
           steps(used, stepSeconds, Second::starts),

@@ -49,7 +49,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
   private final Batches batches;
   private final HttpServer server;
   private final String url;
-  private final Thread warming;
+  private final Thread warmUpThread;
 
   ConsoleServer(
       ConsoleOptions options,
@@ -64,7 +64,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
             .toList();
     TlsContext https = https(options.tls());
     Guard guard = new Guard(hosts(options, address, https));
-    ClusterRoutes whole = new ClusterRoutes(client, home);
+    ClusterRoutes clusterRoutes = new ClusterRoutes(client, home);
     batches = new Batches(client.strict(), home.directory(), Envelopes.of(home.codec()));
     // A standalone console without an access file decrypts for all its users.
     boolean hidesValues =
@@ -72,7 +72,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
     Router router =
         new Router(
             BASE,
-            routes(client, workerClient, batches, whole, hidesValues),
+            routes(client, workerClient, batches, clusterRoutes, hidesValues),
             guard,
             access,
             new Page(ConsoleServer.class, "page"));
@@ -92,7 +92,8 @@ final class ConsoleServer implements ConsoleProvider.Console {
             + new HostPort(advertisedHost(address, options, https, home), server.port());
     files.forEach(AccessFile::watch);
     LOG.info("The console is at {}", url);
-    warming = Thread.ofVirtual().name("raftoral-console-index").start(() -> warm(client, whole));
+    warmUpThread =
+        Thread.ofVirtual().name("raftoral-console-index").start(() -> warm(client, clusterRoutes));
   }
 
   private static ConsoleAccess access(
@@ -117,10 +118,10 @@ final class ConsoleServer implements ConsoleProvider.Console {
   }
 
   /** Triggers building the run index before a user opens the first list. */
-  private static void warm(RaftoralClient client, ClusterRoutes whole) {
+  private static void warm(RaftoralClient client, ClusterRoutes clusterRoutes) {
     for (int i = 0; i < MAX_WARM_UP_ATTEMPTS; i++) {
       try {
-        var _ = whole.cluster();
+        var _ = clusterRoutes.cluster();
         var _ = client.statistics(1);
         return;
       } catch (RaftoralException notYet) {
@@ -138,12 +139,12 @@ final class ConsoleServer implements ConsoleProvider.Console {
       RaftoralClient client,
       RaftoralClient workerClient,
       Batches batches,
-      ClusterRoutes whole,
+      ClusterRoutes clusterRoutes,
       boolean hidesValues) {
     RaftoralClient strict = client.strict();
     return Stream.of(
-            whole.routes(),
-            new EventRoutes(client, whole, batches).routes(),
+            clusterRoutes.routes(),
+            new EventRoutes(client, clusterRoutes, batches).routes(),
             new BatchRoutes(strict, batches).routes(),
             new RunRoutes(client).routes(),
             new JournalRoutes(client).routes(),
@@ -202,7 +203,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
 
   @Override
   public void close() {
-    warming.interrupt();
+    warmUpThread.interrupt();
     batches.stop();
     server.close();
     files.forEach(AccessFile::close);

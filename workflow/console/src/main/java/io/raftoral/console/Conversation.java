@@ -34,10 +34,10 @@ final class Conversation {
   private static final String MODEL = "model";
   private static final String TOOL = "tool ";
 
-  private final Instant begun;
+  private final Instant runStart;
   private final int limit;
   private final int before;
-  private final int chars;
+  private final int maxChars;
   private final Deque<Turn> turns = new ArrayDeque<>();
   private final Map<String, Branch> branches = new HashMap<>();
 
@@ -66,14 +66,20 @@ final class Conversation {
     final int number;
     final String branch;
     final Instant from;
+
+    /** The new messages that were sent to the model. */
     final List<Told> told;
+
     final List<Tool> tools = new ArrayList<>();
     State state = State.OPEN;
     int attempts;
     @Nullable Long position;
     @Nullable Instant to;
     @Nullable String model;
+
+    /** The text of the model's response. */
     @Nullable String said;
+
     @Nullable String error;
     Tokens tokens = Tokens.NONE;
     @Nullable Cost cost;
@@ -88,7 +94,7 @@ final class Conversation {
     /**
      * Assigns a result to its tool call, by ID or else by name. Returns whether the call was found.
      */
-    boolean returned(@Nullable String id, String name, String result) {
+    boolean setToolResult(@Nullable String id, String name, String result) {
       for (Tool tool : tools) {
         if (id == null ? tool.result == null && tool.name.equals(name) : tool.id.equals(id)) {
           tool.result = result;
@@ -136,22 +142,23 @@ final class Conversation {
   /**
    * Creates an empty conversation.
    *
-   * @param begun the run's start time
+   * @param runStart the run's start time
    * @param limit the maximum number of calls
    * @param before includes only calls with smaller numbers
-   * @param chars the maximum length of each string
+   * @param maxChars the maximum length of each string
    */
-  Conversation(Instant begun, int limit, int before, int chars) {
-    this.begun = begun;
+  Conversation(Instant runStart, int limit, int before, int maxChars) {
+    this.runStart = runStart;
     this.limit = limit;
     this.before = before;
-    this.chars = chars;
+    this.maxChars = maxChars;
   }
 
   /** Builds the view from a run's journal and current activities. */
   static ConversationView of(
-      RunDescription run, Iterator<HistoryEntry> journal, int limit, int before, int chars) {
-    Conversation conversation = new Conversation(run.summary().startedAt(), limit, before, chars);
+      RunDescription run, Iterator<HistoryEntry> journal, int limit, int before, int maxChars) {
+    Conversation conversation =
+        new Conversation(run.summary().startedAt(), limit, before, maxChars);
     journal.forEachRemaining(conversation::add);
     run.activities().forEach(conversation::add);
     return new ConversationView(
@@ -162,28 +169,29 @@ final class Conversation {
   }
 
   private Branch branch(String label) {
-    return branches.computeIfAbsent(label, _ -> new Branch(begun));
+    return branches.computeIfAbsent(label, _ -> new Branch(runStart));
   }
 
   private void add(HistoryEntry entry) {
     Branch branch = branch(entry.branch());
     if (entry.kind().equals("effect")) {
       if (entry.name().equals(MODEL)) {
-        called(branch, entry);
+        addModelCall(branch, entry);
       } else if (entry.name().startsWith(TOOL)
           && branch.turn != null
           && Json.isJson(entry.value())) {
-        branch.turn.returned(null, entry.name().substring(TOOL.length()), shown(entry.value()));
+        branch.turn.setToolResult(
+            null, entry.name().substring(TOOL.length()), displayText(entry.value()));
       }
     }
     branch.last = entry.time();
   }
 
-  private void called(Branch branch, HistoryEntry entry) {
+  private void addModelCall(Branch branch, HistoryEntry entry) {
     // Only the first attempt records its input.
     Turn turn = branch.turn;
     if (turn == null || turn.state != State.FAILED || !entry.input().isEmpty()) {
-      turn = begin(branch, entry.branch(), branch.last, told(branch.turn, entry.input()));
+      turn = begin(branch, entry.branch(), branch.last, newMessages(branch.turn, entry.input()));
     }
     turn.attempts++;
     turn.position = entry.position();
@@ -191,37 +199,38 @@ final class Conversation {
     if (Json.isJson(entry.value()) || Envelopes.isSealed(entry.value())) {
       turn.state = State.DONE;
       turn.error = null;
-      answer(turn, entry.value());
+      readResponse(turn, entry.value());
     } else {
       turn.state = State.FAILED;
-      turn.error = Values.cut(entry.value().lines().findFirst().orElse(""), chars);
+      turn.error = Values.cut(entry.value().lines().findFirst().orElse(""), maxChars);
     }
   }
 
   /** Adds a call that is in flight or waiting for a retry. */
-  private void add(RunActivity doing) {
-    if (!doing.name().equals(MODEL)
-        || !(doing.kind().equals("effect") || doing.kind().equals("retry"))) {
+  private void add(RunActivity activity) {
+    if (!activity.name().equals(MODEL)
+        || !(activity.kind().equals("effect") || activity.kind().equals("retry"))) {
       return;
     }
-    Branch branch = branch(doing.branch());
+    Branch branch = branch(activity.branch());
     Turn turn = branch.turn;
     if (turn == null || turn.state != State.FAILED) {
-      turn = begin(branch, doing.branch(), doing.since(), List.of());
+      turn = begin(branch, activity.branch(), activity.since(), List.of());
       turn.attempts = 1;
     }
     turn.state = State.OPEN;
     turn.position = null;
     turn.to = null;
-    if (doing.reported() != null
-        && doing.reported().startsWith("{")
-        && Json.isJson(doing.reported())) {
+    if (activity.reported() != null
+        && activity.reported().startsWith("{")
+        && Json.isJson(activity.reported())) {
       // Progress holds only the tail of a long response.
-      JsonNode heard = Json.MAPPER.readTree(doing.reported());
+      JsonNode partialResponse = Json.MAPPER.readTree(activity.reported());
       turn.said =
           Values.cut(
-              (heard.path("from").asLong(0) > 0 ? "…" : "") + heard.path("text").asString(""),
-              chars);
+              (partialResponse.path("from").asLong(0) > 0 ? "…" : "")
+                  + partialResponse.path("text").asString(""),
+              maxChars);
     }
   }
 
@@ -241,36 +250,36 @@ final class Conversation {
    * Returns a call's new messages, except for tool results, which are attached to the previous
    * call.
    */
-  private List<Told> told(@Nullable Turn previous, String input) {
+  private List<Told> newMessages(@Nullable Turn previous, String input) {
     if (!input.startsWith("[") || !Json.isJson(input)) {
-      return input.isEmpty() ? List.of() : List.of(new Told("user", shown(input)));
+      return input.isEmpty() ? List.of() : List.of(new Told("user", displayText(input)));
     }
     List<Told> told = new ArrayList<>();
     for (JsonNode each : Json.MAPPER.readTree(input)) {
-      String text = Values.cut(each.path("text").asString(""), chars);
+      String text = Values.cut(each.path("text").asString(""), maxChars);
       if (previous == null
           || !each.has("id")
-          || !previous.returned(each.get("id").asString(""), "", text)) {
+          || !previous.setToolResult(each.get("id").asString(""), "", text)) {
         told.add(new Told(each.path("role").asString(""), text));
       }
     }
     return told;
   }
 
-  private void answer(Turn turn, String value) {
+  private void readResponse(Turn turn, String value) {
     JsonNode answer = value.startsWith("{") ? Json.MAPPER.readTree(value) : null;
     if (answer == null || !answer.has("messages")) {
-      turn.said = shown(value);
+      turn.said = displayText(value);
       return;
     }
     turn.model = answer.path("model").asString("");
-    JsonNode used = answer.path("tokens");
+    JsonNode usage = answer.path("tokens");
     turn.tokens =
         new Tokens(
-            used.path("input").asLong(0),
-            used.path("output").asLong(0),
-            used.path("cacheRead").asLong(0),
-            used.path("cacheWritten").asLong(0));
+            usage.path("input").asLong(0),
+            usage.path("output").asLong(0),
+            usage.path("cacheRead").asLong(0),
+            usage.path("cacheWritten").asLong(0));
     tokens = tokens.plus(turn.tokens);
     JsonNode price = answer.path("cost");
     if (price.has("amount")) {
@@ -288,16 +297,17 @@ final class Conversation {
             new Tool(
                 tool.path("id").asString(""),
                 tool.path("name").asString(""),
-                Values.cut(tool.path("arguments").asString(""), chars)));
+                Values.cut(tool.path("arguments").asString(""), maxChars)));
       }
     }
-    turn.said = said.isEmpty() ? null : Values.cut(said.toString(), chars);
+    turn.said = said.isEmpty() ? null : Values.cut(said.toString(), maxChars);
   }
 
   /** Formats a value for display, unquoting a JSON string. */
-  private String shown(String value) {
+  private String displayText(String value) {
     String json = Envelopes.NONE.show(value);
-    return Values.cut(json.startsWith("\"") ? Json.MAPPER.readTree(json).asString() : json, chars);
+    return Values.cut(
+        json.startsWith("\"") ? Json.MAPPER.readTree(json).asString() : json, maxChars);
   }
 
   /**

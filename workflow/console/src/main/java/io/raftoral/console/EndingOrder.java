@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.stream.Gatherers;
 
 /**
- * The order in which a batch ends runs. Ending a run releases its queue permits, so waiting runs
- * could execute side effects before the batch reaches them. The batch therefore has three stages:
- * queued runs, runs whose side effect is queued, and all others. Each queue is processed from the
- * back, because its front may be dispatched at any time.
+ * The order in which a {@link Batch} cancels or terminates runs. Ending a run releases its queue
+ * permits, so waiting runs could execute side effects before the batch reaches them. The batch
+ * therefore has three stages: queued runs, runs whose side effect is queued, and all others. Each
+ * queue is processed from the back, because its front may be dispatched at any time.
  *
  * @param stages the indexes in {@code workflows} at which later stages start
  */
@@ -28,36 +28,38 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
    * Orders workflows.
    *
    * @param workflows oldest first, if that is known
-   * @param known summaries that do not have to be fetched
+   * @param knownSummaries summaries that do not have to be fetched
    */
   static EndingOrder of(
-      RaftoralClient client, List<String> workflows, Map<String, RunSummary> known) {
-    Map<String, RunSummary> runs = new HashMap<>(known);
-    if (!runs.keySet().containsAll(workflows) && anybodyWaits(client)) {
+      RaftoralClient client, List<String> workflows, Map<String, RunSummary> knownSummaries) {
+    Map<String, RunSummary> runs = new HashMap<>(knownSummaries);
+    if (!runs.keySet().containsAll(workflows) && anyQueueHasWaiters(client)) {
       workflows.stream()
           .gather(Gatherers.mapConcurrent(CONCURRENCY, workflow -> summary(client, workflow)))
           .flatMap(Optional::stream)
           .forEach(run -> runs.put(run.workflowId(), run));
     }
-    List<String> waitToBegin = new ArrayList<>();
-    List<String> waitWithEffects = new ArrayList<>();
+    List<String> queuedRuns = new ArrayList<>();
+    List<String> runsWithQueuedEffects = new ArrayList<>();
     List<String> rest = new ArrayList<>();
-    Map<String, Boolean> ofEffects = new HashMap<>();
+    Map<String, Boolean> holdsEffectsByQueue = new HashMap<>();
     for (String workflow : workflows) {
       RunSummary run = runs.get(workflow);
-      RunActivity now = run == null ? null : run.activity();
-      if (now == null || !now.kind().equals("queue")) {
+      RunActivity currentActivity = run == null ? null : run.activity();
+      if (currentActivity == null || !currentActivity.kind().equals("queue")) {
         rest.add(workflow);
       } else {
-        (ofEffects.computeIfAbsent(now.name(), queue -> effectsWait(client, queue))
-                ? waitWithEffects
-                : waitToBegin)
+        (holdsEffectsByQueue.computeIfAbsent(
+                    currentActivity.name(), queue -> holdsEffects(client, queue))
+                ? runsWithQueuedEffects
+                : queuedRuns)
             .add(workflow);
       }
     }
     List<String> ordered = new ArrayList<>();
     List<Integer> stages = new ArrayList<>();
-    for (List<String> stage : List.of(waitToBegin.reversed(), waitWithEffects.reversed(), rest)) {
+    for (List<String> stage :
+        List.of(queuedRuns.reversed(), runsWithQueuedEffects.reversed(), rest)) {
       if (!ordered.isEmpty() && !stage.isEmpty()) {
         stages.add(ordered.size());
       }
@@ -66,7 +68,7 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
     return new EndingOrder(ordered, stages);
   }
 
-  private static boolean anybodyWaits(RaftoralClient client) {
+  private static boolean anyQueueHasWaiters(RaftoralClient client) {
     try {
       return client.queues().list().stream().anyMatch(queue -> queue.waiting() > 0);
     } catch (RefusedException ofAnOlderRelease) {
@@ -84,8 +86,8 @@ record EndingOrder(List<String> workflows, List<Integer> stages) {
     }
   }
 
-  /** Whether a queue holds side effects or runs, which an activity does not show. */
-  private static boolean effectsWait(RaftoralClient client, String name) {
+  /** Whether a queue holds side effects rather than runs. A run's activity does not show that. */
+  private static boolean holdsEffects(RaftoralClient client, String name) {
     try {
       QueueDescription queue = client.queues().describe(name);
       return queue.waits().isEmpty()

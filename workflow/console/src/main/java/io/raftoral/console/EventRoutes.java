@@ -107,7 +107,7 @@ final class EventRoutes {
 
     private final HttpAnswer.Sink sink;
     private final List<String> topics;
-    private final List<Watched> runs;
+    private final List<WatchedRun> runs;
 
     /** What was sent last, by topic. */
     private final Map<String, byte[]> sent = new HashMap<>();
@@ -118,7 +118,7 @@ final class EventRoutes {
     Stream(HttpAnswer.Sink sink, List<String> topics, List<String> runs) {
       this.sink = sink;
       this.topics = topics;
-      this.runs = runs.stream().map(Watched::new).toList();
+      this.runs = runs.stream().map(WatchedRun::new).toList();
     }
 
     /** Sends events until the subscriber disconnects. */
@@ -128,7 +128,7 @@ final class EventRoutes {
       write(": connected\n\n");
       while (true) {
         for (String topic : topics) {
-          guarded(
+          sendChangesOrError(
               topic,
               () ->
                   switch (topic) {
@@ -145,9 +145,9 @@ final class EventRoutes {
             sendIfNew("batch", "batch " + batch.batch(), Json.bytes(batch));
           }
         }
-        for (Watched watched : runs) {
+        for (WatchedRun watched : runs) {
           if (watched.isDue()) {
-            guarded("run " + watched.id, () -> List.of(watched.poll()));
+            sendChangesOrError("run " + watched.id, () -> List.of(watched.poll()));
           }
         }
         if (System.nanoTime() - sentNs > KEEP_ALIVE_NS) {
@@ -168,8 +168,8 @@ final class EventRoutes {
 
     /** Sends the activity of each completed second once. */
     private void activity() throws IOException {
-      List<byte[]> news = new ArrayList<>();
-      guarded(
+      List<byte[]> newEvents = new ArrayList<>();
+      sendChangesOrError(
           "activity",
           () -> {
             RunStatistics now = seconds.get();
@@ -180,19 +180,19 @@ final class EventRoutes {
                 RunStatistics one =
                     new RunStatistics(
                         List.of(), now.index(), now.since(), second, List.of(now.seconds().get(i)));
-                news.add(Json.bytes(ActivityView.of(one, 1)));
+                newEvents.add(Json.bytes(ActivityView.of(one, 1)));
                 lastSecond = second;
               }
             }
             return List.of();
           });
-      for (byte[] second : news) {
+      for (byte[] second : newEvents) {
         send("activity", second);
       }
     }
 
     /** Sends a topic's changes, or a single error event while it is unavailable. */
-    private void guarded(String topic, Supplier<List<byte[]>> view) throws IOException {
+    private void sendChangesOrError(String topic, Supplier<List<byte[]>> view) throws IOException {
       try {
         for (byte[] json : view.get()) {
           sendIfNew(topic.startsWith("run ") ? "run" : topic, topic, json);
@@ -226,11 +226,11 @@ final class EventRoutes {
   }
 
   /** A run that a subscriber watches. */
-  private final class Watched {
+  private final class WatchedRun {
     final String id;
     private long dueNs = System.nanoTime();
 
-    Watched(String id) {
+    WatchedRun(String id) {
       this.id = id;
     }
 

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The run filter of a list request or a batch.
  *
- * @param status only these; null or empty for all
+ * @param status the statuses to match; null or empty for all
  */
 record Filters(
     @Nullable String type,

@@ -74,9 +74,9 @@ final class JournalRoutes {
   private HttpAnswer journal(Call call) {
     String id = call.path("id");
     Values values = Values.of(call);
-    String beginning = beginning(call);
+    String firstToken = firstPageToken(call);
     if (!call.wantsLines()) {
-      String token = Objects.requireNonNullElse(call.text("pageToken"), beginning);
+      String token = Objects.requireNonNullElse(call.text("pageToken"), firstToken);
       return Json.ok(
           page(
               id,
@@ -85,7 +85,7 @@ final class JournalRoutes {
               values));
     }
     // Fetched eagerly, so that an unknown run causes an error instead of an empty stream.
-    HistoryDetails first = fullPage(id, beginning);
+    HistoryDetails first = fullPage(id, firstToken);
     return new HttpAnswer(
         200,
         Map.of(
@@ -112,18 +112,18 @@ final class JournalRoutes {
    * of a partial page includes the last position returned.
    */
   private JournalView page(String id, String token, int limit, Values values) {
-    int told = token.indexOf(POSITION_SEPARATOR);
-    String of = told < 0 ? token : token.substring(0, told);
-    String last = told < 0 ? "" : token.substring(told + 1);
+    int separatorIndex = token.indexOf(POSITION_SEPARATOR);
+    String nodeToken = separatorIndex < 0 ? token : token.substring(0, separatorIndex);
+    String last = separatorIndex < 0 ? "" : token.substring(separatorIndex + 1);
     HistoryDetails details =
-        client.historyDetails(id, of, last.isEmpty() ? limit : HistoryPage.MAX_PAGE_SIZE);
+        client.historyDetails(id, nodeToken, last.isEmpty() ? limit : HistoryPage.MAX_PAGE_SIZE);
     HistoryPage page = details.page();
-    int from = last.isEmpty() ? 0 : after(page, last);
+    int from = last.isEmpty() ? 0 : indexAfter(page, last);
     while (from < 0 && !page.nextPageToken().isEmpty()) {
-      of = page.nextPageToken();
-      details = fullPage(id, of);
+      nodeToken = page.nextPageToken();
+      details = fullPage(id, nodeToken);
       page = details.page();
-      from = after(page, last);
+      from = indexAfter(page, last);
     }
     if (from < 0) {
       throw ProblemException.badRequest("\"" + token + "\" is not a page token of this journal");
@@ -132,7 +132,7 @@ final class JournalRoutes {
     String next =
         to == page.entries().size()
             ? page.nextPageToken()
-            : of + POSITION_SEPARATOR + positionOf(page.entries().get(to - 1));
+            : nodeToken + POSITION_SEPARATOR + positionOf(page.entries().get(to - 1));
     return JournalView.of(new HistoryPage(page.entries().subList(from, to), next), details, values);
   }
 
@@ -140,7 +140,7 @@ final class JournalRoutes {
     return client.historyDetails(id, token, HistoryPage.MAX_PAGE_SIZE);
   }
 
-  private static int after(HistoryPage page, String last) {
+  private static int indexAfter(HistoryPage page, String last) {
     for (int i = 0; i < page.entries().size(); i++) {
       if (positionOf(page.entries().get(i)).equals(last)) {
         return i + 1;
@@ -154,7 +154,7 @@ final class JournalRoutes {
   }
 
   /** The token of a journal's first page. */
-  private static String beginning(Call call) {
+  private static String firstPageToken(Call call) {
     long run = call.number("run", 1L, Long.MAX_VALUE, 0);
     return run == 0 ? "" : run + ".";
   }
@@ -174,7 +174,7 @@ final class JournalRoutes {
       Timeline timeline =
           new Timeline(
               run.summary(),
-              begun(run, first),
+              originalStartTime(run, first),
               Instant.now(),
               limit,
               Objects.requireNonNullElse(call.text("find"), ""));
@@ -190,19 +190,19 @@ final class JournalRoutes {
    * Returns when the journal's first step started, which is in an earlier run if a restart has kept
    * that step.
    */
-  private Instant begun(RunDescription run, @Nullable HistoryEntry first) {
-    RunDescription of = run;
-    for (int i = 0; first != null && first.time().isBefore(of.summary().startedAt()); i++) {
-      if (of.previous() == 0 || i == MAX_RESTARTS) {
+  private Instant originalStartTime(RunDescription run, @Nullable HistoryEntry first) {
+    RunDescription ancestor = run;
+    for (int i = 0; first != null && first.time().isBefore(ancestor.summary().startedAt()); i++) {
+      if (ancestor.previous() == 0 || i == MAX_RESTARTS) {
         return first.time();
       }
       try {
-        of = client.describe(run.summary().workflowId(), of.previous());
+        ancestor = client.describe(run.summary().workflowId(), ancestor.previous());
       } catch (RefusedException forgotten) {
         return first.time();
       }
     }
-    return of.summary().startedAt();
+    return ancestor.summary().startedAt();
   }
 
   private HttpAnswer conversation(Call call) {
@@ -232,7 +232,7 @@ final class JournalRoutes {
     String name = call.path("name");
     int limit = call.number("limit", 1, 1000, 100);
     Values values = Values.of(call);
-    String now = value(call, id, name);
+    String currentValue = value(call, id, name);
     Deque<HistoryEntry> newest = new ArrayDeque<>();
     boolean more = false;
     try (Stream<HistoryEntry> journal = entries(call)) {
@@ -251,7 +251,7 @@ final class JournalRoutes {
     return Json.ok(
         new VariableView(
             name,
-            values.show(now),
+            values.show(currentValue),
             newest.stream().map(entry -> VariableView.Change.of(entry, values)).toList(),
             more));
   }

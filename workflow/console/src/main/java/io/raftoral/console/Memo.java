@@ -23,14 +23,14 @@ final class Memo<T> {
 
   /** Returns the view. Concurrent callers wait for a refresh in progress. */
   synchronized T get() {
-    T known = value;
-    if (known == null || System.nanoTime() - dueNs >= 0) {
+    T cachedValue = value;
+    if (cachedValue == null || System.nanoTime() - dueNs >= 0) {
       long beganNs = System.nanoTime();
-      known = source.get();
-      value = known;
+      cachedValue = source.get();
+      value = cachedValue;
       long nowNs = System.nanoTime();
       dueNs = nowNs + Math.max(maxAgeNs, INTERVAL_FACTOR * (nowNs - beganNs));
     }
-    return known;
+    return cachedValue;
   }
 }

@@ -53,7 +53,7 @@ final class QueueRoutes {
     void make(Queues queues, String name, Call call);
   }
 
-  private Route change(String path, String word, Change change) {
+  private Route change(String path, String subcommand, Change change) {
     return Route.post(
             "/queues/{queue}" + path,
             call -> {
@@ -62,7 +62,7 @@ final class QueueRoutes {
                 change.make(queues(call), name, call);
               }
               return Json.ok(
-                  new DoneView(!call.dryRun(), shell("queue " + word, call).about(name)));
+                  new DoneView(!call.dryRun(), shell("queue " + subcommand, call).about(name)));
             })
         .with("revision");
   }
@@ -176,9 +176,10 @@ final class QueueRoutes {
     }
 
     /**
-     * Converts a description. Permit holders and waiters are included only if {@code alone} is set.
+     * Converts a description. Permit holders and waiters are included only if {@code withDetails}
+     * is set.
      */
-    static QueueView of(QueueDescription queue, boolean alone) {
+    static QueueView of(QueueDescription queue, boolean withDetails) {
       QueueLimits limits = queue.limits();
       return new QueueView(
           queue.name(),
@@ -200,8 +201,8 @@ final class QueueRoutes {
           queue.begunPerSecond(),
           queue.oldest(),
           queue.revision(),
-          alone ? queue.places().stream().map(PlaceView::of).toList() : null,
-          alone ? queue.waits().stream().map(WaitView::of).toList() : null);
+          withDetails ? queue.places().stream().map(PlaceView::of).toList() : null,
+          withDetails ? queue.waits().stream().map(WaitView::of).toList() : null);
     }
   }
 }

@@ -97,8 +97,8 @@ final class RunRoutes {
    * individually and are streamed as they are found.
    */
   private static int defaultLimit(Call call, Filters filters) {
-    boolean all = call.accepts("text/csv") || call.wantsLines();
-    return all && (filters.where() == null || filters.where().isEmpty())
+    boolean isExport = call.accepts("text/csv") || call.wantsLines();
+    return isExport && (filters.where() == null || filters.where().isEmpty())
         ? RunFilter.MAX_PAGE_SIZE
         : 100;
   }
@@ -301,7 +301,7 @@ final class RunRoutes {
     }
 
     /** Unquotes a JSON string. */
-    private static String shown(String value) {
+    private static String unquote(String value) {
       return value.startsWith("\"") ? Json.MAPPER.readTree(value).asString() : value;
     }
 
@@ -319,7 +319,7 @@ final class RunRoutes {
               .map(
                   group ->
                       new GroupView(
-                          shown(group.value()),
+                          unquote(group.value()),
                           group.runs(),
                           group.open(),
                           group.failed(),

@@ -53,7 +53,7 @@ final class ScheduleRoutes {
         Route.post("/schedules/{schedule}/backfill", this::backfill).with("revision"));
   }
 
-  private Route change(String path, String word, BiConsumer<Schedules, String> change) {
+  private Route change(String path, String subcommand, BiConsumer<Schedules, String> change) {
     return Route.post(
             "/schedules/{schedule}" + path,
             call -> {
@@ -62,7 +62,7 @@ final class ScheduleRoutes {
                 change.accept(schedules(call), id);
               }
               return Json.ok(
-                  new DoneView(!call.dryRun(), shell("schedule " + word, call).about(id)));
+                  new DoneView(!call.dryRun(), shell("schedule " + subcommand, call).about(id)));
             })
         .with("revision");
   }
@@ -110,45 +110,46 @@ final class ScheduleRoutes {
 
   private HttpAnswer create(Call call) {
     String id = call.path("schedule");
-    Create asked = call.body(Create.class);
-    if (asked.type() == null || (asked.cron() == null) == (asked.everyMs() == null)) {
+    Create request = call.body(Create.class);
+    if (request.type() == null || (request.cron() == null) == (request.everyMs() == null)) {
       throw ProblemException.badRequest(
           "the body needs \"type\", and either \"cron\" or \"everyMs\"");
     }
-    String input = String.valueOf(Objects.requireNonNullElse(asked.input(), "null"));
-    Shell shell = shell("schedule create", call).option("type", asked.type()).json("input", input);
+    String input = String.valueOf(Objects.requireNonNullElse(request.input(), "null"));
+    Shell shell =
+        shell("schedule create", call).option("type", request.type()).json("input", input);
     ScheduleTiming timing;
-    if (asked.cron() != null) {
-      String zone = Objects.requireNonNullElse(asked.zone(), "UTC");
-      timing = new ScheduleTiming.Cron(asked.cron(), zone);
-      shell.option("cron", asked.cron()).option("zone", zone);
+    if (request.cron() != null) {
+      String zone = Objects.requireNonNullElse(request.zone(), "UTC");
+      timing = new ScheduleTiming.Cron(request.cron(), zone);
+      shell.option("cron", request.cron()).option("zone", zone);
     } else {
-      timing = ScheduleTiming.every(Duration.ofMillis(Objects.requireNonNull(asked.everyMs())));
-      shell.option("every", asked.everyMs() + "ms");
+      timing = ScheduleTiming.every(Duration.ofMillis(Objects.requireNonNull(request.everyMs())));
+      shell.option("every", request.everyMs() + "ms");
     }
     ScheduleOptions options = ScheduleOptions.DEFAULT;
-    if (asked.overlap() != null) {
-      options = options.withOverlap(asked.overlap());
-      shell.option("overlap", asked.overlap().name().toLowerCase(Locale.ROOT).replace('_', '-'));
+    if (request.overlap() != null) {
+      options = options.withOverlap(request.overlap());
+      shell.option("overlap", request.overlap().name().toLowerCase(Locale.ROOT).replace('_', '-'));
     }
-    if (asked.catchUpMs() != null) {
-      options = options.withCatchUp(Duration.ofMillis(asked.catchUpMs()));
-      shell.option("catch-up", asked.catchUpMs() + "ms");
+    if (request.catchUpMs() != null) {
+      options = options.withCatchUp(Duration.ofMillis(request.catchUpMs()));
+      shell.option("catch-up", request.catchUpMs() + "ms");
     }
-    if (asked.headers() != null) {
-      options = options.withHeaders(asked.headers());
+    if (request.headers() != null) {
+      options = options.withHeaders(request.headers());
       options.headers().forEach((name, value) -> shell.option("header", name + "=" + value));
     }
-    if (asked.queue() != null) {
-      options = options.withQueue(asked.queue().entry(shell));
+    if (request.queue() != null) {
+      options = options.withQueue(request.queue().entry(shell));
     }
     if (call.flag("replace")) {
       shell.flag("replace");
       if (!call.dryRun()) {
-        schedules(call).put(id, timing, asked.type(), input, options);
+        schedules(call).put(id, timing, request.type(), input, options);
       }
     } else if (!call.dryRun()) {
-      schedules(call).create(id, timing, asked.type(), input, options);
+      schedules(call).create(id, timing, request.type(), input, options);
     }
     return Json.ok(new DoneView(!call.dryRun(), shell.about(id)));
   }

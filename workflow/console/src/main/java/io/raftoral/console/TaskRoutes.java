@@ -36,13 +36,13 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * The worker protocol over HTTP, and the list of open tasks. The console keeps no state about
- * executions: an execution ID names its node, so a worker may send each request to a different
- * console.
+ * executions (attempts of tasks): an execution ID names its node, so a worker may send each request
+ * to a different console.
  */
 final class TaskRoutes {
   /**
-   * A part of the server's connections, so that idle workers cannot lock out heartbeats, results
-   * and operators.
+   * Limits long polls to a fraction of the server's connections, so that idle workers cannot lock
+   * out heartbeats, results and operators.
    */
   static final int MAX_POLLS = 128;
 

@@ -35,8 +35,8 @@ public final class Timeline {
   private static final Set<String> END_KINDS =
       Set.of("completed", "failed", "cancelled", "terminated", "timed-out", "continued-as-new");
 
-  /** The least interesting bar first. */
-  private static final Comparator<Bar> INTEREST =
+  /** The order in which bars are dropped at the limit: successful and short ones first. */
+  private static final Comparator<Bar> EVICTION_ORDER =
       Comparator.<Bar, Integer>comparing(
               bar ->
                   switch (bar.state()) {
@@ -47,23 +47,26 @@ public final class Timeline {
           .thenComparing(Timeline::length);
 
   private final RunSummary run;
-  private final Instant begun;
-  private final String find;
+  private final Instant startTime;
+  private final String nameFilter;
   private final Instant to;
   private final int limit;
-  private final PriorityQueue<Bar> bars = new PriorityQueue<>(INTEREST);
+  private final PriorityQueue<Bar> bars = new PriorityQueue<>(EVICTION_ORDER);
   private int total;
 
   /** The state of each open branch. */
   private final Map<String, BranchState> branches = new HashMap<>();
 
   /** The start time of each open forked branch. */
-  private final Map<String, Instant> forked = new LinkedHashMap<>();
+  private final Map<String, Instant> branchStartTimes = new LinkedHashMap<>();
 
   /** The start entry of each open child. */
   private final Map<String, HistoryEntry> children = new LinkedHashMap<>();
 
-  /** The time of the first entry in each of the latest owner epochs. */
+  /**
+   * The time of the first entry in each of the latest owner epochs. A new epoch starts when the
+   * run's owner changes.
+   */
   private final NavigableMap<Long, Instant> epochStarts = new TreeMap<>();
 
   /** The parsing state of one branch. */
@@ -91,15 +94,15 @@ public final class Timeline {
   /**
    * Creates an empty timeline.
    *
-   * @param begun the start of the run, or of the run that it was restarted from
+   * @param startTime the start of the run, or of the run that it was restarted from
    * @param now the end of the timeline if the run is open
    * @param limit the maximum number of bars
-   * @param find a case-insensitive substring of bar names; empty for all
+   * @param nameFilter a case-insensitive substring of bar names; empty for all
    */
-  public Timeline(RunSummary run, Instant begun, Instant now, int limit, String find) {
+  public Timeline(RunSummary run, Instant startTime, Instant now, int limit, String nameFilter) {
     this.run = run;
-    this.begun = begun;
-    this.find = find.toLowerCase(Locale.ROOT);
+    this.startTime = startTime;
+    this.nameFilter = nameFilter.toLowerCase(Locale.ROOT);
     this.limit = limit;
     Instant end = run.endedAt() == null ? now : run.endedAt();
     // Cluster time may be slightly ahead of the local clock.
@@ -118,7 +121,7 @@ public final class Timeline {
       default -> {
         endEffect(branch);
         branch.timer = null;
-        other(branch, entry);
+        addOtherEntry(branch, entry);
       }
     }
     branch.last = entry.time();
@@ -140,23 +143,28 @@ public final class Timeline {
   }
 
   /**
-   * A branch that no fork has announced belongs to a handler, whose message precedes it in its
-   * parent.
+   * Creates the state of a branch that no fork has announced. Except for the main branch, it runs a
+   * message handler, and starts at its parent's latest entry, which is the message.
    */
   private BranchState newBranch(String label) {
     BranchState parent = branches.get(parentOf(label));
-    return new BranchState(parent == null ? begun : parent.last);
+    return new BranchState(parent == null ? startTime : parent.last);
   }
 
   private static String parentOf(String label) {
     return label.replaceFirst("[0-9]+[.][0-9]+[.]$", "");
   }
 
-  /** In a cooperative run, a join follows the ends of all branches that have started. */
+  /**
+   * Drops the forked branches that never started. With cooperative scheduling, a join follows the
+   * ends of all branches that have started.
+   */
   private void dropUnstarted(HistoryEntry join) {
     BranchState parent = branches.get(join.branch());
-    if (parent != null && !parent.forks.isEmpty() && !forked.containsKey(parent.forks.getFirst())) {
-      parent.forks.forEach(forked::remove);
+    if (parent != null
+        && !parent.forks.isEmpty()
+        && !branchStartTimes.containsKey(parent.forks.getFirst())) {
+      parent.forks.forEach(branchStartTimes::remove);
     }
   }
 
@@ -164,17 +172,17 @@ public final class Timeline {
    * Returns when an entry's operation started. The gap between entries kept by a restart and the
    * new run belongs to no operation.
    */
-  private Instant since(BranchState branch, HistoryEntry entry) {
+  private Instant operationStart(BranchState branch, HistoryEntry entry) {
     boolean isFirst =
         branch.last.isBefore(run.startedAt()) && !entry.time().isBefore(run.startedAt());
     return isFirst ? run.startedAt() : branch.last;
   }
 
-  private void other(BranchState branch, HistoryEntry entry) {
+  private void addOtherEntry(BranchState branch, HistoryEntry entry) {
     switch (entry.kind()) {
       case "signal", "update", "no-signal" ->
-          add(bar(Kind.SIGNAL, entry, since(branch, entry), State.DONE));
-      case "compute" -> add(bar(Kind.OTHER, entry, since(branch, entry), state(entry)));
+          add(bar(Kind.SIGNAL, entry, operationStart(branch, entry), State.DONE));
+      case "compute" -> add(bar(Kind.OTHER, entry, operationStart(branch, entry), state(entry)));
       case "child-start" -> children.put(entry.name(), entry);
       case "child-end" -> child(entry);
       case "fork-all", "fork-any", "fork-race" -> fork(branch, entry);
@@ -185,8 +193,8 @@ public final class Timeline {
   }
 
   /**
-   * Attempts of one effect follow one another, with pauses between them; only the last one may have
-   * succeeded.
+   * Records an attempt of a side effect. Attempts of one effect follow one another, with pauses
+   * between them; only the last one may have succeeded.
    */
   private void effect(BranchState branch, HistoryEntry entry) {
     if (!branch.attempts.isEmpty() && !branch.attempts.getLast().name().equals(entry.name())) {
@@ -194,7 +202,7 @@ public final class Timeline {
     }
     branch.pauses.clear();
     branch.timer = null;
-    branch.attempts.add(bar(Kind.EFFECT, entry, since(branch, entry), state(entry)));
+    branch.attempts.add(bar(Kind.EFFECT, entry, operationStart(branch, entry), state(entry)));
     if (state(entry) == State.DONE) {
       endEffect(branch);
     }
@@ -245,7 +253,12 @@ public final class Timeline {
   private void timer(BranchState branch, HistoryEntry fired) {
     HistoryEntry set = branch.timer;
     branch.timer = null;
-    Bar bar = bar(Kind.TIMER, fired, set == null ? since(branch, fired) : set.time(), State.DONE);
+    Bar bar =
+        bar(
+            Kind.TIMER,
+            fired,
+            set == null ? operationStart(branch, fired) : set.time(),
+            State.DONE);
     if (branch.attempts.isEmpty()) {
       add(bar);
     } else {
@@ -272,7 +285,10 @@ public final class Timeline {
             null));
   }
 
-  /** The branches' own entries come later in the journal, and begin here. */
+  /**
+   * Registers the branches of a fork, which start at its time. Their entries come later in the
+   * journal.
+   */
   private void fork(BranchState parent, HistoryEntry fork) {
     parent.forks.clear();
     int count;
@@ -284,13 +300,13 @@ public final class Timeline {
     for (int child = 0; child < count; child++) {
       String label = fork.branch() + fork.position() + "." + child + ".";
       branches.put(label, new BranchState(fork.time()));
-      forked.put(label, fork.time());
+      branchStartTimes.put(label, fork.time());
       parent.forks.add(label);
     }
   }
 
   private void endBranch(HistoryEntry ended) {
-    Instant from = forked.remove(ended.branch());
+    Instant from = branchStartTimes.remove(ended.branch());
     branches.remove(ended.branch());
     add(bar(Kind.BRANCH, ended, from == null ? run.startedAt() : from, state(ended)));
   }
@@ -322,8 +338,8 @@ public final class Timeline {
   }
 
   private void add(Bar bar) {
-    if (!find.isEmpty()
-        && !(bar.kind().word() + " " + bar.name()).toLowerCase(Locale.ROOT).contains(find)) {
+    if (!nameFilter.isEmpty()
+        && !(bar.kind().word() + " " + bar.name()).toLowerCase(Locale.ROOT).contains(nameFilter)) {
       return;
     }
     total++;
@@ -342,18 +358,19 @@ public final class Timeline {
    * run has ended.
    */
   public TimelineView view() {
-    boolean over = run.endedAt() != null;
+    boolean runEnded = run.endedAt() != null;
     branches.forEach(
         (label, branch) -> {
           endEffect(branch);
           HistoryEntry timer = branch.timer;
           if (timer != null) {
-            unended(Kind.TIMER, timer, label, timer.time(), over, null);
+            addUnfinishedBar(Kind.TIMER, timer, label, timer.time(), runEnded, null);
           }
         });
     children.forEach(
-        (id, started) -> unended(Kind.CHILD, started, started.branch(), started.time(), over, id));
-    forked.forEach(
+        (id, started) ->
+            addUnfinishedBar(Kind.CHILD, started, started.branch(), started.time(), runEnded, id));
+    branchStartTimes.forEach(
         (label, from) ->
             add(
                 new Bar(
@@ -362,8 +379,8 @@ public final class Timeline {
                     label,
                     null,
                     from,
-                    over ? to : null,
-                    over ? State.DONE : State.OPEN,
+                    runEnded ? to : null,
+                    runEnded ? State.DONE : State.OPEN,
                     null,
                     null,
                     null,
@@ -372,15 +389,15 @@ public final class Timeline {
     List<Bar> shown = new ArrayList<>(bars);
     shown.sort(Comparator.comparing(Bar::from).thenComparing(Bar::branch));
     return new TimelineView(
-        begun, to, shown, total, epochStarts.values().stream().skip(1).toList());
+        startTime, to, shown, total, epochStarts.values().stream().skip(1).toList());
   }
 
-  private void unended(
+  private void addUnfinishedBar(
       Kind kind,
       HistoryEntry entry,
       String branch,
       Instant from,
-      boolean over,
+      boolean runEnded,
       @Nullable String child) {
     add(
         new Bar(
@@ -389,8 +406,8 @@ public final class Timeline {
             branch,
             null,
             from,
-            over ? to : null,
-            over ? State.DONE : State.OPEN,
+            runEnded ? to : null,
+            runEnded ? State.DONE : State.OPEN,
             null,
             child,
             detail(entry),

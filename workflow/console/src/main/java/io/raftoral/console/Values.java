@@ -14,10 +14,10 @@ import tools.jackson.databind.util.RawValue;
  * @param chars the maximum length of each string
  */
 public record Values(boolean asText, int chars) {
-  private static final int MOST = 2_000_000;
+  private static final int MAX_CHARS = 2_000_000;
 
   /** Renders values as JSON. */
-  public static final Values AS_JSON = new Values(false, MOST);
+  public static final Values AS_JSON = new Values(false, MAX_CHARS);
 
   /** For values that a program processes, and which are therefore never truncated. */
   static Values whole(Call call) {
@@ -26,7 +26,7 @@ public record Values(boolean asText, int chars) {
 
   /** Reads the settings from a request. */
   public static Values of(Call call) {
-    return new Values(call.hasTextValues(), call.number("valueChars", 0, MOST, MOST));
+    return new Values(call.hasTextValues(), call.number("valueChars", 0, MAX_CHARS, MAX_CHARS));
   }
 
   /**

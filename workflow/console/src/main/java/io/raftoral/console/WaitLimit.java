@@ -6,7 +6,7 @@ import java.util.concurrent.Semaphore;
 
 /**
  * Limits requests that wait for a workflow. Each holds a connection, and together they must leave
- * some for heartbeats, task results and signals.
+ * enough connections for heartbeats, task results and signals.
  */
 final class WaitLimit {
   static final int MAX_RESULTS = 2_048;

@@ -32,14 +32,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests batches whose console stops before they finish. */
+/**
+ * Tests resuming a {@link Batch} of terminations after its console has stopped or responses were
+ * lost.
+ */
 class BatchesTest {
   private static final int RUNS = 100;
 
   @TempDir private Path directory;
 
   /** The request ID of each termination, by workflow ID. */
-  private final Map<String, String> ended = new ConcurrentHashMap<>();
+  private final Map<String, String> terminations = new ConcurrentHashMap<>();
 
   /** Injects a fault before a workflow is terminated. */
   @FunctionalInterface
@@ -47,7 +50,7 @@ class BatchesTest {
     void before(String workflow);
   }
 
-  private RaftoralClient cluster(Fault fault) {
+  private RaftoralClient fakeClient(Fault fault) {
     return (RaftoralClient)
         Proxy.newProxyInstance(
             RaftoralClient.class.getClassLoader(),
@@ -62,10 +65,10 @@ class BatchesTest {
               try {
                 fault.before(workflow);
               } catch (RequestOutcomeUnknownException lost) {
-                ended.put(workflow, (String) arguments[2]);
+                terminations.put(workflow, (String) arguments[2]);
                 throw lost;
               }
-              String before = ended.putIfAbsent(workflow, (String) arguments[2]);
+              String before = terminations.putIfAbsent(workflow, (String) arguments[2]);
               assertThat(before)
                   .as("the key of the first try for %s", workflow)
                   .isIn(null, arguments[2]);
@@ -92,7 +95,7 @@ class BatchesTest {
         "raftoral …");
   }
 
-  private static BatchView over(Batches batches) {
+  private static BatchView awaitEnd(Batches batches) {
     await().until(() -> batches.find("1").isOver());
     return batches.find("1").view();
   }
@@ -107,7 +110,7 @@ class BatchesTest {
     AtomicInteger calls = new AtomicInteger();
     Batches first =
         new Batches(
-            cluster(
+            fakeClient(
                 workflow -> {
                   if (calls.incrementAndGet() > 30) {
                     throw new NodeStoppedException("node n1 was closed");
@@ -116,7 +119,7 @@ class BatchesTest {
             directory,
             envelopes);
     var _ = first.begin("key", BatchesTest::head);
-    BatchView stopped = over(first);
+    BatchView stopped = awaitEnd(first);
     assertThat(stopped.state()).isEqualTo(State.STOPPED);
     assertThat(stopped.done()).isEqualTo(30);
     try (Stream<Path> files = Files.list(directory)) {
@@ -127,27 +130,27 @@ class BatchesTest {
           file, encrypted ? "encrypted(k1:AAA" : "{\"at\": 99, \"outc", StandardOpenOption.APPEND);
     }
 
-    Batches next = new Batches(cluster(workflow -> {}), directory, envelopes);
+    Batches next = new Batches(fakeClient(workflow -> {}), directory, envelopes);
     assertThat(next.latest())
         .singleElement()
         .satisfies(
-            kept -> {
-              assertThat(kept.state()).isEqualTo(State.STOPPED);
-              assertThat(kept.done()).isEqualTo(30);
-              assertThat(kept.left()).isEqualTo(RUNS - 30);
-              assertThat(kept.by()).isEqualTo("mia");
+            restored -> {
+              assertThat(restored.state()).isEqualTo(State.STOPPED);
+              assertThat(restored.done()).isEqualTo(30);
+              assertThat(restored.left()).isEqualTo(RUNS - 30);
+              assertThat(restored.by()).isEqualTo("mia");
             });
     assertThat(next.begin("key", BatchesTest::head).view().state())
-        .as("the request is known")
+        .as("a repeated idempotency key returns the existing batch")
         .isEqualTo(State.STOPPED);
     next.resume(next.find("1"));
-    assertThat(over(next).state()).isEqualTo(State.FINISHED);
-    assertThat(over(next).done()).isEqualTo(RUNS);
-    assertThat(ended)
-        .as("with keys as release 0.2.0 gives them")
+    assertThat(awaitEnd(next).state()).isEqualTo(State.FINISHED);
+    assertThat(awaitEnd(next).done()).isEqualTo(RUNS);
+    assertThat(terminations)
+        .as("request IDs, in the format of release 0.2.0")
         .hasSize(RUNS)
         .containsEntry("run-99", "1-99");
-    assertThat(new Batches(cluster(workflow -> {}), directory, envelopes).latest())
+    assertThat(new Batches(fakeClient(workflow -> {}), directory, envelopes).latest())
         .extracting(BatchView::done)
         .containsExactly(RUNS);
   }
@@ -156,26 +159,26 @@ class BatchesTest {
   void stagesStaySequentialWhenAnotherConsoleTakesOver() {
     Batches first =
         new Batches(
-            cluster(
+            fakeClient(
                 _ -> {
                   throw new NodeStoppedException("node n1 was closed");
                 }),
             directory,
             Envelopes.NONE);
     var _ = first.begin("key", () -> head(List.of(1, 40)));
-    assertThat(over(first).state()).isEqualTo(State.STOPPED);
+    assertThat(awaitEnd(first).state()).isEqualTo(State.STOPPED);
 
     Map<String, Integer> endedBefore = new ConcurrentHashMap<>();
     Fault slowAtTheEndOfAStage =
         workflow -> {
           if (workflow.equals("run-0") || workflow.equals("run-39")) {
-            await().until(() -> ended.size() >= (workflow.equals("run-0") ? 0 : 39));
+            await().until(() -> terminations.size() >= (workflow.equals("run-0") ? 0 : 39));
           }
-          endedBefore.put(workflow, ended.size());
+          endedBefore.put(workflow, terminations.size());
         };
-    Batches next = new Batches(cluster(slowAtTheEndOfAStage), directory, Envelopes.NONE);
+    Batches next = new Batches(fakeClient(slowAtTheEndOfAStage), directory, Envelopes.NONE);
     next.resume(next.find("1"));
-    assertThat(over(next).done()).isEqualTo(RUNS);
+    assertThat(awaitEnd(next).done()).isEqualTo(RUNS);
     assertThat(endedBefore).containsEntry("run-0", 0).containsEntry("run-39", 39);
   }
 
@@ -184,7 +187,7 @@ class BatchesTest {
     Map<String, Integer> calls = new TreeMap<>();
     Batches batches =
         new Batches(
-            cluster(
+            fakeClient(
                 workflow -> {
                   synchronized (calls) {
                     if (calls.merge(workflow, 1, Integer::sum) == 1 && workflow.endsWith("7")) {
@@ -195,11 +198,11 @@ class BatchesTest {
             null,
             Envelopes.NONE);
     Batch batch = batches.begin("key", BatchesTest::head);
-    BatchView first = over(batches);
+    BatchView first = awaitEnd(batches);
     assertThat(List.of(first.state(), first.done(), first.unknown(), first.left()))
         .isEqualTo(List.of(State.FINISHED, 90, 10, 10));
     batches.resume(batch);
-    assertThat(over(batches).done()).isEqualTo(RUNS);
+    assertThat(awaitEnd(batches).done()).isEqualTo(RUNS);
     assertThat(batch.outcomes(Result.UNKNOWN, 0, RUNS).outcomes()).isEmpty();
     assertThat(calls).containsEntry("run-7", 2).containsEntry("run-8", 1);
   }

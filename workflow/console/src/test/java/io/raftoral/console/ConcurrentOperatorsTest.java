@@ -29,14 +29,14 @@ import tools.jackson.databind.JsonNode;
 /** Tests five operators who act on the same runs concurrently. */
 @Timeout(120)
 class ConcurrentOperatorsTest {
-  private static final List<String> PEOPLE = List.of("mia", "jonas", "li", "sam", "eva");
+  private static final List<String> OPERATORS = List.of("mia", "jonas", "li", "sam", "eva");
   private static final int ROUNDS = 5;
 
   /** How often each order was charged, and shipped. */
-  private static final Map<String, Integer> DONE = new ConcurrentHashMap<>();
+  private static final Map<String, Integer> EFFECT_COUNTS = new ConcurrentHashMap<>();
 
   /** The orders whose shipping currently fails. */
-  private static final Set<String> REFUSED = ConcurrentHashMap.newKeySet();
+  private static final Set<String> FAILING_ORDERS = ConcurrentHashMap.newKeySet();
 
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
@@ -53,7 +53,7 @@ class ConcurrentOperatorsTest {
                         "ship",
                         String.class,
                         _ -> {
-                          if (REFUSED.contains(name)) {
+                          if (FAILING_ORDERS.contains(name)) {
                             throw new IllegalStateException("no tariff");
                           }
                           return count("ship " + name);
@@ -65,7 +65,7 @@ class ConcurrentOperatorsTest {
   private static TestConsole console;
 
   private static String count(String what) {
-    DONE.merge(what, 1, Integer::sum);
+    EFFECT_COUNTS.merge(what, 1, Integer::sum);
     return what;
   }
 
@@ -73,7 +73,7 @@ class ConcurrentOperatorsTest {
   static void open(@TempDir Path directory) throws IOException {
     Path tokens = directory.resolve("tokens");
     Files.write(
-        tokens, PEOPLE.stream().map(each -> "operator " + each + " " + token(each)).toList());
+        tokens, OPERATORS.stream().map(each -> "operator " + each + " " + token(each)).toList());
     console =
         TestConsole.open(
             directory.resolve("n1"),
@@ -102,12 +102,12 @@ class ConcurrentOperatorsTest {
    * Runs an action as all operators at once, and returns those who succeeded. The others are
    * rejected because the run was superseded.
    */
-  private static List<String> together(Function<String, TestConsole.Reply> action)
+  private static List<String> runAsAllOperators(Function<String, TestConsole.Reply> action)
       throws Exception {
-    CyclicBarrier start = new CyclicBarrier(PEOPLE.size());
+    CyclicBarrier start = new CyclicBarrier(OPERATORS.size());
     List<Future<TestConsole.Reply>> replies = new ArrayList<>();
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      for (String person : PEOPLE) {
+      for (String person : OPERATORS) {
         replies.add(
             threads.submit(
                 () -> {
@@ -117,10 +117,10 @@ class ConcurrentOperatorsTest {
       }
     }
     List<String> done = new ArrayList<>();
-    for (int i = 0; i < PEOPLE.size(); i++) {
+    for (int i = 0; i < OPERATORS.size(); i++) {
       TestConsole.Reply reply = replies.get(i).get();
       if (reply.status() == 200) {
-        done.add(PEOPLE.get(i));
+        done.add(OPERATORS.get(i));
       } else {
         assertThat(reply.status()).as(reply.body()).isEqualTo(409);
         assertThat(reply.json().get("code").asString()).isEqualTo("RUN_ENDED");
@@ -142,40 +142,46 @@ class ConcurrentOperatorsTest {
     for (int round = 0; round < ROUNDS; round++) {
       String id = "order-" + round;
       String path = "/runs/" + id;
-      REFUSED.add(id);
+      FAILING_ORDERS.add(id);
       console.post(
           "/runs",
           "{\"type\": \"order\", \"id\": \"" + id + "\", \"input\": \"" + id + "\"}",
           as("mia"));
       await().until(() -> run(id).get("status").asString().equals("FAILED"));
-      REFUSED.remove(id);
-      String failed = "?run=" + run(id).get("run").asLong();
+      FAILING_ORDERS.remove(id);
+      String failedRunQuery = "?run=" + run(id).get("run").asLong();
 
-      List<String> restarted =
-          together(person -> console.post(path + "/restart" + failed, "{}", as(person)));
-      assertThat(restarted).hasSize(1);
-      await().until(() -> DONE.getOrDefault("ship " + id, 0) == 1);
-      assertThat(recordedActions(run(id))).containsExactly(restarted.getFirst() + " restart");
+      List<String> restartedBy =
+          runAsAllOperators(
+              person -> console.post(path + "/restart" + failedRunQuery, "{}", as(person)));
+      assertThat(restartedBy).hasSize(1);
+      await().until(() -> EFFECT_COUNTS.getOrDefault("ship " + id, 0) == 1);
+      assertThat(recordedActions(run(id))).containsExactly(restartedBy.getFirst() + " restart");
 
       // Requests from stale pages still refer to the failed run.
-      assertThat(together(person -> console.post(path + "/terminate" + failed, "{}", as(person))))
+      assertThat(
+              runAsAllOperators(
+                  person -> console.post(path + "/terminate" + failedRunQuery, "{}", as(person))))
           .isEmpty();
       assertThat(
-              together(
+              runAsAllOperators(
                   person ->
-                      console.post(path + "/signals/decision" + failed, "\"no\"", as(person))))
+                      console.post(
+                          path + "/signals/decision" + failedRunQuery, "\"no\"", as(person))))
           .isEmpty();
       assertThat(run(id).get("status").asString()).isEqualTo("RUNNING");
 
-      String seen = "?run=" + run(id).get("run").asLong();
-      List<String> ended =
-          together(
+      String currentRunQuery = "?run=" + run(id).get("run").asLong();
+      List<String> endedBy =
+          runAsAllOperators(
               person ->
                   person.equals("mia") || person.equals("jonas")
                       ? console.post(
-                          path + "/signals/decision" + seen, "\"by " + person + "\"", as(person))
+                          path + "/signals/decision" + currentRunQuery,
+                          "\"by " + person + "\"",
+                          as(person))
                       : console.post(
-                          path + "/terminate" + seen,
+                          path + "/terminate" + currentRunQuery,
                           "{\"reason\": \"by " + person + "\"}",
                           as(person)));
       JsonNode result = console.get(path + "/result", as("sam")).json();
@@ -183,14 +189,14 @@ class ConcurrentOperatorsTest {
           result.get("status").asString().equals("COMPLETED")
               ? result.get("result").asString()
               : result.at("/failure/message").asString();
-      assertThat(ended).contains(by.replace("by ", ""));
+      assertThat(endedBy).contains(by.replace("by ", ""));
       assertThat(
               recordedActions(run(id)).stream()
                   .map(each -> each.replaceAll(" .*", ""))
                   .collect(Collectors.toSet()))
-          .containsAll(ended)
-          .hasSize(ended.contains(restarted.getFirst()) ? ended.size() : ended.size() + 1);
-      assertThat(DONE).containsEntry("charge " + id, 1).containsEntry("ship " + id, 1);
+          .containsAll(endedBy)
+          .hasSize(endedBy.contains(restartedBy.getFirst()) ? endedBy.size() : endedBy.size() + 1);
+      assertThat(EFFECT_COUNTS).containsEntry("charge " + id, 1).containsEntry("ship " + id, 1);
       assertThat(console.get(path + "/earlier", as("eva")).json().get("runs")).hasSize(2);
     }
   }

@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
 /** Tests that an agent's journal is presented as a conversation. */
 @Timeout(60)
 class ConversationTest {
-  private static final CountDownLatch ANSWER = new CountDownLatch(1);
+  private static final CountDownLatch MODEL_MAY_RESPOND = new CountDownLatch(1);
 
   /** Looks up orders, and then waits for a model that is slow. */
   private static final WorkflowType<String, String> AGENT =
@@ -29,23 +29,23 @@ class ConversationTest {
           String.class,
           String.class,
           (context, question) -> {
-            Object asked =
+            Object prompt =
                 List.of(
                     Map.of("role", "system", "text", "be kind"),
                     Map.of("role", "user", "text", question));
-            ask(context, asked, 1, said("", "orders", "{\"customer\": \"ada\"}"));
+            callModel(context, prompt, 1, modelResponse("", "orders", "{\"customer\": \"ada\"}"));
             var _ = context.sideEffect("tool orders", String.class, effect -> "[\"o-1\"]").call();
-            ask(
+            callModel(
                 context,
                 List.of(Map.of("role", "tool", "tool", "orders", "id", "c1", "text", "[\"o-1\"]")),
                 0,
-                said("one order", "", ""));
+                modelResponse("one order", "", ""));
             context.sleep(Duration.ofMillis(1));
-            ask(context, List.of(Map.of("role", "user", "text", "sure?")), 0, Map.of());
+            callModel(context, List.of(Map.of("role", "user", "text", "sure?")), 0, Map.of());
             return "done";
           });
 
-  private static Map<String, Object> said(String text, String tool, String arguments) {
+  private static Map<String, Object> modelResponse(String text, String tool, String arguments) {
     return Map.of(
         "model",
         "m-1",
@@ -77,24 +77,27 @@ class ConversationTest {
                             arguments)))));
   }
 
-  private static void ask(
-      WorkflowContext context, Object news, int faults, Map<String, Object> answer) {
+  private static void callModel(
+      WorkflowContext context,
+      Object newMessages,
+      int failingAttempts,
+      Map<String, Object> answer) {
     var _ =
         context
             .sideEffect(
                 "model",
                 Object.class,
                 effect -> {
-                  if (effect.attempt() <= faults) {
+                  if (effect.attempt() <= failingAttempts) {
                     throw new IllegalStateException("busy");
                   }
                   if (answer.isEmpty()) {
                     effect.progress().report(Map.of("call", "c", "from", 7, "text", "I am"));
-                    ANSWER.await();
+                    MODEL_MAY_RESPOND.await();
                   }
                   return answer;
                 })
-            .withRecordedInput(news)
+            .withRecordedInput(newMessages)
             .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(1)))
             .call();
   }
@@ -108,8 +111,8 @@ class ConversationTest {
           .until(() -> console.get(path).json().at("/turns/2/state").asString("").equals("open"));
       await()
           .until(() -> console.get(path).json().at("/turns/2/said").asString("").equals("…I am"));
-      JsonNode talk = console.get(path).json();
-      JsonNode first = talk.at("/turns/0");
+      JsonNode conversation = console.get(path).json();
+      JsonNode first = conversation.at("/turns/0");
       assertThat(first.get("attempts").asInt()).isEqualTo(2);
       assertThat(first.get("error").isNull()).isTrue();
       assertThat(
@@ -119,11 +122,11 @@ class ConversationTest {
                   .map(each -> each.get("role").asString() + ": " + each.get("text").asString()))
           .containsExactly("system: be kind", "user: my orders?");
       assertThat(first.at("/tools/0/result").asString()).isEqualTo("[\"o-1\"]");
-      assertThat(talk.at("/turns/1/said").asString()).isEqualTo("one order");
-      assertThat(talk.at("/turns/1/told")).isEmpty();
-      assertThat(talk.get("total").asInt()).isEqualTo(3);
-      assertThat(talk.at("/tokens/input").asInt()).isEqualTo(20);
-      assertThat(talk.at("/cost/amount").asDouble()).isEqualTo(0.005);
+      assertThat(conversation.at("/turns/1/said").asString()).isEqualTo("one order");
+      assertThat(conversation.at("/turns/1/told")).isEmpty();
+      assertThat(conversation.get("total").asInt()).isEqualTo(3);
+      assertThat(conversation.at("/tokens/input").asInt()).isEqualTo(20);
+      assertThat(conversation.at("/cost/amount").asDouble()).isEqualTo(0.005);
 
       JsonNode older = console.get(path + "?limit=1&before=2&textChars=3").json();
       assertThat(older.get("turns")).hasSize(1);
@@ -132,7 +135,7 @@ class ConversationTest {
       assertThat(console.get(path + "?before=0").status()).isEqualTo(400);
       assertThat(console.get("/runs/nobody/conversation").status()).isEqualTo(404);
 
-      ANSWER.countDown();
+      MODEL_MAY_RESPOND.countDown();
       assertThat(console.client().handle("a/1", String.class).result()).isEqualTo("done");
       assertThat(console.get(path).json().at("/turns/2/state").asString()).isEqualTo("done");
     }

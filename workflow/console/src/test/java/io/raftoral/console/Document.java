@@ -101,10 +101,11 @@ final class Document {
     root.get("paths")
         .forEachEntry(
             (template, item) -> {
-              String[] wanted = template.split("/", -1);
-              boolean same = wanted.length == segments.length;
-              for (int i = 0; same && i < wanted.length; i++) {
-                same = wanted[i].startsWith("{") || wanted[i].equals(segments[i]);
+              String[] templateSegments = template.split("/", -1);
+              boolean same = templateSegments.length == segments.length;
+              for (int i = 0; same && i < templateSegments.length; i++) {
+                same =
+                    templateSegments[i].startsWith("{") || templateSegments[i].equals(segments[i]);
               }
               if (same) {
                 found[0] = item.get(method.toLowerCase(Locale.ROOT));
@@ -114,25 +115,28 @@ final class Document {
   }
 
   private Schema schema(JsonNode schema) {
-    ObjectNode whole = JsonMapper.shared().createObjectNode();
-    whole.set("components", root.get("components").deepCopy());
-    whole.get("components").get("schemas").forEach(each -> close(each, true));
-    JsonNode wanted = schema.deepCopy();
-    close(wanted, false);
-    whole.setAll((ObjectNode) wanted);
-    return schemas.getSchema(whole);
+    ObjectNode schemaDocument = JsonMapper.shared().createObjectNode();
+    schemaDocument.set("components", root.get("components").deepCopy());
+    schemaDocument
+        .get("components")
+        .get("schemas")
+        .forEach(each -> forbidUndeclaredProperties(each, true));
+    JsonNode strictSchema = schema.deepCopy();
+    forbidUndeclaredProperties(strictSchema, false);
+    schemaDocument.setAll((ObjectNode) strictSchema);
+    return schemas.getSchema(schemaDocument);
   }
 
   /** Makes a schema reject undeclared properties where it is used. */
-  private void close(JsonNode schema, boolean defined) {
-    schema.path("properties").forEach(each -> close(each, false));
-    schema.path("oneOf").forEach(each -> close(each, false));
-    schema.path("allOf").forEach(each -> close(each, true));
+  private void forbidUndeclaredProperties(JsonNode schema, boolean isDefinition) {
+    schema.path("properties").forEach(each -> forbidUndeclaredProperties(each, false));
+    schema.path("oneOf").forEach(each -> forbidUndeclaredProperties(each, false));
+    schema.path("allOf").forEach(each -> forbidUndeclaredProperties(each, true));
     if (schema.has("items")) {
-      close(schema.get("items"), false);
+      forbidUndeclaredProperties(schema.get("items"), false);
     }
     JsonNode target = resolved(schema);
-    if (!defined && (target.has("properties") || target.has("allOf"))) {
+    if (!isDefinition && (target.has("properties") || target.has("allOf"))) {
       ((ObjectNode) schema).put("unevaluatedProperties", false);
     }
   }

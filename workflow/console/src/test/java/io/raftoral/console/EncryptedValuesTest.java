@@ -50,7 +50,8 @@ class EncryptedValuesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void theConsoleDecryptsValuesOnlyIfAllowed(boolean may) throws IOException, InterruptedException {
+  void theConsoleDecryptsValuesOnlyIfAllowed(boolean mayDecrypt)
+      throws IOException, InterruptedException {
     ConsoleOptions options = ConsoleOptions.on("127.0.0.1:0");
     try (RaftoralNode node =
         Raftoral.node("n1")
@@ -59,7 +60,7 @@ class EncryptedValuesTest {
             .dataDir(directory)
             .register(GREETING)
             .valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[16])))
-            .console(may ? options.withValues() : options)
+            .console(mayDecrypt ? options.withValues() : options)
             .start()) {
       assertThat(node.client().start(GREETING, "g", "Ada").result()).isEqualTo("hello Ada");
       for (String path :
@@ -72,8 +73,8 @@ class EncryptedValuesTest {
           }) {
         assertThat(get(node, path))
             .as(path)
-            .contains(may ? "Ada" : "\"encrypted (key k1, ")
-            .doesNotContain(may ? "encrypted" : "Ada");
+            .contains(mayDecrypt ? "Ada" : "\"encrypted (key k1, ")
+            .doesNotContain(mayDecrypt ? "encrypted" : "Ada");
       }
     }
   }

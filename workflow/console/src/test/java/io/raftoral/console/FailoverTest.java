@@ -27,7 +27,7 @@ import tools.jackson.databind.JsonNode;
 /** Tests the console during a leader failover. */
 @Timeout(120)
 class FailoverTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private static final WorkflowType<String, String> GREETING =
       WorkflowType.of(
@@ -42,10 +42,10 @@ class FailoverTest {
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
     Map<String, String> peers = new TreeMap<>();
-    try (ServerSocket one = free();
-        ServerSocket two = free();
-        ServerSocket three = free()) {
-      for (ServerSocket socket : List.of(one, two, three)) {
+    try (ServerSocket socket1 = bindFreePort();
+        ServerSocket socket2 = bindFreePort();
+        ServerSocket socket3 = bindFreePort()) {
+      for (ServerSocket socket : List.of(socket1, socket2, socket3)) {
         peers.put("n" + (peers.size() + 1), "127.0.0.1:" + socket.getLocalPort());
       }
     }
@@ -63,7 +63,7 @@ class FailoverTest {
                     .start()));
   }
 
-  private static ServerSocket free() throws java.io.IOException {
+  private static ServerSocket bindFreePort() throws java.io.IOException {
     return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
   }
 
@@ -74,7 +74,7 @@ class FailoverTest {
 
   @Test
   void aStandaloneConsoleSurvivesALeaderFailure() {
-    String leader = leader();
+    String leader = awaitLeader();
     RaftoralNode other = node(leader.equals("n1") ? "n2" : "n1");
     List<String> addresses = nodes.values().stream().map(RaftoralNode::address).toList();
     try (RaftoralClient client = RaftoralClient.connect(ClientOptions.of(addresses));
@@ -93,9 +93,9 @@ class FailoverTest {
       assertThat(console.get("/runs/a/result").json().get("result").asString())
           .isEqualTo("hello Ada");
       assertThat(console.get("/runs/a/result?waitSeconds=0").status()).isEqualTo(200);
-      cluster(console, all -> reachable(all) == 2 && all.get("leader").isString());
+      awaitClusterStatus(console, all -> reachable(all) == 2 && all.get("leader").isString());
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> console.get("/runs?status=COMPLETED").json().get("runs").size() == 1);
     }
   }
@@ -105,9 +105,9 @@ class FailoverTest {
   }
 
   /** Waits until all three nodes agree on the leader, and returns it. */
-  private String leader() {
+  private String awaitLeader() {
     return await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () ->
                 node("n1").client().clusterStatus().nodes().stream()
@@ -120,8 +120,8 @@ class FailoverTest {
         .getLast();
   }
 
-  private static void cluster(TestConsole console, Predicate<JsonNode> as) {
-    await().atMost(PATIENCE).until(() -> console.get("/cluster").json(), as);
+  private static void awaitClusterStatus(TestConsole console, Predicate<JsonNode> condition) {
+    await().atMost(TIMEOUT).until(() -> console.get("/cluster").json(), condition);
   }
 
   private static long reachable(JsonNode cluster) {

@@ -160,7 +160,7 @@ class HttpApiTest {
     console.close();
   }
 
-  private static String started(String item) {
+  private static String startPurchase(String item) {
     String id = item + "-" + UUID.randomUUID();
     var reply =
         console.post(
@@ -174,8 +174,8 @@ class HttpApiTest {
     return id;
   }
 
-  private static String ended(String item) {
-    String id = started(item);
+  private static String completePurchase(String item) {
+    String id = startPurchase(item);
     console.post("/runs/" + id + "/signals/decision", "{\"approved\": true}");
     assertThat(console.get("/runs/" + id + "/result").json().get("status").asString())
         .isEqualTo("COMPLETED");
@@ -262,7 +262,7 @@ class HttpApiTest {
 
   @Test
   void aRunIsStartedSignalledAwaitedAndDescribed() {
-    String id = started("book");
+    String id = startPurchase("book");
     assertThat(
             console
                 .post("/runs/" + id + "/signals/decision", "{\"approved\": true}")
@@ -288,7 +288,7 @@ class HttpApiTest {
 
   @Test
   void aRepeatedRequestIsExecutedOnce() {
-    String id = started("book");
+    String id = startPurchase("book");
     for (int i = 0; i < 2; i++) {
       console.post("/runs/" + id + "/signals/note", "1", "Idempotency-Key", "key-1");
     }
@@ -305,7 +305,7 @@ class HttpApiTest {
 
   @Test
   void anIdempotencyKeyReusedForAnotherRequestIsRejected() {
-    String path = "/runs/" + started("book");
+    String path = "/runs/" + startPurchase("book");
     assertThat(
             console
                 .post(path + "/updates/discount", "10", "Idempotency-Key", "k")
@@ -337,23 +337,29 @@ class HttpApiTest {
     assertThat(console.get(path).json().get("status").asString()).isEqualTo("RUNNING");
     assertThat(
             console
-                .post("/runs/" + started("book") + "/terminate", null, "Idempotency-Key", "k")
+                .post("/runs/" + startPurchase("book") + "/terminate", null, "Idempotency-Key", "k")
                 .status())
-        .as("another run")
+        .as("the same key on another run")
         .isEqualTo(200);
-    String nobody = "\"filter\": {\"idPrefix\": \"nobody\"}}";
+    String noMatchFilter = "\"filter\": {\"idPrefix\": \"nobody\"}}";
     for (int i = 0; i < 2; i++) {
       assertThat(
               console
                   .post(
-                      "/batches", "{\"action\": \"CANCEL\", " + nobody, "Idempotency-Key", "batch")
+                      "/batches",
+                      "{\"action\": \"CANCEL\", " + noMatchFilter,
+                      "Idempotency-Key",
+                      "batch")
                   .status())
           .isEqualTo(202);
     }
     assertThat(
             console
                 .post(
-                    "/batches", "{\"action\": \"TERMINATE\", " + nobody, "Idempotency-Key", "batch")
+                    "/batches",
+                    "{\"action\": \"TERMINATE\", " + noMatchFilter,
+                    "Idempotency-Key",
+                    "batch")
                 .json()
                 .get("code")
                 .asString())
@@ -362,7 +368,7 @@ class HttpApiTest {
 
   @Test
   void messagesThatARunHasNotReceivedAreListed() {
-    String id = started("book");
+    String id = startPurchase("book");
     console.post("/runs/" + id + "/signals/note", "1");
     assertThat(
             console
@@ -376,7 +382,7 @@ class HttpApiTest {
 
   @Test
   void updatesAndQueriesAreAnswered() {
-    String id = started("book");
+    String id = startPurchase("book");
     assertThat(console.post("/runs/" + id + "/updates/discount", "10").json().get("answer").asInt())
         .isEqualTo(900);
     var refused = console.post("/runs/" + id + "/updates/discount", "60");
@@ -388,7 +394,7 @@ class HttpApiTest {
 
   @Test
   void theResultOfAnOpenRunReportsItAsRunning() {
-    String id = started("book");
+    String id = startPurchase("book");
     var reply = console.get("/runs/" + id + "/result?waitSeconds=0");
     assertThat(reply.status()).isEqualTo(202);
     assertThat(reply.json().get("status").asString()).isEqualTo("RUNNING");
@@ -410,7 +416,7 @@ class HttpApiTest {
 
   @Test
   void theJournalIsServedInPagesOrAsJsonLines() {
-    String id = ended("book");
+    String id = completePurchase("book");
     JsonNode page = console.get("/runs/" + id + "/journal").json();
     var lines = console.get("/runs/" + id + "/journal", "Accept", "application/x-ndjson");
     assertThat(lines.body().lines()).hasSize(page.get("entries").size());
@@ -418,7 +424,7 @@ class HttpApiTest {
 
   @Test
   void eachEffectAttemptHasItsOwnTimelineBar() {
-    String id = ended("flaky");
+    String id = completePurchase("flaky");
     List<String> bars =
         console
             .get("/runs/" + id + "/timeline")
@@ -443,7 +449,7 @@ class HttpApiTest {
 
   @Test
   void aVariableIsShownWithItsEarlierValues() {
-    String id = ended("book");
+    String id = completePurchase("book");
     JsonNode variable = console.get("/runs/" + id + "/variables/state?limit=1").json();
     assertThat(variable.get("value").asString()).isEqualTo("approved");
     assertThat(variable.get("changes")).hasSize(1);
@@ -457,25 +463,32 @@ class HttpApiTest {
       console.client().start(PURCHASE, prefix + "-" + i, new Order("book", i));
     }
     console.client().terminate(prefix + "-3", "test");
-    assertThat(found("idPrefix=" + prefix))
+    assertThat(findWorkflowIds("idPrefix=" + prefix))
         .extracting(id -> id.substring(prefix.length()))
         .containsExactly("-4", "-3", "-2", "-1", "-0");
-    assertThat(found("sort=id&limit=2&idPrefix=" + prefix))
+    assertThat(findWorkflowIds("sort=id&limit=2&idPrefix=" + prefix))
         .extracting(id -> id.substring(prefix.length()))
         .containsExactly("-0", "-1");
-    assertThat(found("status=TERMINATED&status=FAILED&idPrefix=" + prefix))
+    assertThat(findWorkflowIds("status=TERMINATED&status=FAILED&idPrefix=" + prefix))
         .containsExactly(prefix + "-3");
-    assertThat(found("sort=ended&idPrefix=" + prefix).getFirst()).isEqualTo(prefix + "-3");
-    assertThat(found("type=other&idPrefix=" + prefix)).isEmpty();
-    assertThat(found("startedBefore=2020-01-01T00:00:00Z")).isEmpty();
-    assertThat(found("endedBefore=2020-01-01T00:00:00Z")).isEmpty();
-    assertThat(found("parent=" + prefix + "-1")).isEmpty();
-    assertThat(found("stuckSeconds=3600&idPrefix=" + prefix)).isEmpty();
-    assertThat(found("diverged=true&idPrefix=" + prefix)).isEmpty();
-    await().until(() -> found("status=RUNNING&where=state=charged&idPrefix=" + prefix).size() == 4);
+    assertThat(findWorkflowIds("sort=ended&idPrefix=" + prefix).getFirst())
+        .isEqualTo(prefix + "-3");
+    assertThat(findWorkflowIds("type=other&idPrefix=" + prefix)).isEmpty();
+    assertThat(findWorkflowIds("startedBefore=2020-01-01T00:00:00Z")).isEmpty();
+    assertThat(findWorkflowIds("endedBefore=2020-01-01T00:00:00Z")).isEmpty();
+    assertThat(findWorkflowIds("parent=" + prefix + "-1")).isEmpty();
+    assertThat(findWorkflowIds("stuckSeconds=3600&idPrefix=" + prefix)).isEmpty();
+    assertThat(findWorkflowIds("diverged=true&idPrefix=" + prefix)).isEmpty();
+    await()
+        .until(
+            () ->
+                findWorkflowIds("status=RUNNING&where=state=charged&idPrefix=" + prefix).size()
+                    == 4);
     JsonNode page = console.get("/runs?limit=3&idPrefix=" + prefix).json();
     assertThat(page.get("total").asInt()).isEqualTo(5);
-    assertThat(found("pageToken=" + page.get("nextPageToken").asString() + "&idPrefix=" + prefix))
+    assertThat(
+            findWorkflowIds(
+                "pageToken=" + page.get("nextPageToken").asString() + "&idPrefix=" + prefix))
         .hasSize(2);
     assertThat(
             console
@@ -507,14 +520,14 @@ class HttpApiTest {
     console.client().start(LETTER, "letter-2", "x");
     await().until(() -> console.client().describe("letter-2").summary().checkpoints() == 2);
 
-    assertThat(found("unchanged=by-mail")).containsExactly("letter-1");
-    assertThat(found("changed=by-mail")).containsExactly("letter-2");
+    assertThat(findWorkflowIds("unchanged=by-mail")).containsExactly("letter-1");
+    assertThat(findWorkflowIds("changed=by-mail")).containsExactly("letter-2");
     JsonNode refused = console.get("/runs?unchanged=by-male").json();
     assertThat(refused.get("status").asInt()).isEqualTo(400);
     assertThat(refused.get("detail").asString()).contains("changed(\"by-male\")");
     console.client().handle("letter-1").signal("answer", "a-1", "y");
     assertThat(console.client().handle("letter-1").result()).isEqualTo("\"y\"");
-    assertThat(found("unchanged=by-mail")).isEmpty();
+    assertThat(findWorkflowIds("unchanged=by-mail")).isEmpty();
   }
 
   @Test
@@ -525,11 +538,12 @@ class HttpApiTest {
     client.start(TICKET, "c-2", new Ticket("Ada", 20_000));
     client.start(TICKET, "c-3", new Ticket("Ada", 300)).signal("agreed", 15_000);
 
-    await().until(() -> found("where=cents%3E=10000").equals(List.of("c-3", "c-2")));
-    assertThat(found("text=ZO%C3%A9")).containsExactly("c-1");
-    assertThat(found("text=north&where=cents=500.0")).containsExactly("c-1");
-    assertThat(found("where=customer=Ada&where=cents%3C20000&sort=id")).containsExactly("c-3");
-    assertThat(found("where=customer!=Ada")).containsExactly("c-1");
+    await().until(() -> findWorkflowIds("where=cents%3E=10000").equals(List.of("c-3", "c-2")));
+    assertThat(findWorkflowIds("text=ZO%C3%A9")).containsExactly("c-1");
+    assertThat(findWorkflowIds("text=north&where=cents=500.0")).containsExactly("c-1");
+    assertThat(findWorkflowIds("where=customer=Ada&where=cents%3C20000&sort=id"))
+        .containsExactly("c-3");
+    assertThat(findWorkflowIds("where=customer!=Ada")).containsExactly("c-1");
     JsonNode page = console.get("/runs?where=customer=Ada&limit=1").json();
     assertThat(page.get("total").asInt()).isEqualTo(2);
     assertThat(page.at("/runs/0/values")).hasToString("{\"customer\":\"Ada\",\"cents\":15000}");
@@ -564,12 +578,12 @@ class HttpApiTest {
     console.client().start(PAUSE, "sooner", 20);
     console.client().start(PAUSE, "tomorrow", 24 * 60);
     String inAnHour = "dueBefore=" + Instant.now().plus(Duration.ofHours(1));
-    await().until(() -> found(inAnHour).equals(List.of("sooner", "later")));
+    await().until(() -> findWorkflowIds(inAnHour).equals(List.of("sooner", "later")));
     assertThat(console.get("/runs?" + inAnHour).json().at("/runs/0/activity/kind").asString())
         .isEqualTo("timer");
   }
 
-  private static List<String> found(String query) {
+  private static List<String> findWorkflowIds(String query) {
     return console
         .get("/runs?" + query)
         .json()
@@ -583,7 +597,7 @@ class HttpApiTest {
   void parentsAndChildrenNameEachOther() {
     String id = "family-" + UUID.randomUUID();
     console.client().start(FAMILY, id, new Order("book", 5));
-    await().until(() -> found("parent=" + id).equals(List.of(id + "-child")));
+    await().until(() -> findWorkflowIds("parent=" + id).equals(List.of(id + "-child")));
     assertThat(console.get("/runs/" + id + "-child").json().get("parent").asString()).isEqualTo(id);
     assertThat(console.get("/runs/" + id + "/timeline").json().at("/bars/0/child").asString())
         .isEqualTo(id + "-child");
@@ -592,9 +606,9 @@ class HttpApiTest {
 
   @Test
   void aStuckRunIsListedWithItsActivity() {
-    String id = started("hanging");
-    started("book");
-    await().until(() -> found("stuckSeconds=1&type=purchase").equals(List.of(id)));
+    String id = startPurchase("hanging");
+    startPurchase("book");
+    await().until(() -> findWorkflowIds("stuckSeconds=1&type=purchase").equals(List.of(id)));
     JsonNode doing = console.get("/runs/" + id).json().at("/doing/0");
     assertThat(doing.get("kind").asString() + " " + doing.get("name").asString())
         .isEqualTo("effect charge");
@@ -622,7 +636,7 @@ class HttpApiTest {
 
   @Test
   void aPlainWorkflowTypeListsTheSignalsAndUpdatesThatItsRunsAwaited() {
-    ended("book");
+    completePurchase("book");
     JsonNode type = typeNamed("purchase");
     assertThat(type.at("/updates/0/name").asString()).isEqualTo("discount");
     assertThat(type.at("/updates/0/value/type").asString()).isEqualTo("integer");
@@ -632,7 +646,7 @@ class HttpApiTest {
 
   @Test
   void runsAreCountedByTypeAndStatusAndPerSecond() {
-    ended("book");
+    completePurchase("book");
     JsonNode statistics = console.get("/statistics").json();
     assertThat(statistics.at("/index/ready").asBoolean()).isTrue();
     assertThat(statistics.get("total").asInt()).isPositive();
@@ -688,7 +702,8 @@ class HttpApiTest {
                 .body()
                 .lines())
         .hasSize(30);
-    assertThat(found("status=RUNNING&idPrefix=" + prefix)).containsExactly(prefix + "-late");
+    assertThat(findWorkflowIds("status=RUNNING&idPrefix=" + prefix))
+        .containsExactly(prefix + "-late");
     assertThat(console.get("/batches").json().get("batches")).isNotEmpty();
     assertThat(console.send("DELETE", "/batches/" + id, null).json().get("state").asString())
         .isEqualTo("FINISHED");
@@ -699,14 +714,14 @@ class HttpApiTest {
 
   @Test
   void theEventStreamDeliversChanges() throws Exception {
-    String id = started("book");
+    String id = startPurchase("book");
     try (var events =
         console.lines("/events?topic=cluster&topic=statistics&topic=activity&run=" + id)) {
-      Set<String> wanted = new TreeSet<>(Set.of("cluster", "statistics", "activity", "run"));
+      Set<String> missingTopics = new TreeSet<>(Set.of("cluster", "statistics", "activity", "run"));
       var lines = events.iterator();
-      while (!wanted.isEmpty()) {
+      while (!missingTopics.isEmpty()) {
         String line = lines.next();
-        wanted.removeIf(topic -> line.equals("event: " + topic));
+        missingTopics.removeIf(topic -> line.equals("event: " + topic));
       }
       console.client().terminate(id, "test");
       while (!lines.next().contains("\"status\":\"TERMINATED\"")) {
@@ -718,7 +733,7 @@ class HttpApiTest {
 
   @Test
   void aRestartCanBePreviewed() {
-    String id = ended("book");
+    String id = completePurchase("book");
     JsonNode restart =
         console
             .post("/runs/" + id + "/restart?dryRun=true", "{\"position\": 1}")
@@ -733,10 +748,10 @@ class HttpApiTest {
             .json();
     assertThat(dropping.at("/restart/signals").asInt(-1)).isZero();
     assertThat(dropping.get("command").asString()).contains("--drop-signals");
-    JsonNode usual =
+    JsonNode defaultRestart =
         console.post("/runs/" + id + "/restart?dryRun=true", null).json().get("restart");
-    assertThat(usual.get("position").asLong())
-        .as("nothing has failed")
+    assertThat(defaultRestart.get("position").asLong())
+        .as("the default restart position of a run without failures")
         .isEqualTo(console.get("/runs/" + id).json().get("checkpoints").asLong() - 1);
     assertThat(console.get("/runs/" + id).json().get("status").asString()).isEqualTo("COMPLETED");
     console.post("/runs/" + id + "/restart", "{\"position\": 0}");
@@ -760,11 +775,11 @@ class HttpApiTest {
 
   @Test
   void runsAreCancelledAndTerminated() {
-    String cancelled = started("book");
+    String cancelled = startPurchase("book");
     console.post("/runs/" + cancelled + "/cancel", "{\"reason\": \"it's late\"}");
     assertThat(console.get("/runs/" + cancelled + "/result").json().get("status").asString())
         .isEqualTo("CANCELLED");
-    String terminated = started("book");
+    String terminated = startPurchase("book");
     assertThat(
             console.post("/runs/" + terminated + "/terminate", null).json().get("done").asBoolean())
         .isTrue();
@@ -787,7 +802,7 @@ class HttpApiTest {
     assertThat(console.post("/runs?dryRun=true", body).json().get("command").asString())
         .contains("--delay=86400000ms");
     assertThat(console.post("/runs", body).status()).isEqualTo(200);
-    assertThat(console.post("/runs", body).status()).as("once more").isEqualTo(200);
+    assertThat(console.post("/runs", body).status()).as("a repeated start").isEqualTo(200);
     console.post("/runs/" + id + "/cancel", null);
     assertThat(console.get("/runs/" + id + "/result").json().get("status").asString())
         .isEqualTo("CANCELLED");
@@ -841,13 +856,13 @@ class HttpApiTest {
     console.post("/schedules/" + id + "/resume", null);
     console.post("/schedules/" + id + "/trigger", null);
     Instant day = Instant.parse("2026-07-01T00:00:00Z");
-    JsonNode filled =
+    JsonNode backfill =
         console
             .post(
                 "/schedules/" + id + "/backfill?dryRun=true",
                 "{\"from\": \"" + day + "\", \"before\": \"" + day.plus(Duration.ofDays(2)) + "\"}")
             .json();
-    assertThat(filled.get("times").valueStream().map(JsonNode::asString))
+    assertThat(backfill.get("times").valueStream().map(JsonNode::asString))
         .containsExactly("2026-07-01T04:00:00Z", "2026-07-02T04:00:00Z");
     assertThat(console.get("/schedules").json().get("schedules")).isNotEmpty();
     assertThat(console.send("DELETE", "/schedules/" + id, null).status()).isEqualTo(200);
@@ -925,7 +940,7 @@ class HttpApiTest {
 
   @Test
   void anActiveReplicaCanBeRetriedButNotSkipped() {
-    String id = started("book");
+    String id = startPurchase("book");
     assertThat(
             console
                 .post("/runs/" + id + "/replicas/retry", "{\"node\": \"n1\"}")
@@ -945,7 +960,7 @@ class HttpApiTest {
 
   @Test
   void aRepeatedRestartCreatesOneRun() {
-    String id = ended("book");
+    String id = completePurchase("book");
     for (int i = 0; i < 2; i++) {
       console.post("/runs/" + id + "/restart", "{\"position\": 0}", "Idempotency-Key", "again");
     }
@@ -954,7 +969,7 @@ class HttpApiTest {
 
   @Test
   void aRepeatedTerminationLeavesTheNextRunAlone() {
-    String id = started("book");
+    String id = startPurchase("book");
     String path = "/runs/" + id;
     console.post(path + "/terminate", null, "Idempotency-Key", "once");
     console.post(path + "/restart", "{\"position\": 0}");
@@ -968,7 +983,7 @@ class HttpApiTest {
 
   @Test
   void anActionOnOneRunDoesNotAffectItsSuccessor() {
-    String path = "/runs/" + ended("book");
+    String path = "/runs/" + completePurchase("book");
     String seen = "?run=" + console.get(path).json().get("run").asLong();
     var restarted = console.post(path + "/restart" + seen, "{\"position\": 0}");
     assertThat(restarted.json().get("command").asString())
@@ -1002,7 +1017,7 @@ class HttpApiTest {
   @Test
   void aRestartedRunNoLongerCountsAsFailedAndIsNotRestartedAgain() {
     BROKEN.set(true);
-    List<String> ids = IntStream.range(0, 3).mapToObj(_ -> started("fragile")).toList();
+    List<String> ids = IntStream.range(0, 3).mapToObj(_ -> startPurchase("fragile")).toList();
     ids.forEach(
         id ->
             assertThat(console.get("/runs/" + id + "/result").json().get("status").asString())
@@ -1014,16 +1029,18 @@ class HttpApiTest {
       console.post("/runs/" + id + "/restart", "{\"position\": 0}");
     }
 
-    assertThat(found("status=FAILED&idPrefix=fragile")).hasSize(3);
-    assertThat(found("text=RAGILE-&newest=true")).hasSize(3);
-    assertThat(found("text=ragile&failure=BROKEN&newest=true")).containsExactly(ids.get(2));
+    assertThat(findWorkflowIds("status=FAILED&idPrefix=fragile")).hasSize(3);
+    assertThat(findWorkflowIds("text=RAGILE-&newest=true")).hasSize(3);
+    assertThat(findWorkflowIds("text=ragile&failure=BROKEN&newest=true"))
+        .containsExactly(ids.get(2));
     JsonNode page = console.get("/runs?text=ragile&newest=false").json();
     assertThat(page.at("/failures/0").toString())
         .isEqualTo("{\"failure\":\"IllegalStateException: broken\",\"runs\":3}");
     assertThat(
             console.get("/runs?text=ragile&failure=broken").json().at("/runs/0/error").asString())
         .isEqualTo("java.lang.IllegalStateException: broken");
-    assertThat(found("status=FAILED&idPrefix=fragile&newest=true")).containsExactly(ids.get(2));
+    assertThat(findWorkflowIds("status=FAILED&idPrefix=fragile&newest=true"))
+        .containsExactly(ids.get(2));
     assertThat(
             console
                 .get("/statistics")
@@ -1033,8 +1050,9 @@ class HttpApiTest {
                 .mapToLong(count -> count.get("runs").asLong())
                 .sum())
         .isEqualTo(console.get("/runs?newest=true").json().get("total").asLong());
-    String anew = "{\"action\": \"RESTART\", \"position\": 0, ";
-    String filter = anew + "\"filter\": {\"status\": [\"FAILED\"], \"idPrefix\": \"fragile\"}}";
+    String restartPrefix = "{\"action\": \"RESTART\", \"position\": 0, ";
+    String filter =
+        restartPrefix + "\"filter\": {\"status\": [\"FAILED\"], \"idPrefix\": \"fragile\"}}";
     JsonNode plan = console.post("/batches?dryRun=true", filter).json();
     assertThat(plan.get("total").asInt()).isEqualTo(1);
     assertThat(plan.get("leftOut").asInt()).isEqualTo(2);
@@ -1043,13 +1061,13 @@ class HttpApiTest {
 
     // An operator selected all three runs before two of them were restarted.
     String chosen = ids.stream().map(id -> '"' + id + '"').toList() + ", \"runs\": " + seen + "}";
-    JsonNode batch = batch(anew + "\"ids\": " + chosen);
+    JsonNode batch = batch(restartPrefix + "\"ids\": " + chosen);
     assertThat(List.of(batch.get("done").asInt(), batch.get("refused").asInt()))
         .containsExactly(1, 2);
     for (String id : ids) {
       assertThat(console.get("/runs/" + id + "/earlier").json().get("runs")).hasSize(2);
     }
-    assertThat(console.post("/batches", anew + "\"ids\": [\"x\"], \"runs\": []}").status())
+    assertThat(console.post("/batches", restartPrefix + "\"ids\": [\"x\"], \"runs\": []}").status())
         .isEqualTo(400);
   }
 
@@ -1058,19 +1076,19 @@ class HttpApiTest {
    */
   @Test
   void aBatchSubmittedToTwoConsolesRunsOnce() {
-    String gone = started("twice");
-    List<String> ids = List.of(started("twice"), started("twice"));
+    String terminatedId = startPurchase("twice");
+    List<String> ids = List.of(startPurchase("twice"), startPurchase("twice"));
     String body =
         "{\"action\": \"SIGNAL\", \"signal\": \"note\", \"filter\": {\"status\": [\"RUNNING\"], \"idPrefix\": \"twice\"}}";
     TestConsole other = TestConsole.beside(console.node, console.client());
     try (var _ = other.console) {
       for (TestConsole each : List.of(console, other)) {
-        JsonNode begun = each.post("/batches", body, "Idempotency-Key", "twice").json();
-        String batch = "/batches/" + begun.get("batch").asString();
+        JsonNode newBatch = each.post("/batches", body, "Idempotency-Key", "twice").json();
+        String batch = "/batches/" + newBatch.get("batch").asString();
         await().until(() -> each.get(batch).json().get("state").asString().equals("FINISHED"));
-        assertThat(each.get(batch).json().get("done")).isEqualTo(begun.get("total"));
+        assertThat(each.get(batch).json().get("done")).isEqualTo(newBatch.get("total"));
         // The other console finds one run less.
-        console.post("/runs/" + gone + "/terminate", null);
+        console.post("/runs/" + terminatedId + "/terminate", null);
       }
     }
     for (String id : ids) {
@@ -1080,7 +1098,7 @@ class HttpApiTest {
 
   @Test
   void stepsKeptByARestartAreUnchanged() {
-    String path = "/runs/" + ended("book");
+    String path = "/runs/" + completePurchase("book");
     JsonNode before = console.get(path + "/journal").json().at("/entries/0");
     JsonNode charged = console.get(path + "/timeline").json().at("/bars/0");
     assertThat(charged.get("name").asString()).isEqualTo("charge");
@@ -1103,7 +1121,7 @@ class HttpApiTest {
 
   @Test
   void aJournalIsReadInPagesOfAnySize() {
-    String path = "/runs/" + ended("book") + "/journal";
+    String path = "/runs/" + completePurchase("book") + "/journal";
     List<String> whole =
         console.get(path).json().get("entries").valueStream().map(JsonNode::toString).toList();
     for (int limit : List.of(1, 2, whole.size() - 1, whole.size(), 1000)) {
@@ -1126,7 +1144,7 @@ class HttpApiTest {
 
   @Test
   void runsAreGroupedByTheReleaseThatFinishedThem() {
-    String id = ended("book");
+    String id = completePurchase("book");
     JsonNode groups = console.get("/runs?type=purchase&groupBy=release").json().get("groups");
     String release =
         groups
@@ -1145,7 +1163,7 @@ class HttpApiTest {
 
   @Test
   void aRunRecordsOperatorActionsAndTheirAuthors() {
-    String path = "/runs/" + started("book");
+    String path = "/runs/" + startPurchase("book");
     console.post(path + "/signals/note", "1");
     console.post(path + "/updates/discount", "10");
     console.post(path + "/terminate", "{\"reason\": \"double order\"}");
@@ -1172,7 +1190,7 @@ class HttpApiTest {
 
   @Test
   void invalidInputIsRejectedWithAnActionableMessage() {
-    String id = started("book");
+    String id = startPurchase("book");
     assertThat(console.get("/runs/nobody").status()).isEqualTo(404);
     assertThat(console.get("/runs/nobody").json().get("code").asString())
         .isEqualTo("UNKNOWN_WORKFLOW");

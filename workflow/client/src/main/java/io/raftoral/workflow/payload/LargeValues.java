@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Writes and reads the objects of a payload store. Every upload gets a new name, {@code
  * FOLDER/TIME-RANDOM}, so an object that nothing refers to is never needed again. Thread-safe.
  *
- * @param folder where uploads go
+ * @param folder supplies the folder for new uploads
  */
 public record LargeValues(
     PayloadStore store, Supplier<String> folder, LongSupplier nowMs, LongSupplier random) {
@@ -40,7 +40,7 @@ public record LargeValues(
     }
   }
 
-  /** Returns the access of a client or worker. */
+  /** Creates the instance for a client or worker, which uploads to {@link #TRANSFERS}. */
   static LargeValues of(PayloadStore store) {
     return new LargeValues(
         store, () -> TRANSFERS, System::currentTimeMillis, new SecureRandom()::nextLong);

@@ -19,34 +19,40 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.StdScalarSerializer;
 
-/** The JSON mappers for each format. Each can read the output of all others. */
+/**
+ * The JSON mappers for each {@linkplain io.raftoral.workflow.wire.Format format version}. Each can
+ * read the output of all others.
+ */
 final class Mappers {
-  /** Release 0.1.0, and runs that began in it. Its bytes must never change. */
+  /** For runs that started on release 0.1.0. Its output must never change. */
   static final JsonMapper FIRST =
       builder(new ImpliedAnnotations(true, false), true)
           .enable(EnumFeature.WRITE_ENUMS_USING_TO_STRING, EnumFeature.READ_ENUMS_USING_TO_STRING)
           .build();
 
   /** For runs of newer formats, in which values survive a round trip unchanged. */
-  static final JsonMapper PRESENT = present(new ImpliedAnnotations(false, false)).build();
+  static final JsonMapper PRESENT =
+      currentFormatBuilder(new ImpliedAnnotations(false, false)).build();
 
   /** For clients, whose values any release may read. */
-  static final JsonMapper REQUESTS = present(new ImpliedAnnotations(false, true)).build();
+  static final JsonMapper REQUESTS =
+      currentFormatBuilder(new ImpliedAnnotations(false, true)).build();
 
   private Mappers() {}
 
-  private static JsonMapper.Builder present(ImpliedAnnotations implied) {
-    SimpleModule texts = new SimpleModule("raftoral-texts");
-    texts.addSerializer(String.class, new AnyText());
-    texts.addSerializer(ExactNumbers.Decimal.class, new ExactNumbers.Writer());
-    texts.addSerializer(Path.class, new PathText());
-    texts.addSerializer(File.class, new OwnText<>(File.class, File::getPath));
+  private static JsonMapper.Builder currentFormatBuilder(ImpliedAnnotations implied) {
+    SimpleModule serializers = new SimpleModule("raftoral-texts");
+    serializers.addSerializer(String.class, new SurrogateSafeSerializer());
+    serializers.addSerializer(ExactNumbers.Decimal.class, new ExactNumbers.Writer());
+    serializers.addSerializer(Path.class, new PathSerializer());
+    serializers.addSerializer(File.class, new AsStringSerializer<>(File.class, File::getPath));
     // Write the IP address, because a host name may resolve differently on another machine.
-    texts.addSerializer(
-        InetAddress.class, new OwnText<>(InetAddress.class, InetAddress::getHostAddress));
+    serializers.addSerializer(
+        InetAddress.class,
+        new AsStringSerializer<>(InetAddress.class, InetAddress::getHostAddress));
     return builder(implied, false)
         .addModules(KotlinTypes.MODULES)
-        .addModule(texts)
+        .addModule(serializers)
         .disable(EnumFeature.WRITE_ENUMS_USING_TO_STRING, EnumFeature.READ_ENUMS_USING_TO_STRING)
         .enable(EnumFeature.FAIL_ON_NUMBERS_FOR_ENUMS)
         .enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
@@ -59,7 +65,7 @@ final class Mappers {
    * Configures deterministic output. Properties, map keys and set elements are sorted, because
    * their order varies between JVMs.
    */
-  private static JsonMapper.Builder builder(ImpliedAnnotations implied, boolean first) {
+  private static JsonMapper.Builder builder(ImpliedAnnotations implied, boolean isFirstFormat) {
     // Only a value's total size is limited, so anything that was written must be readable.
     StreamReadConstraints constraints =
         StreamReadConstraints.builder()
@@ -69,7 +75,9 @@ final class Mappers {
             .build();
     return JsonMapper.builder(JsonFactory.builder().streamReadConstraints(constraints).build())
         .annotationIntrospector(implied)
-        .addModule(new SimpleModule("raftoral-elements").setSerializerModifier(new Elements(first)))
+        .addModule(
+            new SimpleModule("raftoral-elements")
+                .setSerializerModifier(new Elements(isFirstFormat)))
         .addModule(AbsentPrimitives.module())
         .addHandler(new EnumTexts())
         .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
@@ -88,8 +96,8 @@ final class Mappers {
   }
 
   /** Writes a path unchanged. Jackson would resolve it against this node's working directory. */
-  private static final class PathText extends StdScalarSerializer<Path> {
-    PathText() {
+  private static final class PathSerializer extends StdScalarSerializer<Path> {
+    PathSerializer() {
       super(Path.class);
     }
 
@@ -107,10 +115,10 @@ final class Mappers {
   }
 
   /** Serializes a value as a string. */
-  private static final class OwnText<T> extends StdScalarSerializer<T> {
+  private static final class AsStringSerializer<T> extends StdScalarSerializer<T> {
     private final Function<T, String> text;
 
-    OwnText(Class<T> type, Function<T, String> text) {
+    AsStringSerializer(Class<T> type, Function<T, String> text) {
       super(type);
       this.text = text;
     }
@@ -122,21 +130,21 @@ final class Mappers {
   }
 
   /** Preserves strings with unpaired surrogates. */
-  private static final class AnyText extends StdScalarSerializer<String> {
-    AnyText() {
+  private static final class SurrogateSafeSerializer extends StdScalarSerializer<String> {
+    SurrogateSafeSerializer() {
       super(String.class);
     }
 
     @Override
     public void serialize(String text, JsonGenerator generator, SerializationContext context) {
-      if (isProper(text)) {
+      if (isValidUtf16(text)) {
         generator.writeString(text);
       } else {
         generator.writeRawValue(escaped(text));
       }
     }
 
-    private static boolean isProper(String text) {
+    private static boolean isValidUtf16(String text) {
       for (int i = 0; i < text.length(); i++) {
         if (Character.isSurrogate(text.charAt(i))) {
           boolean pair =

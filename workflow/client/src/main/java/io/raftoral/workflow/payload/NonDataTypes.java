@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * represent.
  */
 public final class NonDataTypes {
-  private static final Pattern DOES_SOMETHING =
+  private static final Pattern BEHAVIOR_TYPES =
       Pattern.compile(
           "java/util/(stream|function)/.*|java/lang/(Thread.*|Runnable|Process.*|ClassLoader)"
               + "|java/util/(Iterator|ListIterator|Spliterator.*|Scanner|Timer)"
@@ -42,7 +42,7 @@ public final class NonDataTypes {
    * @param name its internal name
    */
   public static boolean isBehavior(String name) {
-    return DOES_SOMETHING.matcher(name).matches();
+    return BEHAVIOR_TYPES.matcher(name).matches();
   }
 
   /** Whether a class is a future or a publisher. */
@@ -61,21 +61,21 @@ public final class NonDataTypes {
     }
     List<Type> parts = new ArrayList<>();
     switch (type) {
-      case Class<?> plain -> {
-        String name = plain.getName().replace('.', '/');
-        if (promises(plain)) {
-          return plain.getSimpleName()
+      case Class<?> rawClass -> {
+        String name = rawClass.getName().replace('.', '/');
+        if (isPromiseSubtype(rawClass)) {
+          return rawClass.getSimpleName()
               + " is asynchronous and cannot be serialized: wait for its result inside the side effect, and return that";
         }
         if (isBehavior(name)) {
-          return plain.getSimpleName() + " is not serializable";
+          return rawClass.getSimpleName() + " is not serializable";
         }
-        if (plain.isArray()) {
-          parts.add(plain.getComponentType());
+        if (rawClass.isArray()) {
+          parts.add(rawClass.getComponentType());
         }
-        RecordComponent[] components = plain.getRecordComponents();
+        RecordComponent[] components = rawClass.getRecordComponents();
         // An annotated class may define its own serialization.
-        if (components != null && plain.getAnnotations().length == 0) {
+        if (components != null && rawClass.getAnnotations().length == 0) {
           Arrays.stream(components)
               .filter(each -> each.getAnnotations().length == 0)
               .map(RecordComponent::getGenericType)
@@ -102,10 +102,10 @@ public final class NonDataTypes {
   }
 
   /** Whether a class is, or inherits from, a future or a publisher. */
-  private static boolean promises(@Nullable Class<?> type) {
+  private static boolean isPromiseSubtype(@Nullable Class<?> type) {
     return type != null
         && (promise(type.getName().replace('.', '/'))
-            || promises(type.getSuperclass())
-            || Arrays.stream(type.getInterfaces()).anyMatch(NonDataTypes::promises));
+            || isPromiseSubtype(type.getSuperclass())
+            || Arrays.stream(type.getInterfaces()).anyMatch(NonDataTypes::isPromiseSubtype));
   }
 }

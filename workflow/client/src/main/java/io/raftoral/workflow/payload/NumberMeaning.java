@@ -15,8 +15,8 @@ public enum NumberMeaning {
 
   /** Classifies a type or, for a container, the type of its elements. */
   public static NumberMeaning of(Type type) {
-    JavaType known = Mappers.PRESENT.constructType(type);
-    Class<?> raw = (known.hasContentType() ? known.getContentType() : known).getRawClass();
+    JavaType javaType = Mappers.PRESENT.constructType(type);
+    Class<?> raw = (javaType.hasContentType() ? javaType.getContentType() : javaType).getRawClass();
     if (raw == boolean.class
         || raw == Boolean.class
         || raw == Duration.class

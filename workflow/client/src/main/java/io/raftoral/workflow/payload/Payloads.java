@@ -33,8 +33,8 @@ import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Values as JSON, through Jackson: records, sealed types, {@code java.time}, {@code Optional},
- * collections.
+ * Encodes and decodes values as JSON with Jackson. Supports records, sealed types, {@code
+ * java.time}, {@code Optional}, collections.
  *
  * <p>The same value gives the same bytes on every replica, because replicas compare them. So a run
  * keeps the encoding of the format in which it began.
@@ -97,7 +97,7 @@ public final class Payloads {
   }
 
   /**
-   * The JSON of a value.
+   * Encodes a value as JSON.
    *
    * @param what names the value in errors
    * @throws PayloadException naming the type and, if it is known, the field
@@ -107,7 +107,7 @@ public final class Payloads {
   }
 
   /**
-   * The JSON of a value whose bytes replicas compare.
+   * Encodes a value deterministically, so that replicas can compare the bytes.
    *
    * @throws PayloadException also if it holds a set or map whose order cannot be made the same
    *     everywhere
@@ -129,14 +129,14 @@ public final class Payloads {
       }
     }
     if (type instanceof Parts parts) {
-      return array(
+      return encodeArray(
           plain, byType, what, parts.types(), (@Nullable Object[]) Objects.requireNonNull(value));
     }
     try {
-      if (value instanceof BigDecimal decimal && this != FIRST && isAnything(type)) {
+      if (value instanceof BigDecimal decimal && this != FIRST && isGeneralType(type)) {
         return plain.writeValueAsBytes(new ExactNumbers.Decimal(decimal));
       }
-      if (value == null || type == Void.class || this != FIRST && isAnything(type)) {
+      if (value == null || type == Void.class || this != FIRST && isGeneralType(type)) {
         return plain.writeValueAsBytes(value);
       }
       String lost = this == FIRST ? null : RoundTripCheck.sliced(type, value.getClass());
@@ -145,29 +145,31 @@ public final class Payloads {
       }
       // The root's declared type decides whether a sealed type is named in the JSON, as it does
       // when reading.
-      return byType.computeIfAbsent(type, known -> typed(plain, known)).writeValueAsBytes(value);
+      return byType
+          .computeIfAbsent(type, valueType -> typedWriter(plain, valueType))
+          .writeValueAsBytes(value);
     } catch (JacksonException failed) {
       throw new PayloadException(
           what + " cannot be written as JSON: " + explain(type, failed), failed);
     }
   }
 
-  private ObjectWriter typed(ObjectWriter plain, Type type) {
-    JavaType known = mapper.constructType(type);
-    return plain.forType(known).withAttribute(RoundTripCheck.ROOT, known);
+  private ObjectWriter typedWriter(ObjectWriter plain, Type type) {
+    JavaType valueType = mapper.constructType(type);
+    return plain.forType(valueType).withAttribute(RoundTripCheck.ROOT, valueType);
   }
 
   /**
    * Whether the declared type is so general, like {@code Number}, that the runtime class determines
    * the encoding.
    */
-  private static boolean isAnything(Type type) {
+  private static boolean isGeneralType(Type type) {
     return type instanceof Class<?> plain
         && plain != BigDecimal.class
         && plain.isAssignableFrom(BigDecimal.class);
   }
 
-  private byte[] array(
+  private byte[] encodeArray(
       ObjectWriter plain,
       Map<Type, ObjectWriter> byType,
       String what,
@@ -229,7 +231,9 @@ public final class Payloads {
 
   /** Returns a writer that visits the same objects as {@link #encode}. */
   ObjectWriter writerFor(Type type) {
-    return isAnything(type) ? writer : writers.computeIfAbsent(type, known -> typed(writer, known));
+    return isGeneralType(type)
+        ? writer
+        : writers.computeIfAbsent(type, valueType -> typedWriter(writer, valueType));
   }
 
   private @Nullable Object decode(Supplier<String> what, Type type, byte[] json, boolean strict) {
@@ -245,7 +249,7 @@ public final class Payloads {
     }
     try {
       if (type instanceof Parts parts) {
-        return values(what.get(), parts.types(), json);
+        return decodeArray(what.get(), parts.types(), json);
       }
       ObjectReader reader = strict ? strictReader(type) : reader(type);
       if (this == FIRST || !ExactNumbers.mayMatter(json)) {
@@ -261,12 +265,14 @@ public final class Payloads {
   }
 
   private ObjectReader reader(Type type) {
-    return readers.computeIfAbsent(type, known -> mapper.readerFor(mapper.constructType(known)));
+    return readers.computeIfAbsent(
+        type, valueType -> mapper.readerFor(mapper.constructType(valueType)));
   }
 
   private ObjectReader strictReader(Type type) {
     return strictReaders.computeIfAbsent(
-        type, known -> reader(known).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
+        type,
+        valueType -> reader(valueType).with(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES));
   }
 
   private JsonParser parser(byte[] json) {
@@ -274,7 +280,7 @@ public final class Payloads {
     return this == FIRST ? parser : new ExactNumbers(parser);
   }
 
-  private @Nullable Object[] values(String what, List<Type> types, byte[] json) {
+  private @Nullable Object[] decodeArray(String what, List<Type> types, byte[] json) {
     @Nullable Object[] values = new @Nullable Object[types.size()];
     try (JsonParser parser = parser(json)) {
       if (parser.nextToken() != JsonToken.START_ARRAY) {
@@ -308,16 +314,16 @@ public final class Payloads {
   }
 
   private Optional<String> whyUnreadable(Type type) {
-    String noValue = NonDataTypes.problem(type);
-    if (noValue != null) {
-      return Optional.of(noValue);
+    String nonDataProblem = NonDataTypes.problem(type);
+    if (nonDataProblem != null) {
+      return Optional.of(nonDataProblem);
     }
     try {
-      JavaType known = mapper.constructType(type);
+      JavaType valueType = mapper.constructType(type);
       if (this != FIRST
-          && known.isMapLikeType()
-          && RoundTripCheck.isLostAsKey(known.getKeyType().getRawClass())) {
-        return Optional.of(RoundTripCheck.lostKey(known.getKeyType().getRawClass()));
+          && valueType.isMapLikeType()
+          && RoundTripCheck.isLostAsKey(valueType.getKeyType().getRawClass())) {
+        return Optional.of(RoundTripCheck.lostKey(valueType.getKeyType().getRawClass()));
       }
       reader(type).readValue("null");
     } catch (InvalidDefinitionException unusable) {
@@ -367,8 +373,8 @@ public final class Payloads {
   }
 
   /**
-   * A run's JSON as clients of every release read it; the same bytes unless the type {@linkplain
-   * #differsForClients differs}.
+   * Converts a run's JSON to a form that clients of every release can read. Returns the same bytes
+   * unless the type {@linkplain #differsForClients differs}.
    */
   public static byte[] forClients(String what, Type type, byte[] json) {
     if (!differsForClients(type)) {
@@ -392,19 +398,19 @@ public final class Payloads {
    * @return the problem; empty if there is none, or if no sample can be created
    */
   public String roundTrip(Type type) {
-    JavaType known = mapper.constructType(type);
+    JavaType valueType = mapper.constructType(type);
     Object sample = SampleValues.of(type);
     try {
       if (sample == null) {
         // Any JSON object reveals whether the type can be decoded at all.
         if (type instanceof Class<?> plain && !plain.getName().startsWith("java.")) {
-          mapper.readerFor(known).readValue("{}");
+          mapper.readerFor(valueType).readValue("{}");
         }
         return "";
       }
-      byte[] written = stableWriter.forType(known).writeValueAsBytes(sample);
-      Object copy = mapper.readerFor(known).readValue(written);
-      byte[] again = stableWriter.forType(known).writeValueAsBytes(copy);
+      byte[] written = stableWriter.forType(valueType).writeValueAsBytes(sample);
+      Object copy = mapper.readerFor(valueType).readValue(written);
+      byte[] again = stableWriter.forType(valueType).writeValueAsBytes(copy);
       List<String> lost = SampleValues.lost(sample, copy);
       return !lost.isEmpty()
           ? "JSON serialization loses "
@@ -421,7 +427,7 @@ public final class Payloads {
     }
   }
 
-  /** JSON as text. */
+  /** Converts UTF-8 JSON to a string. */
   public static String text(byte[] json) {
     return new String(json, StandardCharsets.UTF_8);
   }
@@ -431,7 +437,7 @@ public final class Payloads {
   }
 
   /** Matches Jackson's messages for a type mismatch. */
-  private static final Pattern OTHER_KIND =
+  private static final Pattern TYPE_MISMATCH =
       Pattern.compile(
           "Cannot (?:construct instance|deserialize value) of (?:type )?`(?:[\\w.]+[.])?([^`]+)`.* from (\\w+) value.*",
           Pattern.DOTALL);
@@ -461,10 +467,10 @@ public final class Payloads {
             .replaceFirst(
                 "(incomparable type .*?), consider disabling .*", "$1; let it implement Comparable")
             .replaceFirst(" \\((?:to avoid exception, disable|use a converting) .*", "");
-    Matcher other = OTHER_KIND.matcher(reason);
+    Matcher other = TYPE_MISMATCH.matcher(reason);
     if (other.matches()) {
       // Detect double-encoded JSON.
-      String twice =
+      String doubleEncodingHint =
           reason.matches("(?s).*value \\('\\s*[{\\[].*")
               ? ": it is JSON inside a string, so remove the outer quotes"
               : "";
@@ -473,7 +479,7 @@ public final class Payloads {
               + other.group(1)
               + ", but found "
               + KINDS.getOrDefault(other.group(2), other.group(2))
-              + twice;
+              + doubleEncodingHint;
     }
     String advice =
         failed instanceof InvalidDefinitionException unusable ? KotlinTypes.advice(unusable) : "";
@@ -495,7 +501,7 @@ public final class Payloads {
   /** The lowest bit of each of eight bytes. */
   private static final long ONES = 0x0101_0101_0101_0101L;
 
-  private static final long HIGHEST = ONES << 7;
+  private static final long HIGH_BITS = ONES << 7;
 
   private static final VarHandle EIGHT_BYTES =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
@@ -537,19 +543,19 @@ public final class Payloads {
    * Not zero if one of eight bytes is not ASCII, or a control character, a quote, a backslash or a
    * question mark. Encoding replaces characters outside Latin-1 with question marks.
    */
-  private static long specialByteMask(long eight) {
-    return (eight
-            | below(eight, ' ')
-            | below(eight ^ ONES * '"', 1)
-            | below(eight ^ ONES * '\\', 1)
-            | below(eight ^ ONES * '?', 1))
-        & HIGHEST;
+  private static long specialByteMask(long eightBytes) {
+    return (eightBytes
+            | below(eightBytes, ' ')
+            | below(eightBytes ^ ONES * '"', 1)
+            | below(eightBytes ^ ONES * '\\', 1)
+            | below(eightBytes ^ ONES * '?', 1))
+        & HIGH_BITS;
   }
 
   /**
    * Has the highest bit of a byte set if one of the eight is less than {@code limit}, up to 128.
    */
-  private static long below(long eight, int limit) {
-    return eight - ONES * limit & ~eight;
+  private static long below(long eightBytes, int limit) {
+    return eightBytes - ONES * limit & ~eightBytes;
   }
 }

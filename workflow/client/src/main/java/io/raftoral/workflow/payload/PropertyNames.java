@@ -33,17 +33,17 @@ import tools.jackson.databind.jsontype.TypeDeserializer;
 /**
  * Rejects JSON from another program whose property names do not fit the declared type, and which
  * would therefore be decoded as zeros and nulls. Added and omitted properties are allowed. Classes
- * that are read by their own code are not checked.
+ * with a custom deserializer are not checked.
  */
 public final class PropertyNames {
   private static final Pattern SEPARATORS = Pattern.compile("[^\\p{L}\\p{N}]");
   private static final int MAX_SHOWN_CHARS = 200;
 
-  /** Has an entry for each type that results declare. */
+  /** A cache, bounded by the number of declared result types. */
   private static final Map<JavaType, Optional<Declared>> DECLARED = new ConcurrentHashMap<>();
 
   /**
-   * What a record or bean reads.
+   * The JSON properties that a record or bean accepts.
    *
    * @param properties by name and by alias
    * @param open whether it reads data from names that it does not declare

@@ -26,7 +26,8 @@ import tools.jackson.databind.ser.bean.BeanSerializerBase;
 
 /**
  * Rejects values that a JSON round trip would silently change: JDK objects with hidden state, map
- * keys without a string form, and subclass instances that are declared as their superclass.
+ * keys without a string form, and subclass instances that are declared as their superclass. Losing
+ * a subclass's fields in that way is called <em>slicing</em>.
  */
 final class RoundTripCheck {
   /** The writer attribute that holds the root value's declared type. */
@@ -68,7 +69,7 @@ final class RoundTripCheck {
 
   /** Returns the object if JSON represents it completely, and rejects it otherwise. */
   static Object whole(Object value, SerializationContext context) {
-    String lost =
+    String lossMessage =
         switch (value) {
           case Pattern pattern when pattern.flags() != 0 ->
               "a Pattern comes back without its flags; write them into the expression, such as (?i)";
@@ -80,8 +81,8 @@ final class RoundTripCheck {
               "an Optional that holds an empty one comes back empty; use a record that says what is missing";
           default -> null;
         };
-    if (lost != null) {
-      context.reportBadDefinition(value.getClass(), lost);
+    if (lossMessage != null) {
+      context.reportBadDefinition(value.getClass(), lossMessage);
     }
     return value;
   }
@@ -90,20 +91,20 @@ final class RoundTripCheck {
     return type.getName().startsWith("java.") || type.getName().startsWith("javax.");
   }
 
-  private static final ClassValue<Boolean> HAS_TEXT =
+  private static final ClassValue<Boolean> HAS_STRING_FORM =
       new ClassValue<>() {
         @Override
         protected Boolean computeValue(Class<?> type) {
-          return hasText(type);
+          return hasStringForm(type);
         }
       };
 
   /** Whether keys of this type would come back as another key, or not at all. */
   static boolean isLostAsKey(Class<?> type) {
-    return !HAS_TEXT.get(type);
+    return !HAS_STRING_FORM.get(type);
   }
 
-  private static boolean hasText(Class<?> type) {
+  private static boolean hasStringForm(Class<?> type) {
     if (type.isEnum() || type.isPrimitive() || type == Object.class) {
       return true;
     }
@@ -186,28 +187,28 @@ final class RoundTripCheck {
 
   /** Whether a class has state that is lost if it is declared as its superclass. */
   static boolean mayBeSliced(Class<?> type) {
-    Class<?> above = type.getSuperclass();
-    return above != null
-        && above != Object.class
+    Class<?> superclass = type.getSuperclass();
+    return superclass != null
+        && superclass != Object.class
         && !isPlatform(type)
-        && !above.isEnum()
+        && !superclass.isEnum()
         && !type.isRecord();
   }
 
   /** Checks a property value, or a collection element, for lost subclass fields. */
-  private static @Nullable String sliced(@Nullable JavaType place, Class<?> type) {
-    if (place == null || place.getRawClass() == type) {
+  private static @Nullable String sliced(@Nullable JavaType declaredType, Class<?> type) {
+    if (declaredType == null || declaredType.getRawClass() == type) {
       return null;
     }
-    String found = sliced(place.getRawClass(), type);
-    if (place.isArrayType()) {
-      return sliced(place.getContentType(), type);
+    String found = sliced(declaredType.getRawClass(), type);
+    if (declaredType.isArrayType()) {
+      return sliced(declaredType.getContentType(), type);
     }
-    for (int i = 0; i < place.containedTypeCount(); i++) {
-      if (place.containedType(i).getRawClass() == type) {
+    for (int i = 0; i < declaredType.containedTypeCount(); i++) {
+      if (declaredType.containedType(i).getRawClass() == type) {
         return null;
       }
-      found = found == null ? sliced(place.containedType(i), type) : found;
+      found = found == null ? sliced(declaredType.containedType(i), type) : found;
     }
     return found;
   }
@@ -233,11 +234,13 @@ final class RoundTripCheck {
     @Override
     public ValueSerializer<?> createContextual(
         SerializationContext context, BeanProperty property) {
-      JavaType place =
+      JavaType declaredType =
           property == null ? (JavaType) context.getAttribute(ROOT) : property.getType();
-      String lost = problem == null ? sliced(place, type) : problem;
-      ValueSerializer<?> inPlace = usual.createContextual(context, property);
-      return lost == null ? inPlace : new InPlace(inPlace, type, lost);
+      String lossMessage = problem == null ? sliced(declaredType, type) : problem;
+      ValueSerializer<?> contextualSerializer = usual.createContextual(context, property);
+      return lossMessage == null
+          ? contextualSerializer
+          : new InPlace(contextualSerializer, type, lossMessage);
     }
   }
 }

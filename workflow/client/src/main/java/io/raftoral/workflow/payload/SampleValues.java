@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates fully populated sample values, to test whether a type survives a JSON round trip. */
 final class SampleValues {
-  /** Types may contain themselves. */
+  /** Limits the recursion, because a type may contain itself. */
   private static final int MAX_DEPTH = 6;
 
-  private static final Map<Class<?>, Object> KNOWN = new HashMap<>();
+  private static final Map<Class<?>, Object> SCALAR_SAMPLES = new HashMap<>();
 
   static {
     List<Object> values =
@@ -55,16 +55,16 @@ final class SampleValues {
             LocalDate.EPOCH,
             LocalDate.EPOCH.atStartOfDay(),
             new UUID(1, 1));
-    values.forEach(each -> KNOWN.put(each.getClass(), each));
-    KNOWN.put(LocalDateTime.class, LocalDate.EPOCH.atStartOfDay());
-    KNOWN.put(int.class, 1);
-    KNOWN.put(long.class, 1L);
-    KNOWN.put(short.class, (short) 1);
-    KNOWN.put(byte.class, (byte) 1);
-    KNOWN.put(double.class, 1.5);
-    KNOWN.put(float.class, 1.5f);
-    KNOWN.put(boolean.class, true);
-    KNOWN.put(char.class, 'a');
+    values.forEach(each -> SCALAR_SAMPLES.put(each.getClass(), each));
+    SCALAR_SAMPLES.put(LocalDateTime.class, LocalDate.EPOCH.atStartOfDay());
+    SCALAR_SAMPLES.put(int.class, 1);
+    SCALAR_SAMPLES.put(long.class, 1L);
+    SCALAR_SAMPLES.put(short.class, (short) 1);
+    SCALAR_SAMPLES.put(byte.class, (byte) 1);
+    SCALAR_SAMPLES.put(double.class, 1.5);
+    SCALAR_SAMPLES.put(float.class, 1.5f);
+    SCALAR_SAMPLES.put(boolean.class, true);
+    SCALAR_SAMPLES.put(char.class, 'a');
   }
 
   private SampleValues() {}
@@ -76,25 +76,26 @@ final class SampleValues {
     return of(type, Map.of(), 0);
   }
 
-  private static @Nullable Object of(Type type, Map<TypeVariable<?>, Type> bound, int depth) {
+  private static @Nullable Object of(
+      Type type, Map<TypeVariable<?>, Type> typeBindings, int depth) {
     if (depth > MAX_DEPTH) {
       return null;
     }
     return switch (type) {
-      case Class<?> plain -> ofClass(plain, bound, depth);
-      case ParameterizedType generic -> ofGeneric(generic, bound, depth);
+      case Class<?> plain -> ofClass(plain, typeBindings, depth);
+      case ParameterizedType generic -> ofGeneric(generic, typeBindings, depth);
       case TypeVariable<?> variable -> {
-        Type known = bound.get(variable);
-        yield known == null ? null : of(known, bound, depth + 1);
+        Type known = typeBindings.get(variable);
+        yield known == null ? null : of(known, typeBindings, depth + 1);
       }
-      case WildcardType wildcard -> of(wildcard.getUpperBounds()[0], bound, depth + 1);
+      case WildcardType wildcard -> of(wildcard.getUpperBounds()[0], typeBindings, depth + 1);
       case GenericArrayType ignored -> null;
       default -> null;
     };
   }
 
   private static @Nullable Object ofGeneric(
-      ParameterizedType type, Map<TypeVariable<?>, Type> bound, int depth) {
+      ParameterizedType type, Map<TypeVariable<?>, Type> typeBindings, int depth) {
     Class<?> raw = (Class<?>) type.getRawType();
     List<@Nullable Object> parts = new ArrayList<>();
     Map<TypeVariable<?>, Type> inner = new HashMap<>();
@@ -102,10 +103,10 @@ final class SampleValues {
       Type argument = type.getActualTypeArguments()[i];
       Type known =
           argument instanceof TypeVariable<?> variable
-              ? bound.getOrDefault(variable, Object.class)
+              ? typeBindings.getOrDefault(variable, Object.class)
               : argument;
       inner.put(raw.getTypeParameters()[i], known);
-      parts.add(of(known, bound, depth + 1));
+      parts.add(of(known, typeBindings, depth + 1));
     }
     Object first = parts.getFirst();
     if (raw == Optional.class) {
@@ -127,8 +128,8 @@ final class SampleValues {
   }
 
   private static @Nullable Object ofClass(
-      Class<?> type, Map<TypeVariable<?>, Type> bound, int depth) {
-    Object known = KNOWN.get(type);
+      Class<?> type, Map<TypeVariable<?>, Type> typeBindings, int depth) {
+    Object known = SCALAR_SAMPLES.get(type);
     if (known != null) {
       return known;
     }
@@ -136,7 +137,7 @@ final class SampleValues {
       return type.getEnumConstants().length == 0 ? null : type.getEnumConstants()[0];
     }
     if (type.isArray()) {
-      Object element = of(type.getComponentType(), bound, depth + 1);
+      Object element = of(type.getComponentType(), typeBindings, depth + 1);
       Object array = Array.newInstance(type.getComponentType(), element == null ? 0 : 1);
       if (element != null) {
         Array.set(array, 0, element);
@@ -145,7 +146,7 @@ final class SampleValues {
     }
     if (type.isSealed() && Modifier.isAbstract(type.getModifiers())) {
       for (Class<?> permitted : type.getPermittedSubclasses()) {
-        Object value = of(permitted, bound, depth + 1);
+        Object value = of(permitted, typeBindings, depth + 1);
         if (value != null) {
           return value;
         }
@@ -156,27 +157,29 @@ final class SampleValues {
       return null;
     }
     try {
-      return type.isRecord() ? ofRecord(type, bound, depth) : ofBean(type, bound, depth);
+      return type.isRecord()
+          ? ofRecord(type, typeBindings, depth)
+          : ofBean(type, typeBindings, depth);
     } catch (ReflectiveOperationException | RuntimeException | LinkageError cannotBeMade) {
       return null;
     }
   }
 
-  private static Object ofRecord(Class<?> type, Map<TypeVariable<?>, Type> bound, int depth)
+  private static Object ofRecord(Class<?> type, Map<TypeVariable<?>, Type> typeBindings, int depth)
       throws ReflectiveOperationException {
     RecordComponent[] components = type.getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
     @Nullable Object[] values = new @Nullable Object[components.length];
     for (int i = 0; i < components.length; i++) {
       types[i] = components[i].getType();
-      values[i] = of(components[i].getGenericType(), bound, depth + 1);
+      values[i] = of(components[i].getGenericType(), typeBindings, depth + 1);
     }
     Constructor<?> constructor = type.getDeclaredConstructor(types);
     constructor.setAccessible(true);
     return constructor.newInstance(values);
   }
 
-  private static Object ofBean(Class<?> type, Map<TypeVariable<?>, Type> bound, int depth)
+  private static Object ofBean(Class<?> type, Map<TypeVariable<?>, Type> typeBindings, int depth)
       throws ReflectiveOperationException {
     Constructor<?> constructor =
         Arrays.stream(type.getDeclaredConstructors())
@@ -186,14 +189,14 @@ final class SampleValues {
     Type[] parameters = constructor.getGenericParameterTypes();
     @Nullable Object[] arguments = new @Nullable Object[parameters.length];
     for (int i = 0; i < parameters.length; i++) {
-      arguments[i] = of(parameters[i], bound, depth + 1);
+      arguments[i] = of(parameters[i], typeBindings, depth + 1);
     }
     Object bean = constructor.newInstance(arguments);
-    for (Field field : kept(type)) {
+    for (Field field : serializedFields(type)) {
       Object value =
           Modifier.isFinal(field.getModifiers())
               ? null
-              : of(field.getGenericType(), bound, depth + 1);
+              : of(field.getGenericType(), typeBindings, depth + 1);
       if (value != null) {
         field.set(bean, value);
       }
@@ -213,12 +216,12 @@ final class SampleValues {
       return lost;
     }
     try {
-      for (Field field : kept(type)) {
+      for (Field field : serializedFields(type)) {
         Object before = field.get(bean);
         Object after = field.get(copy);
         // Samples are never zero, false or empty.
         boolean isEmpty =
-            after == null || !after.equals(before) && KNOWN.containsKey(after.getClass());
+            after == null || !after.equals(before) && SCALAR_SAMPLES.containsKey(after.getClass());
         if (before != null && isEmpty) {
           lost.add(field.getName());
         }
@@ -229,17 +232,17 @@ final class SampleValues {
     }
   }
 
-  private static List<Field> kept(Class<?> type) {
-    List<Field> kept = new ArrayList<>();
+  private static List<Field> serializedFields(Class<?> type) {
+    List<Field> fields = new ArrayList<>();
     for (Field field : type.getDeclaredFields()) {
       if (!Modifier.isStatic(field.getModifiers())
           && !Modifier.isTransient(field.getModifiers())
           && !field.isAnnotationPresent(JsonIgnore.class)
           && !field.isSynthetic()) {
         field.setAccessible(true);
-        kept.add(field);
+        fields.add(field);
       }
     }
-    return kept;
+    return fields;
   }
 }

@@ -44,20 +44,20 @@ public final class SearchValues {
       return MAPPER.writeValueAsString(text);
     }
     String digest = LargeValues.sha256(Payloads.bytes(text)).substring(0, DIGEST_CHARS);
-    return MAPPER.writeValueAsString(start(text) + "…" + digest);
+    return MAPPER.writeValueAsString(prefix(text) + "…" + digest);
   }
 
   private static boolean isLong(String text) {
     return text.codePointCount(0, text.length()) > MAX_CHARS;
   }
 
-  private static String start(String text) {
+  private static String prefix(String text) {
     return isLong(text) ? text.substring(0, text.offsetByCodePoints(0, MAX_CHARS)) : text;
   }
 
   /** Returns what a text search sees of a value: no quotes, escapes or digest. */
   public static String plainText(String json) {
-    return json.startsWith("\"") ? start(text(json)) : json;
+    return json.startsWith("\"") ? prefix(text(json)) : json;
   }
 
   /**
@@ -69,8 +69,8 @@ public final class SearchValues {
   public static JsonMatch matching(VariableCondition condition) {
     Comparison comparison = condition.comparison();
     JsonMatch match = JsonMatch.of(comparison, condition.json());
-    JsonNode wanted = READER.readTree(condition.json());
-    if (!wanted.isString() || !isLong(wanted.asString())) {
+    JsonNode operand = READER.readTree(condition.json());
+    if (!operand.isString() || !isLong(operand.asString())) {
       return match;
     }
     if (comparison != Comparison.EQUAL && comparison != Comparison.NOT_EQUAL) {
@@ -79,10 +79,10 @@ public final class SearchValues {
               + MAX_CHARS
               + " characters; use a shorter bound");
     }
-    return JsonMatch.of(comparison, ofText(wanted.asString()));
+    return JsonMatch.of(comparison, ofText(operand.asString()));
   }
 
-  /** The text that {@link #ofText} has written. */
+  /** Decodes a JSON string that {@link #ofText} has written. */
   public static String text(String json) {
     return MAPPER.readValue(json, String.class);
   }

@@ -53,7 +53,7 @@ public final class Shapes {
     }
   }
 
-  /** Several parameters are an array. */
+  /** Returns the schema of a parameter list, which is encoded as a JSON array. */
   private ObjectNode parts(Payloads.Parts parts) {
     ObjectNode schema = typed("array");
     ArrayNode items = schema.putArray("prefixItems");
@@ -96,9 +96,9 @@ public final class Shapes {
 
   /** Returns the schema of a sealed type, with one named variant per permitted class. */
   private ObjectNode variants(JavaType type) {
-    String known = names.get(type);
-    if (known != null) {
-      return reference(known);
+    String existingName = names.get(type);
+    if (existingName != null) {
+      return reference(existingName);
     }
     String name = name(type);
     ObjectNode definition = MAPPER.createObjectNode();
@@ -106,9 +106,13 @@ public final class Shapes {
     ArrayNode variants = definition.putArray("oneOf");
     for (Class<?> permitted : type.getRawClass().getPermittedSubclasses()) {
       ObjectNode variant = schema(MAPPER.constructType(permitted));
-      String of = variant.path("$ref").asString("");
-      if (!of.isEmpty() && !ImpliedAnnotations.isNamed(permitted)) {
-        variant = (ObjectNode) definitions.get(of.substring(of.lastIndexOf('/') + 1)).deepCopy();
+      String referencePath = variant.path("$ref").asString("");
+      if (!referencePath.isEmpty() && !ImpliedAnnotations.isNamed(permitted)) {
+        variant =
+            (ObjectNode)
+                definitions
+                    .get(referencePath.substring(referencePath.lastIndexOf('/') + 1))
+                    .deepCopy();
         variant
             .withObject("/properties")
             .putObject(ImpliedAnnotations.PROPERTY)
@@ -141,9 +145,9 @@ public final class Shapes {
 
     @Override
     public @Nullable JsonObjectFormatVisitor expectObjectFormat(JavaType type) {
-      String known = names.get(type);
-      if (known != null) {
-        schema = reference(known);
+      String existingName = names.get(type);
+      if (existingName != null) {
+        schema = reference(existingName);
         return null;
       }
       String name = name(type);
@@ -228,8 +232,8 @@ public final class Shapes {
 
     @Override
     public void enumTypes(Set<String> constants) {
-      ArrayNode known = schema.putArray("enum");
-      constants.forEach(known::add);
+      ArrayNode allowedValues = schema.putArray("enum");
+      constants.forEach(allowedValues::add);
     }
   }
 }

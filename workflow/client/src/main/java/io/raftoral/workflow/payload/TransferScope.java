@@ -4,8 +4,9 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a thread's owner admit or refuse the thread's uploads and downloads. Whether a request needs
- * the payload store shows only deep in its validation, since stored values may be large too.
+ * Installs an admission check for the current thread's uploads to and downloads from the payload
+ * store. The check is thread-local because a caller cannot tell in advance whether a request needs
+ * the store: validating even a small request may read a large stored value.
  */
 public final class TransferScope implements AutoCloseable {
   private static final ThreadLocal<@Nullable TransferScope> CURRENT = new ThreadLocal<>();

@@ -34,7 +34,7 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
           JsonPointer.empty(),
           JsonTrees.parse(json),
           JsonTrees.parse(recorded),
-          respell(recorded),
+          reencodeRecorded(recorded),
           beans());
     } catch (JacksonException unreadable) {
       return false;
@@ -42,10 +42,10 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
   }
 
   /**
-   * Returns the recorded value as this build spells it, which resolves the aliases of enum
+   * Returns the recorded value as this build would encode it, which resolves the aliases of enum
    * constants; null if it is unreadable.
    */
-  private @Nullable Object respell(byte[] recorded) {
+  private @Nullable Object reencodeRecorded(byte[] recorded) {
     try {
       return JsonTrees.parse(payloads.reencode(type, recorded));
     } catch (PayloadException unreadable) {
@@ -61,29 +61,29 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
   }
 
   private static boolean isCompatible(
-      JsonPointer at,
-      Object own,
+      JsonPointer path,
+      Object current,
       Object recorded,
-      @Nullable Object respelled,
+      @Nullable Object reencoded,
       Map<JsonPointer, Class<?>> beans) {
-    if (own instanceof List<?> elements
+    if (current instanceof List<?> elements
         && recorded instanceof List<?> others
         && elements.size() == others.size()) {
       for (int i = 0; i < elements.size(); i++) {
-        Object element = respelled instanceof List<?> list && i < list.size() ? list.get(i) : null;
-        if (!isCompatible(at.appendIndex(i), elements.get(i), others.get(i), element, beans)) {
+        Object element = reencoded instanceof List<?> list && i < list.size() ? list.get(i) : null;
+        if (!isCompatible(path.appendIndex(i), elements.get(i), others.get(i), element, beans)) {
           return false;
         }
       }
       return true;
     }
-    Map<String, Object> properties = JsonTrees.properties(own);
+    Map<String, Object> properties = JsonTrees.properties(current);
     Map<String, Object> others = JsonTrees.properties(recorded);
     if (properties == null || others == null) {
-      return own.equals(recorded)
-          || own instanceof String && recorded instanceof String && own.equals(respelled);
+      return current.equals(recorded)
+          || current instanceof String && recorded instanceof String && current.equals(reencoded);
     }
-    Class<?> bean = beans.get(at);
+    Class<?> bean = beans.get(path);
     if (bean != null && !properties.keySet().equals(others.keySet())) {
       others = BeanProperties.of(bean).resolve(others);
     }
@@ -93,25 +93,26 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
     }
     for (Map.Entry<String, Object> property : properties.entrySet()) {
       Object other = others.get(property.getKey());
-      Object part = respelled instanceof Map<?, ?> map ? map.get(property.getKey()) : null;
+      Object part = reencoded instanceof Map<?, ?> map ? map.get(property.getKey()) : null;
       if (other != null
           && !isCompatible(
-              at.appendProperty(property.getKey()), property.getValue(), other, part, beans)) {
+              path.appendProperty(property.getKey()), property.getValue(), other, part, beans)) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean isEvolved(@Nullable Class<?> bean, Set<String> own, Set<String> recorded) {
+  private static boolean isEvolved(
+      @Nullable Class<?> bean, Set<String> current, Set<String> recorded) {
     if (bean == null) {
       return false;
     }
     Set<String> missing = new TreeSet<>(recorded);
-    missing.removeAll(own);
+    missing.removeAll(current);
     // A field that still exists was omitted because of its value, which therefore differs from the
     // recorded one.
-    return missing.isEmpty() || recorded.containsAll(own) && !declaresAny(bean, missing);
+    return missing.isEmpty() || recorded.containsAll(current) && !declaresAny(bean, missing);
   }
 
   private static boolean declaresAny(@Nullable Class<?> bean, Set<String> names) {
@@ -122,7 +123,8 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
   }
 
   /**
-   * JSON spells beans and maps alike, so the value is encoded again to see which objects are beans.
+   * Beans and maps look the same in JSON, so the value is encoded again to see which objects are
+   * beans.
    */
   private void findBeans(
       JsonPointer root, Type declared, @Nullable Object part, Map<JsonPointer, Class<?>> beans) {

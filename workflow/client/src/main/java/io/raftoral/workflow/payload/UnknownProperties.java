@@ -13,8 +13,8 @@ import tools.jackson.core.JacksonException;
 
 /**
  * The properties of a JSON value that this build's classes do not declare, and would drop by
- * decoding and encoding it. Another build may need them. Properties whose value is null hold no
- * data and are not included.
+ * decoding and encoding it. A build is one version of the application's code, and another build may
+ * need these properties. Properties whose value is null hold no data and are not included.
  */
 public final class UnknownProperties {
   private static final UnknownProperties NONE = new UnknownProperties(Map.of());
@@ -86,9 +86,9 @@ public final class UnknownProperties {
   }
 
   /**
-   * Returns the input for a continuation, with the unknown properties of the previous input at the
-   * same paths. A list element keeps its unknown properties only if the list is unchanged, because
-   * elements have no other identity.
+   * Returns the input for the next run after a continue-as-new, with the unknown properties of the
+   * previous input at the same paths. A list element keeps its unknown properties only if the list
+   * is unchanged, because elements have no other identity.
    *
    * @param previous the input of the run that ends, which this build can decode as {@code type}
    * @param next the encoding of the input that the code has passed, as {@code type}

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * setter for each field.
  */
 record ValueFields(List<Field> all) {
-  private static final ClassValue<Optional<ValueFields>> KNOWN =
+  private static final ClassValue<Optional<ValueFields>> CACHE =
       new ClassValue<>() {
         @Override
         protected Optional<ValueFields> computeValue(Class<?> type) {
@@ -34,11 +34,11 @@ record ValueFields(List<Field> all) {
 
   /** Returns a class's fields, or null if it is not a pure data class or is inaccessible. */
   static @Nullable ValueFields of(Class<?> type) {
-    return KNOWN.get(type).orElse(null);
+    return CACHE.get(type).orElse(null);
   }
 
   private static @Nullable ValueFields read(Class<?> type) {
-    if (RoundTripCheck.isPlatform(type) || isSpecial(type.getAnnotations())) {
+    if (RoundTripCheck.isPlatform(type) || mayCustomizeSerialization(type.getAnnotations())) {
       return null;
     }
     List<java.lang.reflect.Field> fields =
@@ -49,7 +49,7 @@ record ValueFields(List<Field> all) {
                         && !Modifier.isTransient(field.getModifiers()))
             .toList();
     if (!(type.isRecord() || isDataClass(type) || isBean(type, fields))
-        || fields.stream().anyMatch(field -> isSpecial(field.getAnnotations()))) {
+        || fields.stream().anyMatch(field -> mayCustomizeSerialization(field.getAnnotations()))) {
       return null;
     }
     try {
@@ -62,7 +62,7 @@ record ValueFields(List<Field> all) {
   }
 
   /** Whether the annotations may customize serialization. */
-  private static boolean isSpecial(Annotation[] annotations) {
+  private static boolean mayCustomizeSerialization(Annotation[] annotations) {
     return Arrays.stream(annotations)
         .map(annotation -> annotation.annotationType().getName())
         .anyMatch(
@@ -77,7 +77,7 @@ record ValueFields(List<Field> all) {
     return Modifier.isFinal(type.getModifiers())
         && Arrays.stream(type.getAnnotations())
             .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata"))
-        && has(type, "component1", 0);
+        && hasMethod(type, "component1", 0);
   }
 
   private static boolean isBean(Class<?> type, List<java.lang.reflect.Field> fields) {
@@ -91,12 +91,12 @@ record ValueFields(List<Field> all) {
                   String name =
                       Character.toUpperCase(field.getName().charAt(0))
                           + field.getName().substring(1);
-                  return has(type, "set" + name, 1)
-                      && Stream.of("get", "is").anyMatch(verb -> has(type, verb + name, 0));
+                  return hasMethod(type, "set" + name, 1)
+                      && Stream.of("get", "is").anyMatch(verb -> hasMethod(type, verb + name, 0));
                 });
   }
 
-  private static boolean has(Class<?> type, String method, int parameters) {
+  private static boolean hasMethod(Class<?> type, String method, int parameters) {
     return Arrays.stream(type.getMethods())
         .anyMatch(each -> each.getName().equals(method) && each.getParameterCount() == parameters);
   }

@@ -46,11 +46,11 @@ final class ValueFingerprint {
   private static final int BITS = 24;
   private static final long ABSENT = 0;
 
-  private int left = MAX_VALUES;
+  private int remainingValues = MAX_VALUES;
   private int depth;
 
   /** The number of unordered collections that enclose the current value. */
-  private int unordered;
+  private int unorderedDepth;
 
   private ValueFingerprint() {}
 
@@ -67,8 +67,8 @@ final class ValueFingerprint {
   static int of(@Nullable Object value) {
     try {
       long hash = mixed(new ValueFingerprint().hash(value));
-      int print = (int) (hash >>> Long.SIZE - BITS);
-      return print == NONE ? 1 : print;
+      int fingerprint = (int) (hash >>> Long.SIZE - BITS);
+      return fingerprint == NONE ? 1 : fingerprint;
     } catch (RuntimeException | StackOverflowError incomparable) {
       // This includes a concurrent modification of a collection.
       return NONE;
@@ -81,7 +81,7 @@ final class ValueFingerprint {
   }
 
   private long hash(@Nullable Object value) {
-    left--;
+    remainingValues--;
     return switch (value) {
       case null -> ABSENT;
       case String text -> text(text);
@@ -90,8 +90,8 @@ final class ValueFingerprint {
       case Short ignored -> ((Number) value).longValue();
       case Byte ignored -> ((Number) value).longValue();
       case Record record -> object(record);
-      case Boolean is -> is ? 1 : ABSENT;
-      case Enum<?> one -> text(one.name());
+      case Boolean flag -> flag ? 1 : ABSENT;
+      case Enum<?> constant -> text(constant.name());
       case Double number -> number == 0 ? ABSENT : Double.doubleToLongBits(number);
       case Float number -> number == 0 ? ABSENT : Double.doubleToLongBits(number);
       case BigDecimal number -> decimal(number.stripTrailingZeros());
@@ -108,7 +108,7 @@ final class ValueFingerprint {
       case Collection<?> collection when isPlatform(collection) -> unordered(collection);
       case Map<?, ?> map when isPlatform(map) && !(map instanceof WeakHashMap) ->
           unordered(map.entrySet());
-      case Map.Entry<?, ?> entry when unordered > 0 ->
+      case Map.Entry<?, ?> entry when unorderedDepth > 0 ->
           mixed(hash(entry.getKey())) * 31 + hash(entry.getValue());
       default -> value.getClass().isArray() ? array(value) : object(value);
     };
@@ -149,8 +149,8 @@ final class ValueFingerprint {
       return hash;
     }
     for (int i = 0; i < length; i++) {
-      if (left <= 0) {
-        stop();
+      if (remainingValues <= 0) {
+        checkPartialHashAllowed();
         break;
       }
       hash = hash * 31 + hash(Array.get(array, i));
@@ -162,8 +162,8 @@ final class ValueFingerprint {
     long hash = size;
     enter();
     for (Object element : elements) {
-      if (left <= 0) {
-        stop();
+      if (remainingValues <= 0) {
+        checkPartialHashAllowed();
         break;
       }
       hash = mixed(hash * 31 + hash(element));
@@ -173,30 +173,30 @@ final class ValueFingerprint {
   }
 
   /**
-   * Stops at the limit. Inside an unordered collection, a partial hash would depend on the
-   * iteration order.
+   * Called when {@link #MAX_VALUES} is reached. Throws inside an unordered collection, where a
+   * partial hash would depend on the iteration order.
    */
-  private void stop() {
-    if (unordered > 0) {
+  private void checkPartialHashAllowed() {
+    if (unorderedDepth > 0) {
       throw new Incomparable();
     }
   }
 
   private long unordered(Collection<?> elements) {
     long hash = elements.size();
-    if (elements.size() > left) {
-      stop();
+    if (elements.size() > remainingValues) {
+      checkPartialHashAllowed();
       return hash;
     }
     enter();
-    unordered++;
+    unorderedDepth++;
     for (Object element : elements) {
       hash += mixed(hash(element) + 1);
-      if (left <= 0) {
+      if (remainingValues <= 0) {
         throw new Incomparable();
       }
     }
-    unordered--;
+    unorderedDepth--;
     depth--;
     return hash;
   }
@@ -209,9 +209,9 @@ final class ValueFingerprint {
     enter();
     long hash = ABSENT;
     for (ValueFields.Field field : fields.all()) {
-      long inside = hash(field.of(value));
-      if (inside != ABSENT) {
-        hash += mixed(inside + field.nameHash());
+      long fieldHash = hash(field.of(value));
+      if (fieldHash != ABSENT) {
+        hash += mixed(fieldHash + field.nameHash());
       }
     }
     depth--;

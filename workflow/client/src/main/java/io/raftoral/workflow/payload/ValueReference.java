@@ -18,24 +18,24 @@ import org.jspecify.annotations.Nullable;
  * @param keyId the encryption key; empty if the object is JSON
  */
 public record ValueReference(String name, int jsonBytes, String sha256, String keyId) {
-  private static final String BEGIN = "large_value_in_payload_store(";
-  private static final byte[] MARK = BEGIN.getBytes(StandardCharsets.US_ASCII);
+  private static final String PREFIX = "large_value_in_payload_store(";
+  private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
   private static final int MAX_BYTES = 512;
 
   /** Accepts only names that {@link LargeValues} creates, since clients send references too. */
   private static final Pattern FORM =
       Pattern.compile(
-          Pattern.quote(BEGIN)
+          Pattern.quote(PREFIX)
               + "((?:transfers|values/[A-Za-z0-9_-]{1,64})/"
               + LargeValues.FILE_NAME
               + "):(\\d{1,9}):([0-9a-f]{64}):([A-Za-z0-9._-]{0,64})\\)");
 
-  /** Returns the reference that a stored value is, or null if it is anything else. */
+  /** Parses a stored value as a reference. Returns null if it is not a reference. */
   public static @Nullable ValueReference of(byte[] stored) {
-    if (stored.length <= MARK.length
+    if (stored.length <= PREFIX_BYTES.length
         || stored.length > MAX_BYTES
-        || stored[0] != MARK[0]
-        || !Arrays.equals(stored, 0, MARK.length, MARK, 0, MARK.length)) {
+        || stored[0] != PREFIX_BYTES[0]
+        || !Arrays.equals(stored, 0, PREFIX_BYTES.length, PREFIX_BYTES, 0, PREFIX_BYTES.length)) {
       return null;
     }
     Matcher found = FORM.matcher(new String(stored, StandardCharsets.ISO_8859_1));
@@ -68,6 +68,6 @@ public record ValueReference(String name, int jsonBytes, String sha256, String k
 
   /** Returns the stored form. */
   public byte[] encode() {
-    return Payloads.bytes(BEGIN + name + ":" + jsonBytes + ":" + sha256 + ":" + keyId + ")");
+    return Payloads.bytes(PREFIX + name + ":" + jsonBytes + ":" + sha256 + ":" + keyId + ")");
   }
 }

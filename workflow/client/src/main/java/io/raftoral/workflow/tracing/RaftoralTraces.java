@@ -48,7 +48,7 @@ public final class RaftoralTraces
   private final ObservationRegistry registry;
 
   /** Whether spans omit exception messages. */
-  private volatile boolean discreet;
+  private volatile boolean omitsMessages;
 
   /**
    * Creates an interceptor that reports observations to {@code registry}, whose handlers create the
@@ -60,11 +60,11 @@ public final class RaftoralTraces
 
   @Override
   public void beDiscreet() {
-    discreet = true;
+    omitsMessages = true;
   }
 
-  private Throwable told(Throwable failed) {
-    return discreet ? DiscreetException.of(failed) : failed;
+  private Throwable redactIfNeeded(Throwable failed) {
+    return omitsMessages ? DiscreetException.of(failed) : failed;
   }
 
   @Override
@@ -114,7 +114,7 @@ public final class RaftoralTraces
                     (carrier, name, value) -> header(call, name, value), Kind.PRODUCER) {
                   @Override
                   public void setError(Throwable failed) {
-                    super.setError(told(failed));
+                    super.setError(redactIfNeeded(failed));
                   }
                 };
             sender.setCarrier(call);
@@ -124,7 +124,7 @@ public final class RaftoralTraces
               new Observation.Context() {
                 @Override
                 public void setError(Throwable failed) {
-                  super.setError(told(failed));
+                  super.setError(redactIfNeeded(failed));
                 }
               };
           default -> null;
@@ -163,7 +163,7 @@ public final class RaftoralTraces
         new ReceiverContext<>((source, name) -> headers.get(name), kind) {
           @Override
           public void setError(Throwable failed) {
-            super.setError(told(failed));
+            super.setError(redactIfNeeded(failed));
           }
         };
     context.setCarrier(carrier);

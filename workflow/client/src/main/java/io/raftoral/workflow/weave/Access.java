@@ -4,7 +4,10 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles.Lookup;
 import java.lang.invoke.MethodType;
 
-/** The kinds of access that a woven class needs to inaccessible members of other classes. */
+/**
+ * The kinds of access that a {@link Twin}, the rewritten copy of a workflow class, needs to
+ * inaccessible members of other classes.
+ */
 enum Access {
   GET,
   SET,
@@ -16,25 +19,25 @@ enum Access {
 
   /** Returns the method handle for this access. */
   MethodHandle find(
-      Lookup inside, Class<?> owner, String member, String descriptor, ClassLoader loader)
+      Lookup lookup, Class<?> owner, String member, String descriptor, ClassLoader loader)
       throws ReflectiveOperationException {
     return switch (this) {
-      case GET -> inside.findGetter(owner, member, field(descriptor, loader));
-      case SET -> inside.findSetter(owner, member, field(descriptor, loader));
-      case GET_STATIC -> inside.findStaticGetter(owner, member, field(descriptor, loader));
-      case SET_STATIC -> inside.findStaticSetter(owner, member, field(descriptor, loader));
+      case GET -> lookup.findGetter(owner, member, fieldType(descriptor, loader));
+      case SET -> lookup.findSetter(owner, member, fieldType(descriptor, loader));
+      case GET_STATIC -> lookup.findStaticGetter(owner, member, fieldType(descriptor, loader));
+      case SET_STATIC -> lookup.findStaticSetter(owner, member, fieldType(descriptor, loader));
       case CALL ->
-          inside.findVirtual(
+          lookup.findVirtual(
               owner, member, MethodType.fromMethodDescriptorString(descriptor, loader));
       case CALL_STATIC ->
-          inside.findStatic(
+          lookup.findStatic(
               owner, member, MethodType.fromMethodDescriptorString(descriptor, loader));
       case CONSTRUCT ->
-          inside.findConstructor(owner, MethodType.fromMethodDescriptorString(descriptor, loader));
+          lookup.findConstructor(owner, MethodType.fromMethodDescriptorString(descriptor, loader));
     };
   }
 
-  private static Class<?> field(String descriptor, ClassLoader loader) {
+  private static Class<?> fieldType(String descriptor, ClassLoader loader) {
     return MethodType.fromMethodDescriptorString("()" + descriptor, loader).returnType();
   }
 }

@@ -6,7 +6,10 @@ import io.raftoral.workflow.Workflow;
 public final class AssignmentHook {
   private AssignmentHook() {}
 
-  /** Called by woven code, with the name of the field or of its replicated variable. */
+  /**
+   * Called by code that {@link ClassWeaver} inserts, with the name of the field or of its
+   * replicated variable.
+   */
   public static void assigned(String name) {
     if (Workflow.isRunning() && Workflow.context() instanceof RunOfFormat run) {
       run.onFieldAssigned(name);

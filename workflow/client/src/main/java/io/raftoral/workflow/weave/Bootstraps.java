@@ -10,14 +10,14 @@ import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bootstrap methods for the {@code invokedynamic} instructions of woven classes. Not for use by
- * applications.
+ * The bootstrap methods for the {@code invokedynamic} instructions that {@link ClassWeaver} inserts
+ * into workflow classes. Not for use by applications.
  */
 public final class Bootstraps {
   private static final MethodHandle ASSIGN =
       find(AssignSite.class, "assign", void.class, Object.class, Object.class);
   private static final MethodHandle READ = find(ReadSite.class, "read", Object.class, Object.class);
-  private static final MethodHandle IS_LIMITED = isLimited();
+  private static final MethodHandle READS_SNAPSHOT = findSnapshotTest();
   private static final MethodHandle CALL =
       find(EffectSite.class, "call", Object.class, Object[].class);
 
@@ -56,7 +56,7 @@ public final class Bootstraps {
     ReadSite site = new ReadSite(variable, getter.asType(MethodType.genericMethodType(1)));
     return new ConstantCallSite(
         MethodHandles.guardWithTest(
-            MethodHandles.dropArguments(IS_LIMITED, 0, type.parameterList()),
+            MethodHandles.dropArguments(READS_SNAPSHOT, 0, type.parameterList()),
             READ.bindTo(site).asType(type),
             getter));
   }
@@ -81,7 +81,8 @@ public final class Bootstraps {
   }
 
   /**
-   * Access to a private member of a class that a woven class shares its source file with.
+   * Links a {@link Twin}'s access to a member that it cannot use directly, such as a private member
+   * of a class in the same source file.
    *
    * @param kind what to do with the member, by the name of an {@link Access}
    * @param owner the class that declares it
@@ -97,12 +98,14 @@ public final class Bootstraps {
       throws ReflectiveOperationException {
     ClassLoader loader = caller.lookupClass().getClassLoader();
     Class<?> declaring = Class.forName(owner, false, loader);
-    MethodHandles.Lookup inside = MethodHandles.privateLookupIn(declaring, MethodHandles.lookup());
-    MethodHandle handle = Access.valueOf(kind).find(inside, declaring, member, descriptor, loader);
+    MethodHandles.Lookup privateLookup =
+        MethodHandles.privateLookupIn(declaring, MethodHandles.lookup());
+    MethodHandle handle =
+        Access.valueOf(kind).find(privateLookup, declaring, member, descriptor, loader);
     return new ConstantCallSite(handle.asType(type));
   }
 
-  /** An assignment in the code. */
+  /** The call site of an assignment to a replicated field. */
   record AssignSite(String variable, Class<?> type, MethodHandle getter, MethodHandle setter) {
     void assign(Object object, @Nullable Object value) throws Throwable {
       Journaled run = ((Woven) object).raftoral$run();
@@ -113,17 +116,17 @@ public final class Bootstraps {
     }
   }
 
-  /** A read in the code. */
+  /** The call site of a read of a replicated field. */
   record ReadSite(String variable, MethodHandle getter) {
     @Nullable Object read(Object object) throws Throwable {
-      Object present = getter.invokeExact(object);
+      Object currentValue = getter.invokeExact(object);
       return ((Woven) object).raftoral$run() == null
-          ? present
-          : InheritedVariables.valueOf(variable, present);
+          ? currentValue
+          : InheritedVariables.valueOf(variable, currentValue);
     }
   }
 
-  private static MethodHandle isLimited() {
+  private static MethodHandle findSnapshotTest() {
     try {
       return MethodHandles.lookup()
           .findStatic(InheritedVariables.class, "areBound", MethodType.methodType(boolean.class));

@@ -60,10 +60,10 @@ final class Bridges {
   private final Map<String, String> originals;
 
   /**
-   * Bridges for twins.
+   * Creates a bridge generator for a group of twins.
    *
-   * @param index knows twins and originals
-   * @param originals by the names of their twins
+   * @param index resolves both the twins and their original classes
+   * @param originals the names of the original classes, by the names of their twins
    */
   Bridges(ClassIndex index, Map<String, String> originals) {
     this.index = index;
@@ -74,7 +74,7 @@ final class Bridges {
   byte[] build(ClassModel twin, ClassWeaver weaver) {
     ClassFile classFile =
         ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(weaver.hierarchy()));
-    List<Bridged> handles = new ArrayList<>();
+    List<BridgeMethod> handles = new ArrayList<>();
     return classFile.transformClass(
         twin,
         new ClassTransform() {
@@ -95,7 +95,7 @@ final class Bridges {
 
           @Override
           public void atEnd(ClassBuilder builder) {
-            for (Bridged each : handles) {
+            for (BridgeMethod each : handles) {
               builder.withMethodBody(
                   each.name,
                   each.type,
@@ -116,7 +116,7 @@ final class Bridges {
   }
 
   /** A bridge method that replaces an inaccessible method handle constant. */
-  private record Bridged(String name, MethodTypeDesc type, DynamicCallSiteDesc target) {}
+  private record BridgeMethod(String name, MethodTypeDesc type, DynamicCallSiteDesc target) {}
 
   private static DynamicCallSiteDesc site(
       Access access, String owner, String member, String descriptor, MethodTypeDesc type) {
@@ -125,8 +125,8 @@ final class Bridges {
         ACCESS, name, type, access.name(), ClassIndex.shown(owner), descriptor);
   }
 
-  /** Whether twin code may not use a member of {@code owner} that is accessible like this. */
-  private boolean outOfReach(
+  /** Whether a member of {@code owner} with these modifiers is inaccessible to the twin. */
+  private boolean isInaccessible(
       ClassModel twin, ClassModel owner, boolean isPrivate, boolean isPublic, boolean isProtected) {
     String name = ClassIndex.name(owner);
     if (isPublic || originals.containsKey(name)) {
@@ -146,14 +146,14 @@ final class Bridges {
   /** Rewrites one method. It looks ahead to pair each {@code new} with its constructor call. */
   private final class MethodBridges {
     private final ClassModel twin;
-    private final List<Bridged> handles;
+    private final List<BridgeMethod> handles;
 
     // Elements are identified by index, because each pass creates new objects.
-    private final Set<Integer> dropped = new HashSet<>();
-    private final Set<Integer> constructs = new HashSet<>();
+    private final Set<Integer> droppedIndexes = new HashSet<>();
+    private final Set<Integer> bridgedConstructorCalls = new HashSet<>();
     private int next;
 
-    MethodBridges(ClassModel twin, MethodModel method, List<Bridged> handles) {
+    MethodBridges(ClassModel twin, MethodModel method, List<BridgeMethod> handles) {
       this.twin = twin;
       this.handles = handles;
       plan(method.code().orElseThrow().elementList());
@@ -167,10 +167,10 @@ final class Bridges {
           case InvokeInstruction call
               when isConstructor(call) && isNew(elements, pending, call) -> {
             int at = pending.pop();
-            if (outOfReach(method(call))) {
-              dropped.add(at);
-              dropped.add(duplicate(elements, at));
-              constructs.add(i);
+            if (isInaccessible(method(call))) {
+              droppedIndexes.add(at);
+              droppedIndexes.add(findDup(elements, at));
+              bridgedConstructorCalls.add(i);
             }
           }
           default -> {}
@@ -190,8 +190,10 @@ final class Bridges {
           && created.className().asInternalName().equals(call.owner().asInternalName());
     }
 
-    /** javac always duplicates the new object at once, for the constructor to consume one. */
-    private int duplicate(List<CodeElement> elements, int at) {
+    /**
+     * Returns the index of the {@code dup} instruction that javac emits directly after {@code new}.
+     */
+    private int findDup(List<CodeElement> elements, int at) {
       for (int i = at + 1; i < elements.size(); i++) {
         if (elements.get(i) instanceof StackInstruction stack && stack.opcode() == Opcode.DUP) {
           return i;
@@ -210,12 +212,12 @@ final class Bridges {
           call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue());
     }
 
-    private boolean outOfReach(@Nullable Declared declared) {
+    private boolean isInaccessible(@Nullable Declared declared) {
       if (declared == null) {
         return false;
       }
       var flags = declared.method().flags();
-      return Bridges.this.outOfReach(
+      return Bridges.this.isInaccessible(
           twin,
           declared.owner(),
           flags.has(AccessFlag.PRIVATE),
@@ -225,16 +227,16 @@ final class Bridges {
 
     void accept(CodeBuilder code, CodeElement element) {
       int number = next++;
-      if (dropped.contains(number)) {
+      if (droppedIndexes.contains(number)) {
         return;
       }
       switch (element) {
         case FieldInstruction field -> field(code, field);
-        case InvokeInstruction call when constructs.contains(number) ->
+        case InvokeInstruction call when bridgedConstructorCalls.contains(number) ->
             code.invokedynamic(construct(call.owner().asSymbol(), call.typeSymbol()));
         case InvokeInstruction call when !isConstructor(call) -> {
           Declared declared = method(call);
-          if (declared != null && outOfReach(declared)) {
+          if (declared != null && isInaccessible(declared)) {
             code.invokedynamic(
                 call(
                     declared,
@@ -266,7 +268,7 @@ final class Bridges {
       String owner = isStatic ? originals.getOrDefault(declared, declared) : declared;
       ClassModel real = index.find(owner);
       if (real == null
-          || !Bridges.this.outOfReach(
+          || !Bridges.this.isInaccessible(
               twin,
               real,
               field.flags().has(AccessFlag.PRIVATE),
@@ -374,7 +376,7 @@ final class Bridges {
     private @Nullable DirectMethodHandleDesc bridged(DirectMethodHandleDesc handle) {
       String owner = internal(handle.owner());
       Declared declared = index.resolve(owner, handle.methodName(), handle.lookupDescriptor());
-      if (declared == null || !outOfReach(declared)) {
+      if (declared == null || !isInaccessible(declared)) {
         return null;
       }
       MethodTypeDesc type = MethodTypeDesc.ofDescriptor(handle.lookupDescriptor());
@@ -384,8 +386,8 @@ final class Bridges {
             case STATIC, INTERFACE_STATIC -> call(declared, handle.owner(), type, true);
             default -> call(declared, handle.owner(), type, false);
           };
-      Bridged bridge =
-          new Bridged("raftoral$bridge$" + handles.size(), target.invocationType(), target);
+      BridgeMethod bridge =
+          new BridgeMethod("raftoral$bridge$" + handles.size(), target.invocationType(), target);
       handles.add(bridge);
       return MethodHandleDesc.ofMethod(
           DirectMethodHandleDesc.Kind.STATIC,

@@ -19,12 +19,12 @@ public final class CatchBlocks {
   /**
    * A source line in a {@code try} block. Lines are used because weaving changes bytecode offsets.
    */
-  private record Guarded(String method, int line, String exception) {}
+  private record GuardedLine(String method, int line, String exception) {}
 
-  private static final ClassValue<Set<Guarded>> GUARDED =
+  private static final ClassValue<Set<GuardedLine>> GUARDED_LINES =
       new ClassValue<>() {
         @Override
-        protected Set<Guarded> computeValue(Class<?> type) {
+        protected Set<GuardedLine> computeValue(Class<?> type) {
           return read(type);
         }
       };
@@ -53,36 +53,37 @@ public final class CatchBlocks {
   }
 
   private static boolean catches(StackWalker.StackFrame frame, Throwable thrown) {
-    Set<Guarded> guarded = GUARDED.get(Twin.original(frame.getDeclaringClass()));
+    Set<GuardedLine> guardedLines = GUARDED_LINES.get(Twin.original(frame.getDeclaringClass()));
     for (Class<?> type = thrown.getClass();
         type != null && type != Throwable.class;
         type = type.getSuperclass()) {
       String name = Twin.original(type).getName().replace('.', '/');
-      if (guarded.contains(new Guarded(frame.getMethodName(), frame.getLineNumber(), name))) {
+      if (guardedLines.contains(
+          new GuardedLine(frame.getMethodName(), frame.getLineNumber(), name))) {
         return true;
       }
     }
     return false;
   }
 
-  private static Set<Guarded> read(Class<?> type) {
-    Set<Guarded> guarded = new HashSet<>();
+  private static Set<GuardedLine> read(Class<?> type) {
+    Set<GuardedLine> guardedLines = new HashSet<>();
     try {
       byte[] bytes = ClassSource.of(type.getClassLoader()).bytes(type.getName().replace('.', '/'));
       if (bytes != null) {
         for (MethodModel method : ClassFile.of().parse(bytes).methods()) {
           method
               .code()
-              .ifPresent(code -> collect(method.methodName().stringValue(), code, guarded));
+              .ifPresent(code -> collect(method.methodName().stringValue(), code, guardedLines));
         }
       }
     } catch (IllegalArgumentException | UncheckedIOException unreadable) {
-      // Its catch blocks are unknown, so the run is suspended, which loses nothing.
+      // Assume that the class catches nothing. At worst, the run is then suspended needlessly.
     }
-    return guarded;
+    return guardedLines;
   }
 
-  private static void collect(String method, CodeModel code, Set<Guarded> guarded) {
+  private static void collect(String method, CodeModel code, Set<GuardedLine> guardedLines) {
     for (ExceptionCatch handler : code.exceptionHandlers()) {
       boolean inside = false;
       for (CodeElement element : code) {
@@ -94,7 +95,9 @@ public final class CatchBlocks {
           handler
               .catchType()
               .ifPresent(
-                  type -> guarded.add(new Guarded(method, line.line(), type.asInternalName())));
+                  type ->
+                      guardedLines.add(
+                          new GuardedLine(method, line.line(), type.asInternalName())));
         }
       }
     }

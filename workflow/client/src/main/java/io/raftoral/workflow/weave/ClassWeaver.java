@@ -30,8 +30,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Weaves one class file. Three things change, and everything else, line numbers and variable names
- * included, stays:
+ * Weaves one class file: rewrites its bytecode so that the workflow annotations take effect. Three
+ * things change, and everything else, line numbers and variable names included, stays:
  *
  * <ul>
  *   <li>A {@code putfield} of a {@code @Replicated} field becomes an {@code invokedynamic} of
@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  *       with one more parameter, and the method itself becomes an {@code invokedynamic} of {@link
  *       Bootstraps#effect}. So it does not matter who calls it, and how: method references,
  *       subclasses and other classes included.
- *   <li>The topmost class with anything of this implements {@link Woven}.
+ *   <li>The topmost class of a hierarchy that has {@code @DistributedWorkflow} or a replicated
+ *       field implements {@link Woven}.
  * </ul>
  */
 final class ClassWeaver {
@@ -105,7 +106,7 @@ final class ClassWeaver {
     return Annotated.has(method, "SideEffect") && method.code().isPresent();
   }
 
-  /** The class file as woven, or null if there is nothing to weave in it. */
+  /** Returns the woven class file, or null if there is nothing to weave in it. */
   byte @Nullable [] weave(ClassModel model) {
     if (isWoven(model) || !isPart(model) && !usesReplicated(model)) {
       return null;
@@ -153,7 +154,7 @@ final class ClassWeaver {
               if (!hadInterfaces) {
                 builder.withInterfaceSymbols(WOVEN);
               }
-              addRun(builder, model.thisClass().asSymbol());
+              addRunReference(builder, model.thisClass().asSymbol());
             }
           }
         });
@@ -175,17 +176,18 @@ final class ClassWeaver {
    */
   private boolean isTop(ClassModel model) {
     List<ClassModel> lineage = index.lineage(model);
-    return carries(model) && lineage.stream().skip(1).noneMatch(ClassWeaver::carries);
+    return needsRunReference(model)
+        && lineage.stream().skip(1).noneMatch(ClassWeaver::needsRunReference);
   }
 
-  private static boolean carries(ClassModel model) {
+  private static boolean needsRunReference(ClassModel model) {
     return Annotated.has(model, "DistributedWorkflow")
         || model.fields().stream().anyMatch(field -> Annotated.has(field, "Replicated"));
   }
 
   /**
-   * The replicated field that an instruction assigns or reads as workflow code does; null if it
-   * does not.
+   * Returns the replicated field that an instruction assigns or reads. Returns null for other
+   * fields, and in the constructors that initialize the field.
    */
   private @Nullable FieldModel replicated(
       ClassModel model, MethodModel method, FieldInstruction instruction) {
@@ -248,12 +250,13 @@ final class ClassWeaver {
   private void split(ClassBuilder builder, ClassModel model, MethodModel method) {
     MethodTypeDesc type = method.methodTypeSymbol();
     boolean isStatic = ClassIndex.isStatic(method);
-    int kept = method.flags().flagsMask() & ~(ClassFile.ACC_SYNCHRONIZED | ClassFile.ACC_VARARGS);
+    int inheritedFlags =
+        method.flags().flagsMask() & ~(ClassFile.ACC_SYNCHRONIZED | ClassFile.ACC_VARARGS);
     // Other classes may be beans, whose proxies look for the annotations on the visible method.
     boolean movesSpan =
         SpanAnnotations.isPresent(method)
             && (ApplicationFrames.isTwin(ClassIndex.name(model))
-                || index.lineage(model).stream().anyMatch(ClassWeaver::carries));
+                || index.lineage(model).stream().anyMatch(ClassWeaver::needsRunReference));
     // The wrapper method has no line numbers, so that breakpoints stop only in the body.
     builder.withMethod(
         method.methodName(),
@@ -270,7 +273,7 @@ final class ClassWeaver {
                   });
           stub.withCode(code -> callEffect(code, model, method, type, isStatic));
         });
-    int exposed =
+    int removedFlags =
         ClassFile.ACC_PUBLIC
             | ClassFile.ACC_PROTECTED
             | ClassFile.ACC_PRIVATE
@@ -279,7 +282,7 @@ final class ClassWeaver {
     builder.withMethod(
         method.methodName().stringValue(),
         bodyType,
-        kept & ~exposed
+        inheritedFlags & ~removedFlags
             | ClassFile.ACC_PRIVATE
             | method.flags().flagsMask() & ClassFile.ACC_SYNCHRONIZED,
         body -> {
@@ -327,7 +330,7 @@ final class ClassWeaver {
     code.return_(TypeKind.from(type.returnType()));
   }
 
-  private static void addRun(ClassBuilder builder, ClassDesc self) {
+  private static void addRunReference(ClassBuilder builder, ClassDesc self) {
     int synthetic = ClassFile.ACC_PRIVATE | ClassFile.ACC_TRANSIENT | ClassFile.ACC_SYNTHETIC;
     builder.withField(RUN, JOURNALED, synthetic);
     int flags = ClassFile.ACC_PUBLIC | ClassFile.ACC_FINAL | ClassFile.ACC_SYNTHETIC;
@@ -345,7 +348,7 @@ final class ClassWeaver {
 
   /** Stack maps need to know which classes extend which, without loading any of them. */
   ClassHierarchyResolver hierarchy() {
-    ClassHierarchyResolver known =
+    ClassHierarchyResolver indexResolver =
         type -> {
           if (!type.isClassOrInterface()) {
             return null;
@@ -360,6 +363,6 @@ final class ClassWeaver {
               : ClassHierarchyResolver.ClassHierarchyInfo.ofClass(
                   model.superclass().map(entry -> entry.asSymbol()).orElse(null));
         };
-    return known.orElse(ClassHierarchyResolver.defaultResolver());
+    return indexResolver.orElse(ClassHierarchyResolver.defaultResolver());
   }
 }

@@ -34,7 +34,7 @@ final class EffectChecks {
           "D", "Ljava/lang/Double;");
 
   private final Problems problems;
-  private final Set<String> named = new HashSet<>();
+  private final Set<String> referencedMethods = new HashSet<>();
 
   private EffectChecks(Problems problems) {
     this.problems = problems;
@@ -56,7 +56,7 @@ final class EffectChecks {
         }
       }
     }
-    return checks.named;
+    return checks.referencedMethods;
   }
 
   /** Whether this is a side effect body that the weaver has generated. */
@@ -65,7 +65,7 @@ final class EffectChecks {
   }
 
   private void check(ClassModel owner, MethodModel method, Annotation annotation) {
-    String shown =
+    String effectLabel =
         "@SideEffect " + WorkflowShape.simple(ClassIndex.name(owner)) + "." + method.methodName();
     for (String element : DURATIONS) {
       String text = Annotated.string(annotation, element, "");
@@ -73,22 +73,22 @@ final class EffectChecks {
         if (!text.isEmpty()) {
           var _ = Durations.parse(text);
         }
-      } catch (IllegalArgumentException wrong) {
-        problem(owner, method, shown + ", " + element + ": " + wrong.getMessage());
+      } catch (IllegalArgumentException error) {
+        problem(owner, method, effectLabel + ", " + element + ": " + error.getMessage());
       }
     }
-    checkLimit(owner, method, annotation, shown);
+    checkLimit(owner, method, annotation, effectLabel);
     String verify = Annotated.string(annotation, "verify", "");
     if (!verify.isEmpty()) {
-      String wrong = verifier(owner, method, verify);
-      if (wrong != null) {
-        problem(owner, method, shown + ": verify = \"" + verify + "\" " + wrong);
+      String error = verifierProblem(owner, method, verify);
+      if (error != null) {
+        problem(owner, method, effectLabel + ": verify = \"" + verify + "\" " + error);
       }
       if (!Annotated.constant(annotation, "delivery", "").equals("AT_MOST_ONCE")) {
         problem(
             owner,
             method,
-            shown
+            effectLabel
                 + " has a verifier, which is called only for at-most-once side effects: add delivery ="
                 + " Delivery.AT_MOST_ONCE, or remove verify");
       }
@@ -96,30 +96,36 @@ final class EffectChecks {
   }
 
   private void checkLimit(
-      ClassModel owner, MethodModel effect, Annotation annotation, String shown) {
+      ClassModel owner, MethodModel effect, Annotation annotation, String effectLabel) {
     String queue = Annotated.string(annotation, "limit", "");
     String key = Annotated.string(annotation, "limitKey", "");
     int priority = Annotated.number(annotation, "limitPriority", QueueEntry.DEFAULT_PRIORITY);
     try {
-      var _ = EffectSite.entry(shown, queue, key, priority);
-    } catch (ConfigurationException wrong) {
-      problem(owner, effect, String.valueOf(wrong.getMessage()));
+      var _ = EffectSite.entry(effectLabel, queue, key, priority);
+    } catch (ConfigurationException error) {
+      problem(owner, effect, String.valueOf(error.getMessage()));
     }
     if (key.isEmpty()) {
       return;
     }
     List<MethodModel> found = limitKeys(owner, effect);
     found.forEach(
-        each -> named.add(each.methodName().stringValue() + each.methodType().stringValue()));
-    String said = shown + ": limitKey = \"" + key + "\" ";
+        each ->
+            referencedMethods.add(
+                each.methodName().stringValue() + each.methodType().stringValue()));
+    String messagePrefix = effectLabel + ": limitKey = \"" + key + "\" ";
     if (found.size() != 1) {
       problem(
           owner,
           effect,
-          said + notOne(found, effect) + ", returns a String, and is not a side effect");
-    } else if (!returned(found.getFirst()).equals("Ljava/lang/String;")) {
+          messagePrefix
+              + noUniqueMethodMessage(found, effect)
+              + ", returns a String, and is not a side effect");
+    } else if (!returnType(found.getFirst()).equals("Ljava/lang/String;")) {
       problem(
-          owner, effect, said + "must return a String: convert a number or ID with String.valueOf");
+          owner,
+          effect,
+          messagePrefix + "must return a String: convert a number or ID with String.valueOf");
     }
   }
 
@@ -135,11 +141,11 @@ final class EffectChecks {
     }
     return owner.methods().stream()
         .filter(each -> KotlinCode.isNamed(each.methodName().stringValue(), name))
-        .filter(each -> fits(effect, each) && !Annotated.has(each, "SideEffect"))
+        .filter(each -> hasCompatibleSignature(effect, each) && !Annotated.has(each, "SideEffect"))
         .toList();
   }
 
-  private static String notOne(List<MethodModel> found, MethodModel effect) {
+  private static String noUniqueMethodMessage(List<MethodModel> found, MethodModel effect) {
     return "names "
         + (found.isEmpty() ? "no method" : "several methods")
         + " of the class: it must name one method that takes the same parameters or none"
@@ -147,25 +153,27 @@ final class EffectChecks {
   }
 
   /** What is wrong with the verifier that an effect names; null if nothing is. */
-  private @Nullable String verifier(ClassModel owner, MethodModel effect, String name) {
+  private @Nullable String verifierProblem(ClassModel owner, MethodModel effect, String name) {
     List<MethodModel> found =
         owner.methods().stream()
-            .filter(each -> each.methodName().equalsString(name) && fits(effect, each))
+            .filter(
+                each ->
+                    each.methodName().equalsString(name) && hasCompatibleSignature(effect, each))
             .toList();
     if (found.size() != 1) {
-      return notOne(found, effect);
+      return noUniqueMethodMessage(found, effect);
     }
     MethodModel verifier = found.getFirst();
-    named.add(name + verifier.methodType().stringValue());
-    String outcome = returned(effect);
-    return returned(verifier)
+    referencedMethods.add(name + verifier.methodType().stringValue());
+    String outcome = returnType(effect);
+    return returnType(verifier)
             .equals("Lio/raftoral/workflow/Verified<" + BOXES.getOrDefault(outcome, outcome) + ">;")
         ? null
         : "must return a Verified of the effect's return type, such as Verified<Receipt>, Verified<Integer> for an int, and"
             + " Verified<Void> for a void method";
   }
 
-  private static boolean fits(MethodModel effect, MethodModel other) {
+  private static boolean hasCompatibleSignature(MethodModel effect, MethodModel other) {
     String parameters = parameters(other);
     return (parameters.equals("()") || parameters.equals(parameters(effect)))
         && !other.flags().has(AccessFlag.SYNTHETIC)
@@ -178,7 +186,7 @@ final class EffectChecks {
   }
 
   /** Returns a method's generic return type. */
-  private static String returned(MethodModel method) {
+  private static String returnType(MethodModel method) {
     String type =
         method
             .findAttribute(Attributes.signature())

@@ -38,14 +38,15 @@ import org.jspecify.annotations.Nullable;
 /** Runs a {@code @SideEffect} method through the plain API, as its annotation specifies. */
 final class EffectSite {
   private final String name;
-  private final String shown;
+  private final String effectLabel;
   private final Type type;
   private final MethodHandle body;
   private final @Nullable MethodHandle noOp;
   private final boolean noOpTakesOutcome;
 
   /**
-   * Like {@link #key}, it is called with the arguments of the effect, whichever of them it takes.
+   * The {@code verify} method. Like {@link #key}, it is adapted to accept all of the effect's
+   * arguments.
    */
   private final @Nullable MethodHandle verifier;
 
@@ -68,7 +69,7 @@ final class EffectSite {
   private final ArgumentFingerprints.@Nullable Site parameters;
 
   /** Null unless the arguments are recorded in the journal. */
-  private final Parameter @Nullable [] recorded;
+  private final Parameter @Nullable [] recordedParameters;
 
   /**
    * Reads the annotation.
@@ -79,7 +80,7 @@ final class EffectSite {
   EffectSite(MethodHandles.Lookup lookup, Method method) {
     SideEffect annotation = method.getAnnotation(SideEffect.class);
     Class<?> owner = method.getDeclaringClass();
-    shown = "@SideEffect " + Twin.original(owner).getSimpleName() + "." + method.getName();
+    effectLabel = "@SideEffect " + Twin.original(owner).getSimpleName() + "." + method.getName();
     hasReceiver = !Modifier.isStatic(method.getModifiers());
     name = annotation.name().isEmpty() ? method.getName() : annotation.name();
     type = method.getGenericReturnType() == void.class ? Void.class : method.getGenericReturnType();
@@ -90,11 +91,13 @@ final class EffectSite {
     heartbeatTimeout = duration("heartbeatTimeout", annotation.heartbeatTimeout());
     cancellationWait = duration("cancellationWait", annotation.cancellationWait());
     platformThread = annotation.platformThread();
-    limit = entry(shown, annotation.limit(), annotation.limitKey(), annotation.limitPriority());
+    limit =
+        entry(effectLabel, annotation.limit(), annotation.limitKey(), annotation.limitPriority());
     exceptions = new Rebuilder(owner.getClassLoader());
     parameters =
-        method.getParameterCount() == 0 ? null : new ArgumentFingerprints.Site(shown, method);
-    recorded = annotation.recordInput() && parameters != null ? method.getParameters() : null;
+        method.getParameterCount() == 0 ? null : new ArgumentFingerprints.Site(effectLabel, method);
+    recordedParameters =
+        annotation.recordInput() && parameters != null ? method.getParameters() : null;
     try {
       MethodType bodyType =
           MethodType.methodType(method.getReturnType(), method.getParameterTypes())
@@ -105,20 +108,20 @@ final class EffectSite {
               : lookup.findStatic(owner, method.getName(), bodyType);
       int last = exact.type().parameterCount() - 1;
       body = spread(MethodHandles.insertArguments(exact, last, (Object) null));
-      Method standIn = annotation.noOp().isEmpty() ? null : standIn(owner, annotation.noOp());
-      noOp = standIn == null ? null : spread(withReceiver(lookup, standIn));
-      noOpTakesOutcome = standIn != null && standIn.getParameterCount() == 1;
+      Method noOpMethod = annotation.noOp().isEmpty() ? null : findNoOp(owner, annotation.noOp());
+      noOp = noOpMethod == null ? null : spread(withReceiver(lookup, noOpMethod));
+      noOpTakesOutcome = noOpMethod != null && noOpMethod.getParameterCount() == 1;
       verifier =
           annotation.verify().isEmpty()
               ? null
-              : likeEffect(lookup, verifier(method, annotation.verify()), method);
+              : adaptToEffectArguments(lookup, verifier(method, annotation.verify()), method);
       key =
           annotation.limitKey().isEmpty()
               ? null
-              : likeEffect(lookup, key(method, annotation.limitKey()), method);
+              : adaptToEffectArguments(lookup, key(method, annotation.limitKey()), method);
     } catch (ReflectiveOperationException e) {
       throw new ConfigurationException(
-          shown + " cannot be called: its class was changed after weaving", e);
+          effectLabel + " cannot be called: its class was changed after weaving", e);
     }
   }
 
@@ -127,12 +130,13 @@ final class EffectSite {
    *
    * @throws ConfigurationException if the annotation is invalid
    */
-  static @Nullable QueueEntry entry(String shown, String queue, String keyMethod, int priority) {
+  static @Nullable QueueEntry entry(
+      String effectLabel, String queue, String keyMethod, int priority) {
     if (queue.isEmpty()) {
       if (!keyMethod.isEmpty() || priority != QueueEntry.DEFAULT_PRIORITY) {
         String element = keyMethod.isEmpty() ? "limitPriority" : "limitKey";
         throw new ConfigurationException(
-            shown
+            effectLabel
                 + " has a "
                 + element
                 + " and no queue: name one with limit, or remove "
@@ -143,19 +147,19 @@ final class EffectSite {
     try {
       return QueueEntry.in(queue).withPriority(priority);
     } catch (ConfigurationException e) {
-      throw new ConfigurationException(shown + ", limit: " + e.getMessage(), e);
+      throw new ConfigurationException(effectLabel + ", limit: " + e.getMessage(), e);
     }
   }
 
   private @Nullable Duration duration(String element, String text) {
-    return text.isEmpty() ? null : required(element, text);
+    return text.isEmpty() ? null : parseDuration(element, text);
   }
 
-  private Duration required(String element, String text) {
+  private Duration parseDuration(String element, String text) {
     try {
       return Durations.parse(text);
     } catch (IllegalArgumentException e) {
-      throw new ConfigurationException(shown + ", " + element + ": " + e.getMessage(), e);
+      throw new ConfigurationException(effectLabel + ", " + element + ": " + e.getMessage(), e);
     }
   }
 
@@ -180,8 +184,8 @@ final class EffectSite {
   /**
    * Adapts a method that has the side effect's parameters, or none, to accept all of its arguments.
    */
-  private MethodHandle likeEffect(MethodHandles.Lookup lookup, Method named, Method effect)
-      throws IllegalAccessException {
+  private MethodHandle adaptToEffectArguments(
+      MethodHandles.Lookup lookup, Method named, Method effect) throws IllegalAccessException {
     MethodHandle handle = withReceiver(lookup, named);
     return spread(
         named.getParameterCount() > 0
@@ -190,34 +194,34 @@ final class EffectSite {
                 handle, handle.type().parameterCount(), effect.getParameterTypes()));
   }
 
-  private Method standIn(Class<?> owner, String wanted) {
-    return named(
+  private Method findNoOp(Class<?> owner, String methodName) {
+    return findNamedMethod(
         owner,
         "noOp",
-        wanted,
-        each -> each.getName().equals(wanted) && each.getParameterCount() <= 1,
+        methodName,
+        each -> each.getName().equals(methodName) && each.getParameterCount() <= 1,
         "it must name one method that takes the outcome or nothing");
   }
 
-  private Method verifier(Method effect, String wanted) {
-    return named(
+  private Method verifier(Method effect, String methodName) {
+    return findNamedMethod(
         effect.getDeclaringClass(),
         "verify",
-        wanted,
+        methodName,
         each ->
-            each.getName().equals(wanted)
+            each.getName().equals(methodName)
                 && each.getReturnType() == Verified.class
                 && takesSameOrNone(each, effect),
         "it must name one method that takes the same parameters or none, and returns a Verified of the outcome");
   }
 
-  private Method key(Method effect, String wanted) {
-    return named(
+  private Method key(Method effect, String methodName) {
+    return findNamedMethod(
         effect.getDeclaringClass(),
         "limitKey",
-        wanted,
+        methodName,
         each ->
-            KotlinCode.isNamed(each.getName(), wanted)
+            KotlinCode.isNamed(each.getName(), methodName)
                 && each.getReturnType() == String.class
                 && takesSameOrNone(each, effect)
                 && !each.isAnnotationPresent(SideEffect.class),
@@ -229,8 +233,12 @@ final class EffectSite {
         || Arrays.equals(named.getParameterTypes(), effect.getParameterTypes());
   }
 
-  private Method named(
-      Class<?> owner, String element, String wanted, Predicate<Method> fits, String wish) {
+  private Method findNamedMethod(
+      Class<?> owner,
+      String element,
+      String methodName,
+      Predicate<Method> fits,
+      String requirement) {
     List<Method> found =
         Arrays.stream(owner.getDeclaredMethods())
             .filter(each -> !each.isSynthetic() && fits.test(each))
@@ -238,15 +246,15 @@ final class EffectSite {
             .toList();
     if (found.size() != 1) {
       throw new ConfigurationException(
-          shown
+          effectLabel
               + ": "
               + element
               + " = \""
-              + wanted
+              + methodName
               + "\" names "
               + (found.isEmpty() ? "no method" : "several methods")
               + " of the class; "
-              + wish);
+              + requirement);
     }
     return found.getFirst();
   }
@@ -255,11 +263,11 @@ final class EffectSite {
     if (declared.attempts() <= 1) {
       if (declared.attempts() < 1) {
         throw new ConfigurationException(
-            shown + ": retry attempts must be at least 1, but are " + declared.attempts());
+            effectLabel + ": retry attempts must be at least 1, but are " + declared.attempts());
       }
       return RetryPolicy.NONE;
     }
-    Duration backoff = required("retry backoff", declared.backoff());
+    Duration backoff = parseDuration("retry backoff", declared.backoff());
     RetryPolicy exponential = RetryPolicy.exponential(declared.attempts(), backoff);
     RetryPolicy bounded =
         declared.maxBackoff().isEmpty()
@@ -267,7 +275,7 @@ final class EffectSite {
             : new RetryPolicy(
                 declared.attempts(),
                 backoff,
-                required("retry maxBackoff", declared.maxBackoff()),
+                parseDuration("retry maxBackoff", declared.maxBackoff()),
                 List.of(),
                 List.of());
     return bounded
@@ -287,7 +295,7 @@ final class EffectSite {
       Journaled run = runOf(arguments);
       if (run != null && !run.hadEffects()) {
         throw new IllegalStateException(
-            shown
+            effectLabel
                 + " was called on "
                 + Thread.currentThread()
                 + ", which is not the workflow thread, so it would run on every node."
@@ -299,7 +307,7 @@ final class EffectSite {
     Type resolved = hasReceiver ? Generics.resolve(arguments[0].getClass(), type) : type;
     QueueEntry entry = limit == null || key == null ? limit : withKey(limit, key, arguments);
     try {
-      return durable(
+      return callDurably(
           context, resolved instanceof Class<?> plain ? boxed(plain) : resolved, entry, arguments);
     } catch (SideEffectFailedException failed) {
       Throwable rebuilt =
@@ -322,7 +330,7 @@ final class EffectSite {
 
     @Override
     public @Nullable Object run(EffectContext call) throws Exception {
-      return checked(arguments);
+      return runAttempt(arguments);
     }
 
     @Override
@@ -344,46 +352,51 @@ final class EffectSite {
   /** Computes the key on every replica, so that an invalid key fails on all of them. */
   private QueueEntry withKey(QueueEntry entry, MethodHandle keyOf, Object[] arguments)
       throws Throwable {
-    String said;
+    String queueKey;
     try {
-      said = (String) keyOf.invoke(arguments);
+      queueKey = (String) keyOf.invoke(arguments);
     } catch (Throwable thrown) {
       throw Traces.cleaned(thrown);
     }
-    if (said == null) {
+    if (queueKey == null) {
       throw new ConfigurationException(
-          shown + " did not run: its limitKey is null; return \"\" for a call that is nobody's");
+          effectLabel
+              + " did not run: its limitKey is null; return \"\" for a call that is nobody's");
     }
     try {
-      return entry.withKey(said);
+      return entry.withKey(queueKey);
     } catch (ConfigurationException e) {
       throw new ConfigurationException(
-          shown + " did not run: " + e.getMessage() + "; let its limitKey return an id or a hash",
+          effectLabel
+              + " did not run: "
+              + e.getMessage()
+              + "; let its limitKey return an id or a hash",
           e);
     }
   }
 
-  private @Nullable Object durable(
+  private @Nullable Object callDurably(
       WorkflowContext context, Type outcome, @Nullable QueueEntry entry, Object[] arguments) {
     Effect<@Nullable Object> effect =
         context
             .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(arguments))
             .withDelivery(delivery)
             .withRetry(retry);
-    ArgumentFingerprints.Site compared = parameters;
-    if (compared != null
+    ArgumentFingerprints.Site fingerprintSite = parameters;
+    if (fingerprintSite != null
         && effect instanceof ArgumentFingerprints.Recorder<@Nullable Object> recorder) {
       effect =
           recorder.withArguments(
               code ->
-                  compared.of(
+                  fingerprintSite.of(
                       code, Arrays.copyOfRange(arguments, hasReceiver ? 1 : 0, arguments.length)));
     }
-    if (recorded != null) {
+    if (recordedParameters != null) {
       effect =
           effect.withRecordedInput(
               input(
-                  recorded, Arrays.copyOfRange(arguments, hasReceiver ? 1 : 0, arguments.length)));
+                  recordedParameters,
+                  Arrays.copyOfRange(arguments, hasReceiver ? 1 : 0, arguments.length)));
     }
     if (timeout != null) {
       effect = effect.withTimeout(timeout);
@@ -404,10 +417,10 @@ final class EffectSite {
       effect = effect.withPlatformThread();
     }
     if (verifier != null) {
-      effect = effect.withVerify(lost -> verified(verifier, arguments));
+      effect = effect.withVerify(lost -> callVerifier(verifier, arguments));
     }
     if (noOp != null) {
-      effect = effect.withNoOp(value -> standIn(noOp, arguments, value));
+      effect = effect.withNoOp(value -> callNoOp(noOp, arguments, value));
     }
     return effect.call();
   }
@@ -431,7 +444,7 @@ final class EffectSite {
     return hasReceiver && arguments[0] instanceof Woven object ? object.raftoral$run() : null;
   }
 
-  private @Nullable Object checked(Object[] arguments) throws Exception {
+  private @Nullable Object runAttempt(Object[] arguments) throws Exception {
     Journaled run = runOf(arguments);
     if (run != null) {
       run.effectBegins();
@@ -441,7 +454,8 @@ final class EffectSite {
     } catch (Exception | Error e) {
       throw e;
     } catch (Throwable e) {
-      throw new IllegalStateException(shown + " threw neither an exception nor an error: " + e, e);
+      throw new IllegalStateException(
+          effectLabel + " threw neither an exception nor an error: " + e, e);
     }
   }
 
@@ -454,19 +468,19 @@ final class EffectSite {
   }
 
   @SuppressWarnings("unchecked") // the type was checked at registration
-  private <T extends @Nullable Object> Verified<T> verified(MethodHandle verify, Object[] arguments)
-      throws Exception {
+  private <T extends @Nullable Object> Verified<T> callVerifier(
+      MethodHandle verify, Object[] arguments) throws Exception {
     try {
       return (Verified<T>) verify.invoke(arguments);
     } catch (Exception | Error e) {
       throw e;
     } catch (Throwable e) {
       throw new IllegalStateException(
-          shown + ": its verifier threw neither an exception nor an error: " + e, e);
+          effectLabel + ": its verifier threw neither an exception nor an error: " + e, e);
     }
   }
 
-  private void standIn(MethodHandle standIn, Object[] arguments, @Nullable Object outcome) {
+  private void callNoOp(MethodHandle noOpMethod, Object[] arguments, @Nullable Object outcome) {
     try {
       List<@Nullable Object> passed = new ArrayList<>();
       if (hasReceiver) {
@@ -475,7 +489,7 @@ final class EffectSite {
       if (noOpTakesOutcome) {
         passed.add(outcome);
       }
-      standIn.invoke(passed.toArray());
+      noOpMethod.invoke(passed.toArray());
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {

@@ -5,7 +5,8 @@ import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Method;
 
 /**
- * Validates the side effects of woven classes and cleans their stack traces, for other packages.
+ * Validates the side effects of {@linkplain ClassWeaver woven} classes and cleans their stack
+ * traces, for other packages.
  */
 public final class Effects {
   private Effects() {}
@@ -30,7 +31,10 @@ public final class Effects {
     }
   }
 
-  /** The same exception, with the names of the application's own classes in its stack trace. */
+  /**
+   * Replaces the names of {@link Twin} classes in the exception's stack trace with the original
+   * names, and returns the exception.
+   */
   public static Throwable cleaned(Throwable thrown) {
     return Traces.cleaned(thrown);
   }

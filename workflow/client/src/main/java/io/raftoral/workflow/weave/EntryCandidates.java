@@ -12,7 +12,7 @@ import java.util.Set;
 /** Selects the entry method of a workflow class, from either its class file or reflection. */
 public final class EntryCandidates {
   private static final int SYNTHETIC = 0x1000;
-  private static final Set<String> OF_OBJECT =
+  private static final Set<String> OBJECT_METHODS =
       Set.of(
           "toString()Ljava/lang/String;",
           "hashCode()I",
@@ -20,8 +20,8 @@ public final class EntryCandidates {
           "finalize()V");
 
   private final Set<String> seen = new HashSet<>();
-  private final Map<String, Method> open = new LinkedHashMap<>();
-  private final Map<String, Method> half = new LinkedHashMap<>();
+  private final Map<String, Method> publicMethods = new LinkedHashMap<>();
+  private final Map<String, Method> nonPublicMethods = new LinkedHashMap<>();
   private final Set<String> tools = new HashSet<>();
 
   /** Creates an empty set of candidates. */
@@ -41,10 +41,10 @@ public final class EntryCandidates {
         || method.name().startsWith("<")
         || method.name().startsWith("raftoral$")
         || isBody(method.descriptor())
-        || OF_OBJECT.contains(signature)) {
+        || OBJECT_METHODS.contains(signature)) {
       return;
     }
-    (Modifier.isPublic(flags) ? open : half).put(signature, method);
+    (Modifier.isPublic(flags) ? publicMethods : nonPublicMethods).put(signature, method);
   }
 
   /** Marks an LLM tool, which is the entry method only if there is no other candidate. */
@@ -63,13 +63,14 @@ public final class EntryCandidates {
    * @param inKotlin whether to exclude generated property accessors
    */
   public List<Method> left(boolean inKotlin) {
-    Map<String, Method> left = new LinkedHashMap<>(open.isEmpty() ? half : open);
-    if (left.size() > 1) {
-      left.keySet().removeAll(tools);
+    Map<String, Method> candidates =
+        new LinkedHashMap<>(publicMethods.isEmpty() ? nonPublicMethods : publicMethods);
+    if (candidates.size() > 1) {
+      candidates.keySet().removeAll(tools);
     }
-    if (left.size() > 1 && inKotlin) {
-      left.keySet().removeIf(KotlinCode::isAccessor);
+    if (candidates.size() > 1 && inKotlin) {
+      candidates.keySet().removeIf(KotlinCode::isAccessor);
     }
-    return List.copyOf(left.values());
+    return List.copyOf(candidates.values());
   }
 }

@@ -12,7 +12,10 @@ public interface ExceptionRebuilder {
   /** Returns whether this build can recreate the original exception, in a run of that format. */
   boolean canRebuild(SideEffectFailedException failure, int format);
 
-  /** Returns what this JVM lacks to recreate the exception and its causes, or null. */
+  /**
+   * Describes the restriction that prevents this JVM from recreating the exception and its causes.
+   * Returns null if there is none.
+   */
   @Nullable String jvmRestriction(SideEffectFailedException failure);
 
   /** Returns whether this build has a class of that name. */

@@ -10,30 +10,32 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Says which {@code @Replicated} fields of a workflow class cannot be replicated. */
+/** Reports which {@code @Replicated} fields of a workflow class cannot be replicated. */
 final class FieldChecks {
-  private static final Map<String, String> MUTABLE = new LinkedHashMap<>();
+  private static final Map<String, String> ADVICE_BY_MUTABLE_TYPE = new LinkedHashMap<>();
 
   static {
-    MUTABLE.put(
+    ADVICE_BY_MUTABLE_TYPE.put(
         "java/util/Map",
         "declare it as ReplicatedMap, or assign a new immutable value for every change");
-    MUTABLE.put(
+    ADVICE_BY_MUTABLE_TYPE.put(
         "java/lang/Iterable",
         "declare it as ReplicatedList, or wrap an immutable value in a record");
-    MUTABLE.put("java/lang/AbstractStringBuilder", "use String");
-    MUTABLE.put("java/util/Dictionary", "declare it as ReplicatedMap");
-    MUTABLE.put("java/util/Date", "use java.time.Instant");
-    MUTABLE.put("java/util/Calendar", "use java.time.ZonedDateTime");
-    MUTABLE.put("java/util/BitSet", "use a long, or an immutable record");
-    MUTABLE.put("java/util/Iterator", "keep an index instead");
-    MUTABLE.put("java/util/stream/BaseStream", "keep the values instead");
-    MUTABLE.put("java/util/concurrent/Future", "keep the value instead");
-    MUTABLE.put("java/util/concurrent/atomic/AtomicInteger", "use int: a workflow has one thread");
-    MUTABLE.put("java/util/concurrent/atomic/AtomicLong", "use long: a workflow has one thread");
-    MUTABLE.put(
+    ADVICE_BY_MUTABLE_TYPE.put("java/lang/AbstractStringBuilder", "use String");
+    ADVICE_BY_MUTABLE_TYPE.put("java/util/Dictionary", "declare it as ReplicatedMap");
+    ADVICE_BY_MUTABLE_TYPE.put("java/util/Date", "use java.time.Instant");
+    ADVICE_BY_MUTABLE_TYPE.put("java/util/Calendar", "use java.time.ZonedDateTime");
+    ADVICE_BY_MUTABLE_TYPE.put("java/util/BitSet", "use a long, or an immutable record");
+    ADVICE_BY_MUTABLE_TYPE.put("java/util/Iterator", "keep an index instead");
+    ADVICE_BY_MUTABLE_TYPE.put("java/util/stream/BaseStream", "keep the values instead");
+    ADVICE_BY_MUTABLE_TYPE.put("java/util/concurrent/Future", "keep the value instead");
+    ADVICE_BY_MUTABLE_TYPE.put(
+        "java/util/concurrent/atomic/AtomicInteger", "use int: a workflow has one thread");
+    ADVICE_BY_MUTABLE_TYPE.put(
+        "java/util/concurrent/atomic/AtomicLong", "use long: a workflow has one thread");
+    ADVICE_BY_MUTABLE_TYPE.put(
         "java/util/concurrent/atomic/AtomicBoolean", "use boolean: a workflow has one thread");
-    MUTABLE.put(
+    ADVICE_BY_MUTABLE_TYPE.put(
         "java/util/concurrent/atomic/AtomicReference",
         "use the value itself: a workflow has one thread");
   }
@@ -53,15 +55,16 @@ final class FieldChecks {
         Annotation annotation = Annotated.find(field, "Replicated");
         if (annotation != null) {
           String name = field.fieldName().stringValue();
-          String shown = "@Replicated " + WorkflowShape.simple(ClassIndex.name(owner)) + "." + name;
-          check(owner, field, shown);
+          String fieldLabel =
+              "@Replicated " + WorkflowShape.simple(ClassIndex.name(owner)) + "." + name;
+          check(owner, field, fieldLabel);
           String variable = Annotated.string(annotation, "name", name);
-          String other = variables.putIfAbsent(variable.isEmpty() ? name : variable, shown);
+          String other = variables.putIfAbsent(variable.isEmpty() ? name : variable, fieldLabel);
           if (other != null) {
             problems.add(
                 owner,
                 field.fieldName().stringValue(),
-                shown
+                fieldLabel
                     + " and "
                     + other
                     + " have the same name in the journal: rename one with name = \"…\"");
@@ -71,19 +74,19 @@ final class FieldChecks {
     }
   }
 
-  private void check(ClassModel owner, FieldModel field, String shown) {
+  private void check(ClassModel owner, FieldModel field, String fieldLabel) {
     if (field.flags().has(AccessFlag.STATIC)) {
       problems.add(
           owner,
           field.fieldName().stringValue(),
-          shown
+          fieldLabel
               + " is static, so all runs would share it: remove \"static\", or remove @Replicated");
     }
     if (field.flags().has(AccessFlag.FINAL)) {
       problems.add(
           owner,
           field.fieldName().stringValue(),
-          shown
+          fieldLabel
               + " is final, so nothing can be assigned to it: remove \"final\", or remove @Replicated");
     }
     String type = field.fieldType().stringValue();
@@ -91,7 +94,7 @@ final class FieldChecks {
       problems.add(
           owner,
           field.fieldName().stringValue(),
-          shown
+          fieldLabel
               + " is an array, so changes to its elements are not replicated: declare it as ReplicatedList, or keep the"
               + " elements in a record");
     } else if (type.startsWith("L")) {
@@ -101,15 +104,15 @@ final class FieldChecks {
         problems.add(
             owner,
             field.fieldName().stringValue(),
-            shown + " replicates its own changes: remove @Replicated, and make it final");
+            fieldLabel + " replicates its own changes: remove @Replicated, and make it final");
         return;
       }
-      for (Map.Entry<String, String> each : MUTABLE.entrySet()) {
+      for (Map.Entry<String, String> each : ADVICE_BY_MUTABLE_TYPE.entrySet()) {
         if (index.isSubtype(name, each.getKey())) {
           problems.add(
               owner,
               field.fieldName().stringValue(),
-              shown
+              fieldLabel
                   + " is a "
                   + WorkflowShape.simple(name)
                   + ", which can be changed in place, and only assignments"

@@ -9,7 +9,7 @@ import io.raftoral.workflow.Workflow;
 public final class FinallyHook {
   private FinallyHook() {}
 
-  /** Called by woven code. */
+  /** Called at the start of a cleanup block, by code that {@link FinallyInserter} inserts. */
   public static void entered(Throwable thrown) {
     if (Workflow.isRunning()
         && !(thrown instanceof VirtualMachineError)

@@ -32,10 +32,10 @@ final class FinallyInserter implements CodeTransform {
    * The ranges that cover the current instruction. A handler that covers itself, as for a
    * synchronized block, gets no call: it would loop if the call threw.
    */
-  private final Set<ExceptionCatch> open = new HashSet<>();
+  private final Set<ExceptionCatch> openRanges = new HashSet<>();
 
   private final List<ExceptionCatch> ranges;
-  private @Nullable Label entered;
+  private @Nullable Label currentHandler;
   private int slot = NO_SLOT;
 
   FinallyInserter(MethodModel method) {
@@ -65,22 +65,27 @@ final class FinallyInserter implements CodeTransform {
   @Override
   public void accept(CodeBuilder code, CodeElement element) {
     if (element instanceof LabelTarget target) {
-      open.removeIf(range -> range.tryEnd().equals(target.label()));
-      ranges.stream().filter(range -> range.tryStart().equals(target.label())).forEach(open::add);
+      openRanges.removeIf(range -> range.tryEnd().equals(target.label()));
+      ranges.stream()
+          .filter(range -> range.tryStart().equals(target.label()))
+          .forEach(openRanges::add);
       if (handlers.contains(target.label())) {
-        entered = target.label();
+        currentHandler = target.label();
       }
-    } else if (entered != null && slot == NO_SLOT && element instanceof StoreInstruction store) {
+    } else if (currentHandler != null
+        && slot == NO_SLOT
+        && element instanceof StoreInstruction store) {
       slot = store.slot();
-    } else if (entered != null && element instanceof Instruction) {
-      if (slot != NO_SLOT && open.stream().noneMatch(range -> range.handler().equals(entered))) {
+    } else if (currentHandler != null && element instanceof Instruction) {
+      if (slot != NO_SLOT
+          && openRanges.stream().noneMatch(range -> range.handler().equals(currentHandler))) {
         code.aload(slot)
             .invokestatic(
                 ClassDesc.of(FinallyHook.class.getName()),
                 "entered",
                 MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_Throwable));
       }
-      entered = null;
+      currentHandler = null;
       slot = NO_SLOT;
     }
     code.with(element);

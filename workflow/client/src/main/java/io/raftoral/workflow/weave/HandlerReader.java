@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class HandlerReader {
   private final List<ClassModel> lineage;
   private final Problems problems;
-  private final List<HandlerMethod> found = new ArrayList<>();
+  private final List<HandlerMethod> handlers = new ArrayList<>();
 
   HandlerReader(List<ClassModel> lineage, Problems problems) {
     this.lineage = lineage;
@@ -34,8 +34,8 @@ final class HandlerReader {
     Map<String, String> names = new HashMap<>();
     for (ClassModel owner : lineage) {
       for (MethodModel method : owner.methods()) {
-        // A bridge has the annotations of the method that it calls, and hides the generic one that
-        // this overrides.
+        // Skip compiler-generated bridge methods, which repeat their target's annotations. They
+        // still mark the generic method of the superclass as overridden.
         if (overridden.add(method.methodName().stringValue() + method.methodType().stringValue())
             && !method.flags().has(AccessFlag.BRIDGE)) {
           for (Kind kind : Kind.values()) {
@@ -47,7 +47,7 @@ final class HandlerReader {
         }
       }
     }
-    return found;
+    return handlers;
   }
 
   private void read(
@@ -56,7 +56,7 @@ final class HandlerReader {
       Kind kind,
       Annotation annotation,
       Map<String, String> names) {
-    String shown =
+    String handlerLabel =
         "@"
             + kind.annotation()
             + " "
@@ -68,40 +68,41 @@ final class HandlerReader {
       problems.add(
           owner,
           method.methodName().stringValue(),
-          shown + " is static, and belongs to no run: remove \"static\"");
+          handlerLabel + " is static, and belongs to no run: remove \"static\"");
     } else if (kind == Kind.SIGNAL && !returnsNothing) {
       problems.add(
           owner,
           method.methodName().stringValue(),
-          shown + " returns a value, but signals have no result: make it void, or an @Update");
+          handlerLabel
+              + " returns a value, but signals have no result: make it void, or an @Update");
     } else if (kind == Kind.QUERY && returnsNothing) {
       problems.add(
           owner,
           method.methodName().stringValue(),
-          shown
+          handlerLabel
               + " returns nothing: return the query result, or make it a @Signal if it changes state");
     }
     String name = Annotated.string(annotation, "name", "");
     name = name.isEmpty() ? method.methodName().stringValue() : name;
     // Signals and updates share an inbox, and therefore a namespace.
-    String other = names.putIfAbsent((kind == Kind.QUERY ? "query " : "") + name, shown);
+    String other = names.putIfAbsent((kind == Kind.QUERY ? "query " : "") + name, handlerLabel);
     if (other != null) {
       problems.add(
           owner,
           method.methodName().stringValue(),
-          shown + " and " + other + " have the same name: rename one with name = \"…\"");
+          handlerLabel + " and " + other + " have the same name: rename one with name = \"…\"");
     }
     String validator = Annotated.string(annotation, "validator", "");
-    found.add(
+    handlers.add(
         new HandlerMethod(
             kind,
             name,
             reference(owner, method),
-            validator.isEmpty() ? null : validator(owner, method, shown, validator)));
+            validator.isEmpty() ? null : validator(owner, method, handlerLabel, validator)));
   }
 
   private WorkflowShape.@Nullable Method validator(
-      ClassModel owner, MethodModel method, String shown, String validator) {
+      ClassModel owner, MethodModel method, String handlerLabel, String validator) {
     String type = method.methodType().stringValue();
     String parameters = type.substring(0, type.indexOf(')') + 1);
     for (ClassModel each : lineage) {
@@ -116,7 +117,7 @@ final class HandlerReader {
     problems.add(
         owner,
         method.methodName().stringValue(),
-        shown
+        handlerLabel
             + ": validator = \""
             + validator
             + "\" names no method of the class that takes the same parameters: add"

@@ -2,7 +2,7 @@ package io.raftoral.workflow.weave;
 
 import org.jspecify.annotations.Nullable;
 
-/** Records the assignments of a woven object in its run. */
+/** Records the field assignments of a {@link Woven} workflow object in its run's journal. */
 public interface Journaled {
   /**
    * Makes a checkpoint of an assignment, before the field has the value.

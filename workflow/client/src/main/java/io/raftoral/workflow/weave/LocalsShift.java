@@ -18,8 +18,10 @@ final class LocalsShift {
     return (code, element) -> {
       switch (element) {
         case LoadInstruction load -> code.loadLocal(load.typeKind(), shifted(first, load.slot()));
-        case StoreInstruction store -> code.storeLocal(store.typeKind(), shifted(first, store.slot()));
-        case IncrementInstruction increment -> code.iinc(shifted(first, increment.slot()), increment.constant());
+        case StoreInstruction store ->
+            code.storeLocal(store.typeKind(), shifted(first, store.slot()));
+        case IncrementInstruction increment ->
+            code.iinc(shifted(first, increment.slot()), increment.constant());
         case LocalVariable variable ->
             code.localVariable(
                 shifted(first, variable.slot()),
@@ -34,8 +36,9 @@ final class LocalsShift {
                 variable.signature(),
                 variable.startScope(),
                 variable.endScope());
-        // They name local variables by their slots, and are not read at run time.
-        case RuntimeVisibleTypeAnnotationsAttribute _, RuntimeInvisibleTypeAnnotationsAttribute _ -> {}
+        // Drop type annotations: they refer to the old slots, and are not read at run time.
+        case RuntimeVisibleTypeAnnotationsAttribute _,
+            RuntimeInvisibleTypeAnnotationsAttribute _ -> {}
         default -> code.with(element);
       }
     };

@@ -15,9 +15,10 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Puts twins into their own nests, because the member list of a loaded nest host cannot be changed.
- * Twins from one source file form a nest, whose host has the shortest name. Twins are also not
- * declared as member classes, because reflection fails if the outer class does not list them.
+ * Puts {@linkplain Twin twins} into their own JVM nests (groups of classes that share private
+ * access), because the member list of a loaded nest host cannot be changed. Twins from one source
+ * file form a nest, whose host has the shortest name. Twins are also not declared as member
+ * classes, because reflection fails if the outer class does not list them.
  */
 final class Nests {
   private Nests() {}
@@ -27,27 +28,28 @@ final class Nests {
     ClassModel model = ClassFile.of().parse(twin);
     String name = model.thisClass().asInternalName();
     String outermost = outermost(name);
-    List<String> mates =
+    List<String> nestmates =
         twins.stream()
             .filter(each -> outermost(each).equals(outermost))
             .sorted(
                 java.util.Comparator.comparingInt(String::length).thenComparing(String::compareTo))
             .toList();
-    String host = mates.getFirst();
+    String host = nestmates.getFirst();
     return ClassFile.of()
         .transformClass(
             model,
-            java.lang.classfile.ClassTransform.dropping(Nests::isNest)
+            java.lang.classfile.ClassTransform.dropping(Nests::isNestAttribute)
                 .andThen(
                     java.lang.classfile.ClassTransform.endHandler(
                         builder -> {
-                          builder.with(InnerClassesAttribute.of(others(model)));
+                          builder.with(
+                              InnerClassesAttribute.of(innerClassesWithoutMemberTwins(model)));
                           if (!host.equals(name)) {
                             builder.with(NestHostAttribute.of(ClassDesc.ofInternalName(host)));
-                          } else if (mates.size() > 1) {
+                          } else if (nestmates.size() > 1) {
                             builder.with(
                                 NestMembersAttribute.ofSymbols(
-                                    mates.stream()
+                                    nestmates.stream()
                                         .skip(1)
                                         .map(ClassDesc::ofInternalName)
                                         .toList()));
@@ -55,7 +57,7 @@ final class Nests {
                         })));
   }
 
-  private static List<InnerClassInfo> others(ClassModel twin) {
+  private static List<InnerClassInfo> innerClassesWithoutMemberTwins(ClassModel twin) {
     return twin
         .findAttribute(Attributes.innerClasses())
         .map(InnerClassesAttribute::classes)
@@ -68,14 +70,17 @@ final class Nests {
         .toList();
   }
 
-  /** javac names a nested class after the classes around it. */
+  /**
+   * Returns the top-level class of a twin's original, relying on javac's {@code Outer$Inner}
+   * naming.
+   */
   private static String outermost(String name) {
-    String plain = name.substring(0, name.length() - Twin.SUFFIX.length());
-    int dollar = plain.indexOf('$', plain.lastIndexOf('/') + 2);
-    return dollar < 0 ? plain : plain.substring(0, dollar);
+    String originalName = name.substring(0, name.length() - Twin.SUFFIX.length());
+    int dollar = originalName.indexOf('$', originalName.lastIndexOf('/') + 2);
+    return dollar < 0 ? originalName : originalName.substring(0, dollar);
   }
 
-  private static boolean isNest(ClassElement element) {
+  private static boolean isNestAttribute(ClassElement element) {
     return element instanceof InnerClassesAttribute
         || element instanceof NestHostAttribute
         || element instanceof NestMembersAttribute

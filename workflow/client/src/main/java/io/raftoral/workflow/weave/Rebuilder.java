@@ -27,7 +27,7 @@ final class Rebuilder {
   /** The exception classes for which a warning has been logged. */
   private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 
-  private static final int MAX_SAID = 1_000;
+  private static final int MAX_LOGGED_TYPES = 1_000;
 
   private final @Nullable ClassLoader loader;
 
@@ -39,40 +39,40 @@ final class Rebuilder {
   /**
    * Returns the rebuilt exception, or {@code failed} if it cannot be rebuilt.
    *
-   * @param causes whether to restore its causes and stack frames; otherwise its cause is {@code
-   *     failed}
+   * @param restoreCauses whether to restore its causes and stack frames; otherwise its cause is
+   *     {@code failed}
    */
-  Throwable rebuild(SideEffectFailedException failed, boolean causes) {
+  Throwable rebuild(SideEffectFailedException failed, boolean restoreCauses) {
     RecordedException recorded =
-        failed.getCause() instanceof RecordedException known ? known : null;
-    Throwable made =
-        causes && recorded != null
-            ? whole(recorded)
-            : made(
+        failed.getCause() instanceof RecordedException recordedCause ? recordedCause : null;
+    Throwable rebuilt =
+        restoreCauses && recorded != null
+            ? rebuildWithCauses(recorded)
+            : instantiate(
                 failed.failureType(),
                 failed.failureMessage(),
                 recorded == null ? null : recorded.fields(),
                 failed);
-    if (made == null) {
-      complain(failed.failureType());
+    if (rebuilt == null) {
+      warnNotRebuildable(failed.failureType());
       return failed;
     }
-    if (causes) {
+    if (restoreCauses) {
       // Append the workflow's frames to those of the side effect.
-      made.setStackTrace(
-          Stream.of(made.getStackTrace(), failed.getStackTrace())
+      rebuilt.setStackTrace(
+          Stream.of(rebuilt.getStackTrace(), failed.getStackTrace())
               .flatMap(Stream::of)
               .toArray(StackTraceElement[]::new));
     }
-    return made;
+    return rebuilt;
   }
 
   /** See {@link ExceptionRebuilder#canRebuild}. */
   boolean canRebuild(SideEffectFailedException failed, int format) {
     RecordedException recorded =
-        failed.getCause() instanceof RecordedException known ? known : null;
+        failed.getCause() instanceof RecordedException recordedCause ? recordedCause : null;
     try {
-      if (made(
+      if (instantiate(
               failed.failureType(),
               failed.failureMessage(),
               recorded == null ? null : recorded.fields(),
@@ -81,7 +81,8 @@ final class Rebuilder {
         return false;
       }
     } catch (RestrictedJvmException restricted) {
-      // The answer is recorded for all replicas. This one blocks: see jvmRestriction.
+      // This method's result is recorded for all replicas, so it must not depend on this JVM.
+      // Only this replica blocks: see jvmRestriction.
       LOG.debug("{} can be rebuilt only on other JVMs", failed.failureType(), restricted);
     }
     // Writers of older formats did not check causes and unreadable values, so readers must not.
@@ -104,7 +105,7 @@ final class Rebuilder {
   @Nullable String jvmRestriction(SideEffectFailedException failed) {
     try {
       if (failed.getCause() instanceof RecordedException recorded) {
-        whole(recorded);
+        rebuildWithCauses(recorded);
       }
       return null;
     } catch (RestrictedJvmException restricted) {
@@ -122,10 +123,10 @@ final class Rebuilder {
   }
 
   private static boolean isFirstWarning(String type) {
-    return LOGGED.size() < MAX_SAID && LOGGED.add(type);
+    return LOGGED.size() < MAX_LOGGED_TYPES && LOGGED.add(type);
   }
 
-  private void complain(String type) {
+  private void warnNotRebuildable(String type) {
     if (exceptionClass(type) != null && isFirstWarning(type)) {
       LOG.warn(
           "{} cannot be rebuilt from the journal: where a side effect throws it, catch SideEffectFailedException and test"
@@ -139,22 +140,28 @@ final class Rebuilder {
    * Rebuilds an exception with its frames, causes and suppressed exceptions, or returns null.
    * Nested exceptions that cannot be rebuilt keep their recorded form.
    */
-  private @Nullable Throwable whole(RecordedException recorded) {
+  private @Nullable Throwable rebuildWithCauses(RecordedException recorded) {
     Throwable cause =
-        recorded.getCause() instanceof RecordedException known ? wholeOrRecorded(known) : null;
-    Throwable made = made(recorded.type(), recorded.getMessage(), recorded.fields(), cause);
-    if (made != null) {
-      made.setStackTrace(recorded.getStackTrace());
+        recorded.getCause() instanceof RecordedException recordedCause
+            ? rebuildOrKeepRecorded(recordedCause)
+            : null;
+    Throwable rebuilt =
+        instantiate(recorded.type(), recorded.getMessage(), recorded.fields(), cause);
+    if (rebuilt != null) {
+      rebuilt.setStackTrace(recorded.getStackTrace());
       for (Throwable each : recorded.getSuppressed()) {
-        made.addSuppressed(each instanceof RecordedException known ? wholeOrRecorded(known) : each);
+        rebuilt.addSuppressed(
+            each instanceof RecordedException recordedCause
+                ? rebuildOrKeepRecorded(recordedCause)
+                : each);
       }
     }
-    return made;
+    return rebuilt;
   }
 
-  private Throwable wholeOrRecorded(RecordedException recorded) {
-    Throwable made = whole(recorded);
-    return made == null ? recorded : made;
+  private Throwable rebuildOrKeepRecorded(RecordedException recorded) {
+    Throwable rebuilt = rebuildWithCauses(recorded);
+    return rebuilt == null ? recorded : rebuilt;
   }
 
   private @Nullable Class<? extends Exception> exceptionClass(String name) {
@@ -168,7 +175,7 @@ final class Rebuilder {
     }
   }
 
-  private @Nullable Throwable made(
+  private @Nullable Throwable instantiate(
       String name,
       @Nullable String message,
       @Nullable Map<String, String> fields,
@@ -178,42 +185,42 @@ final class Rebuilder {
       return null;
     }
     try {
-      Throwable made =
+      Throwable rebuilt =
           fields == null
               ? null
               : ExceptionFields.make(type, message == null ? "" : message, fields);
-      boolean hasFields = made != null;
-      if (made == null) {
-        made = make(type, new Class<?>[] {String.class}, message);
+      boolean hasFields = rebuilt != null;
+      if (rebuilt == null) {
+        rebuilt = make(type, new Class<?>[] {String.class}, message);
       }
-      if (made == null) {
-        made = make(type, new Class<?>[] {String.class, Throwable.class}, message, cause);
+      if (rebuilt == null) {
+        rebuilt = make(type, new Class<?>[] {String.class, Throwable.class}, message, cause);
       }
-      if (made == null) {
-        made = make(type, new Class<?>[0]);
+      if (rebuilt == null) {
+        rebuilt = make(type, new Class<?>[0]);
       }
-      if (made != null
+      if (rebuilt != null
           && !hasFields
           && fields != null
-          && !ExceptionFields.restore(made, fields)
+          && !ExceptionFields.restore(rebuilt, fields)
           && isFirstWarning(name)) {
         LOG.warn(
             "{} reaches workflow code without some of its field values: a field is not serializable, the fields exceed 64 KiB, or its module is not open."
                 + " Do not read those fields there, or throw your own exception with serializable fields from the side effect",
             name);
       }
-      if (made != null && made.getCause() == null && cause != null) {
-        explain(made, cause);
+      if (rebuilt != null && rebuilt.getCause() == null && cause != null) {
+        tryInitCause(rebuilt, cause);
       }
-      return made;
+      return rebuilt;
     } catch (ReflectiveOperationException | LinkageError e) {
       return null;
     }
   }
 
-  private static void explain(Throwable made, Throwable cause) {
+  private static void tryInitCause(Throwable rebuilt, Throwable cause) {
     try {
-      made.initCause(cause);
+      rebuilt.initCause(cause);
     } catch (IllegalStateException sealed) {
       // The constructor has already initialized the cause.
     }

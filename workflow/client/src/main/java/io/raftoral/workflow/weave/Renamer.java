@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Renames classes throughout a class file: class entries, descriptors, generic signatures, debug
  * information, annotations. All of these are strings in the constant pool, so only the pool is
- * rewritten (JVMS 4.4); strings of the program are left alone.
+ * rewritten (JVMS 4.4); string literals are left alone.
  */
 final class Renamer {
   private static final int UTF8 = 1;
@@ -31,9 +31,9 @@ final class Renamer {
   private final Pattern mentions;
 
   /**
-   * A renamer.
+   * Creates a renamer.
    *
-   * @param names old to new, with slashes
+   * @param names maps old internal class names to new ones
    */
   Renamer(Map<String, String> names) {
     this.names = names;

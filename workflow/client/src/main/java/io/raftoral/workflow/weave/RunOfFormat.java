@@ -4,8 +4,8 @@ import io.raftoral.workflow.WorkflowContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workflow context that exposes the format in which its run started. The run keeps that format's
- * behavior.
+ * The engine's workflow context as annotated workflows use it. It receives their lifecycle
+ * callbacks, and exposes the format version in which the run started, whose behavior the run keeps.
  */
 public interface RunOfFormat extends WorkflowContext {
   /** One of {@link io.raftoral.workflow.wire.Format}. */

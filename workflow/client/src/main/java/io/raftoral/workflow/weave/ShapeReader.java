@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a workflow class from its class file and those of its superclasses, and says what is wrong
- * with it.
+ * Reads a workflow class from its class file and those of its superclasses, and returns its
+ * declarations and validation errors as a {@link WorkflowShape}.
  */
 public final class ShapeReader {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,128}");
@@ -27,16 +27,16 @@ public final class ShapeReader {
 
   private final ClassIndex index;
   private final ClassModel model;
-  private final String self;
+  private final String className;
   private final List<WorkflowShape.Problem> problems = new ArrayList<>();
 
-  /** Methods that verify side effects. */
+  /** The verifier and queue key methods that side effect annotations name. */
   private Set<String> namedByEffects = Set.of();
 
   private ShapeReader(ClassIndex index, ClassModel model) {
     this.index = index;
     this.model = model;
-    self = WorkflowShape.simple(ClassIndex.name(model));
+    className = WorkflowShape.simple(ClassIndex.name(model));
   }
 
   /** Reads a class. */
@@ -62,13 +62,13 @@ public final class ShapeReader {
 
   private WorkflowShape read() {
     Annotation annotation = Annotated.find(model, "DistributedWorkflow");
-    String name = self;
+    String name = className;
     int version = 1;
     if (annotation == null) {
-      problem(model, "", self + " has no @DistributedWorkflow: add it, with a version");
+      problem(model, "", className + " has no @DistributedWorkflow: add it, with a version");
     } else {
-      String given = Annotated.string(annotation, "name", "");
-      name = given.isEmpty() ? self : given;
+      String declaredName = Annotated.string(annotation, "name", "");
+      name = declaredName.isEmpty() ? className : declaredName;
       version = Annotated.number(annotation, "version", 1);
     }
     if (!NAME.matcher(name).matches()) {
@@ -83,7 +83,11 @@ public final class ShapeReader {
       problem(
           model,
           "",
-          "@DistributedWorkflow(version = " + version + ") of " + self + ": versions start at 1");
+          "@DistributedWorkflow(version = "
+              + version
+              + ") of "
+              + className
+              + ": versions start at 1");
     }
     checkKind();
     List<ClassModel> lineage = index.lineage(model);
@@ -110,11 +114,12 @@ public final class ShapeReader {
       problem(
           model,
           "",
-          self + " is abstract: put @DistributedWorkflow on a class that can be instantiated");
+          className + " is abstract: put @DistributedWorkflow on a class that can be instantiated");
     }
     String superName = ClassIndex.superName(model);
     if ("java/lang/Record".equals(superName) || "java/lang/Enum".equals(superName)) {
-      problem(model, "", self + " is a record or enum, whose objects are values: make it a class");
+      problem(
+          model, "", className + " is a record or enum, whose objects are values: make it a class");
     }
     Optional<InnerClassInfo> inner =
         model.findAttribute(Attributes.innerClasses()).stream()
@@ -127,7 +132,7 @@ public final class ShapeReader {
         problem(
             model,
             "",
-            self
+            className
                 + " is an inner or local class, which needs an enclosing instance: make it static");
       }
     }
@@ -139,7 +144,7 @@ public final class ShapeReader {
       if (roles.isEmpty()) {
         continue;
       }
-      String shown =
+      String methodLabel =
           "@"
               + roles.getFirst()
               + " "
@@ -150,16 +155,16 @@ public final class ShapeReader {
         problem(
             owner,
             method.methodName().stringValue(),
-            shown
+            methodLabel
                 + " has no body: annotate the method that implements it, and not its declaration");
       }
       checkSuspends(
-          owner, method.methodName().stringValue(), method.methodType().stringValue(), shown);
+          owner, method.methodName().stringValue(), method.methodType().stringValue(), methodLabel);
       if (roles.size() > 1) {
         problem(
             owner,
             method.methodName().stringValue(),
-            shown
+            methodLabel
                 + " is also @"
                 + roles.get(1)
                 + ": a method can have only one of these annotations; move shared code into a helper method");
@@ -167,12 +172,13 @@ public final class ShapeReader {
     }
   }
 
-  private void checkSuspends(ClassModel owner, String method, String descriptor, String shown) {
+  private void checkSuspends(
+      ClassModel owner, String method, String descriptor, String methodLabel) {
     if (KotlinCode.suspends(descriptor)) {
       problem(
           owner,
           method,
-          shown
+          methodLabel
               + " is a suspend function, but workflows do not support coroutines: remove \"suspend\", and wait with"
               + " Workflow.sleep and Workflow.await, or block in a @SideEffect");
     }
@@ -195,25 +201,29 @@ public final class ShapeReader {
         }
       }
     }
-    List<WorkflowShape.Method> left = candidates.left(Annotated.isKotlin(model));
-    if (left.size() == 1) {
-      WorkflowShape.Method only = left.getFirst();
-      checkSuspends(model, only.name(), only.descriptor(), self + "." + only.name());
-      return only;
+    List<WorkflowShape.Method> entryMethods = candidates.left(Annotated.isKotlin(model));
+    if (entryMethods.size() == 1) {
+      WorkflowShape.Method entryMethod = entryMethods.getFirst();
+      checkSuspends(
+          model,
+          entryMethod.name(),
+          entryMethod.descriptor(),
+          className + "." + entryMethod.name());
+      return entryMethod;
     }
-    if (left.isEmpty()) {
+    if (entryMethods.isEmpty()) {
       problem(
           model,
           "",
-          self
+          className
               + " has no entry method: add one public method without annotations, such as \"public Receipt"
               + " run(Order order)\"");
     } else {
-      List<String> names = left.stream().map(each -> each.name() + "()").toList();
+      List<String> names = entryMethods.stream().map(each -> each.name() + "()").toList();
       problem(
           model,
-          left.get(1).name(),
-          self
+          entryMethods.get(1).name(),
+          className
               + " has "
               + names.size()
               + " candidate entry methods, "

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Moves OpenTelemetry's annotations, such as {@code @WithSpan}, from the stub of a side effect to
- * its body. The stub runs on every replica and in every replay, and the body once per attempt.
+ * Moves OpenTelemetry's annotations, such as {@code @WithSpan}, from the stub that {@link
+ * ClassWeaver} generates for a side effect to the method with its body. The stub runs on every
+ * replica and in every replay, and the body once per attempt.
  */
 final class SpanAnnotations {
   private static final String PACKAGE = "Lio/opentelemetry/instrumentation/annotations/";
@@ -35,7 +36,8 @@ final class SpanAnnotations {
   }
 
   /**
-   * Adds them to the body, with what {@code @SpanAttribute} needs. The body has one more parameter.
+   * Copies the OpenTelemetry annotations to the body, with the parameter metadata that
+   * {@code @SpanAttribute} needs. The body has one more parameter.
    */
   static void copy(MethodModel method, MethodBuilder body) {
     body.with(RuntimeVisibleAnnotationsAttribute.of(of(method)));

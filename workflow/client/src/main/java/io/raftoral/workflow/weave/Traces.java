@@ -2,7 +2,7 @@ package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.base.ApplicationFrames;
 
-/** Replaces the names of woven classes in stack traces with the original names. */
+/** Replaces the names of {@link Twin} classes in stack traces with the original names. */
 final class Traces {
   private Traces() {}
 

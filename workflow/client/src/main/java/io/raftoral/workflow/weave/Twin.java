@@ -13,17 +13,18 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Weaves an already loaded class at registration. A loaded class cannot be changed, so a woven
- * copy, its <em>twin</em>, is defined in the same package and class loader, with the name suffix
- * {@value #SUFFIX}. Annotated superclasses and all classes that receive an instance (inner classes,
- * functional interfaces and helpers) also get twins.
+ * Applies the bytecode changes of {@link ClassWeaver} to an already loaded class at registration. A
+ * loaded class cannot be changed, so a woven copy, its <em>twin</em>, is defined in the same
+ * package and class loader, with the name suffix {@value #SUFFIX}. Annotated superclasses and all
+ * classes that receive an instance (inner classes, functional interfaces and helpers) also get
+ * twins.
  *
  * <p>Twins share the static fields of their originals. A twin is not a subclass of its original,
  * which matters only if an instance is passed to code outside the workflow.
  */
 public final class Twin {
   /**
-   * What the names of twins end with. A debugger's filter for the class and its inner classes
+   * The suffix of a twin's class name. A debugger's filter for the class and its inner classes
    * matches it.
    */
   public static final String SUFFIX = ApplicationFrames.TWIN;

@@ -1,6 +1,9 @@
 package io.raftoral.workflow.weave;
 
-/** Thrown for a class that cannot be woven. Users see it as a configuration error. */
+/**
+ * Thrown for a class whose bytecode cannot be {@linkplain ClassWeaver woven}. Users see it as a
+ * configuration error.
+ */
 final class UnweavableException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

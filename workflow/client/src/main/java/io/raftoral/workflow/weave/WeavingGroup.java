@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Finds the classes that must be woven together with a workflow class. Annotations in other classes
- * have no effect.
+ * Finds the classes that must be {@linkplain ClassWeaver woven} together with a workflow class.
+ * Annotations in other classes have no effect.
  */
 public final class WeavingGroup {
   private final ClassIndex index;
@@ -29,12 +29,15 @@ public final class WeavingGroup {
    * receive their instances.
    */
   public static Set<String> of(ClassIndex index, String workflow) {
-    WeavingGroup company = new WeavingGroup(index);
-    company.collect(workflow);
-    return company.names.keySet();
+    WeavingGroup group = new WeavingGroup(index);
+    group.collect(workflow);
+    return group.names.keySet();
   }
 
-  /** Whether a class was woven at build time, where all annotations count. */
+  /**
+   * Whether a class was woven at build time, in which case its annotations take effect even outside
+   * a group.
+   */
   public static boolean isWoven(ClassModel model) {
     return ClassWeaver.isWoven(model);
   }
@@ -47,21 +50,21 @@ public final class WeavingGroup {
         top = i;
       }
     }
-    List<String> fresh = new ArrayList<>();
+    List<String> newMembers = new ArrayList<>();
     for (ClassModel each : lineage.subList(0, top + 1)) {
-      fresh.add(ClassIndex.name(each));
+      newMembers.add(ClassIndex.name(each));
     }
-    while (!fresh.isEmpty()) {
-      for (String each : fresh) {
+    while (!newMembers.isEmpty()) {
+      for (String each : newMembers) {
         names.put(each, each + Twin.SUFFIX);
       }
       Renamer renamer = new Renamer(names);
       Set<String> found = new LinkedHashSet<>();
       for (String each : List.copyOf(names.keySet())) {
-        found.addAll(handedTo(renamer, model(index, each)));
+        found.addAll(classesUsingWovenTypes(renamer, model(index, each)));
       }
       found.removeAll(names.keySet());
-      fresh = List.copyOf(found);
+      newMembers = List.copyOf(found);
     }
   }
 
@@ -69,7 +72,7 @@ public final class WeavingGroup {
    * Classes that {@code user}'s code hands a woven object to, or that extend or implement a woven
    * class.
    */
-  private Set<String> handedTo(Renamer renamer, ClassModel user) {
+  private Set<String> classesUsingWovenTypes(Renamer renamer, ClassModel user) {
     Set<String> found = new LinkedHashSet<>();
     for (PoolEntry entry : user.constantPool()) {
       if (entry instanceof MemberRefEntry member

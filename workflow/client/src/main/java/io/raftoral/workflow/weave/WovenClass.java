@@ -5,7 +5,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Marks a woven class, so that it is not woven twice. */
+/** Marks a class that {@link ClassWeaver} has rewritten, so that it is not woven twice. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface WovenClass {}

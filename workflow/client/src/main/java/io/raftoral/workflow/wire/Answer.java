@@ -205,7 +205,7 @@ public sealed interface Answer {
 
   /** Answers {@link Request.Describe}. */
   record Described(RunDescription description, boolean cooperative) implements Answer {
-    /** Describes a run whose branches do not take turns. */
+    /** Describes a run whose branches are not scheduled cooperatively. */
     public Described(RunDescription description) {
       this(description, false);
     }
@@ -367,7 +367,7 @@ public sealed interface Answer {
 
   /**
    * Answers {@link Request.ReplayRuns} with run numbers. A run in neither list must be requested
-   * again. If it has a frontier nevertheless, its replay waits for the payload store.
+   * again. If such a run has a {@link Frontier}, its replay waits for the payload store.
    *
    * @param gated whether the responding node takes no work; it then replays nothing
    * @param accepted whether an operator has accepted its build
@@ -380,8 +380,8 @@ public sealed interface Answer {
       List<Frontier> frontiers)
       implements Answer {
     /**
-     * What the code does after replaying {@code positions} entries of a run. A higher rank has more
-     * consequences.
+     * Summarizes the next action of a run's code after it has replayed {@code positions} journal
+     * entries. An action with a higher {@code rank} has more serious consequences.
      */
     public record Frontier(long run, long positions, int rank) {}
   }

@@ -35,7 +35,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A backup as a file.
+ * Reads and writes backup files, which have this layout.
  *
  * <pre>
  * file   := "raftoral-backup" version:1 record*
@@ -44,9 +44,9 @@ import org.jspecify.annotations.Nullable;
  *         | 4 the name of a large value | 5 its content, after its name; both only in exported runs
  * </pre>
  *
- * <p>A part is what the engine's image of a state gives, whose version is its first byte. A file
- * without its end is none: it is written under another name and gets its own when it is complete
- * and durable.
+ * <p>A part is a chunk of the engine's state snapshot, and starts with a version byte. A file
+ * without an end record is invalid, so it is written under a temporary name and renamed once it is
+ * complete and durable.
  *
  * <p>An exported run has the same layout, but starts with {@code "raftoral-export"} so that it
  * cannot be restored.
@@ -64,19 +64,19 @@ public final class BackupFile {
   /** Twice the largest value, since a codec may expand it. */
   private static final int MAX_OBJECT_BYTES = 512 << 20;
 
-  /** Kind and length. */
+  /** The size of a record's kind and length fields. */
   private static final int PREFIX_BYTES = 1 + Integer.BYTES;
 
-  /** No part is as large: it is a few hundred KiB and one record of the state more. */
+  /** Exceeds the size of any part, which is at most a few hundred KiB plus one state record. */
   private static final int MAX_RECORD_BYTES = 64 << 20;
 
-  /** How many nodes may be lost on the way, before it is the operator's turn. */
+  /** The maximum number of attempts to fetch a backup. An attempt fails if its node is lost. */
   private static final int ATTEMPTS = 5;
 
   private BackupFile() {}
 
   /**
-   * The header in bytes, as it stands in the file and travels from the node that takes the backup.
+   * Encodes the header, both for the file and for the response of the node that takes the backup.
    */
   public static byte[] header(Backup backup) {
     return BackupProto.Header.newBuilder()
@@ -109,9 +109,9 @@ public final class BackupFile {
   /**
    * Reads and checks a whole file.
    *
-   * @param parts told each part of the state, in order
-   * @throws ConfigurationException if it cannot be read, is no backup, is damaged or of a newer
-   *     version; parts may have been told by then
+   * @param parts receives each part of the state, in order
+   * @throws ConfigurationException if it cannot be read, is not a backup, is damaged or of a newer
+   *     version; parts may have been delivered by then
    */
   public static Backup read(Path file, Consumer<byte[]> parts) {
     return read(file, MAGIC, "is not a cluster backup", parts, null);
@@ -125,13 +125,14 @@ public final class BackupFile {
   private static Backup read(
       Path file,
       byte[] magic,
-      String ifOtherKind,
+      String wrongMagicMessage,
       Consumer<byte[]> parts,
       @Nullable ObjectStore objects) {
     try (DataInputStream in =
         new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
       if (!Arrays.equals(in.readNBytes(magic.length), magic)) {
-        throw new ConfigurationException("file " + file + " " + ifOtherKind + "; check the path");
+        throw new ConfigurationException(
+            "file " + file + " " + wrongMagicMessage + "; check the path");
       }
       return read(file, in, parts, objects);
     } catch (EOFException e) {
@@ -216,12 +217,12 @@ public final class BackupFile {
 
   /**
    * Fetches a backup from a cluster into a file, part by part. The parts of one backup come from
-   * one node, which holds its state still for it; if that node is gone, another one is asked for a
-   * backup of its own, from the start.
+   * one node, which keeps a consistent view of its state. If that node fails, the fetch starts
+   * again on another node.
    *
-   * @param file does not exist yet
-   * @param stale whether it may lack what was acknowledged lately
-   * @param source asks the cluster for a part; throws what the caller is to see
+   * @param file the destination, which must not exist yet
+   * @param stale whether the backup may lack recently acknowledged writes
+   * @param source asks the cluster for a part; its exceptions propagate to the caller
    */
   public static Backup fetch(
       Path file, boolean stale, Function<Request.TakeBackup, Answer.BackupPart> source) {
@@ -247,7 +248,7 @@ public final class BackupFile {
       for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
         Answer.BackupPart first = source.apply(new Request.TakeBackup("", new byte[0], stale));
         try (BackupFile.Writer writer = new Writer(file, magic, first.header())) {
-          if (rest(first, stale, writer, source)) {
+          if (copyParts(first, stale, writer, source)) {
             return writer.complete();
           }
         }
@@ -270,7 +271,7 @@ public final class BackupFile {
             + " cluster is stable");
   }
 
-  private static boolean rest(
+  private static boolean copyParts(
       Answer.BackupPart first,
       boolean stale,
       Writer writer,
@@ -372,7 +373,10 @@ public final class BackupFile {
     }
   }
 
-  /** Writes a file. What was not {@linkplain #complete completed} is removed. For one thread. */
+  /**
+   * Writes a file. Closing deletes the file unless it was {@linkplain #complete completed}. Not
+   * thread-safe.
+   */
   private static final class Writer implements AutoCloseable {
     private final Path file;
     private final Path partial;
@@ -406,7 +410,7 @@ public final class BackupFile {
       bytes += part.length;
     }
 
-    /** Makes the file durable and gives it its name. */
+    /** Makes the file durable and renames it to its final name. */
     Backup complete() throws IOException {
       record(
           END, BackupProto.End.newBuilder().setParts(parts).setBytes(bytes).build().toByteArray());

@@ -4,7 +4,10 @@ import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
-/** The value of the signal that responds to a completion: a result, or the message of a failure. */
+/**
+ * The value of the signal that responds to a {@link io.raftoral.workflow.Completion}: a result, or
+ * the message of a failure.
+ */
 public record CompletionResponse<T>(@Nullable T result, @Nullable String failure) {
 
   /** Returns the type of a response with the given result type. */

@@ -10,9 +10,10 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The address of a completion. Its response is a signal whose name and request ID both contain
- * {@code id}. The name keeps the response away from every other completion, and the request ID
- * makes the first response win.
+ * Identifies a {@link io.raftoral.workflow.Completion}, through which a workflow awaits a response
+ * from an external system. The response is a signal whose name and request ID both contain {@code
+ * id}. The name keeps the response away from every other completion, and the request ID makes the
+ * first response win.
  *
  * <p>The text form is URL-safe Base64 of a version byte, the UUID, the name's length, the name, the
  * workflow ID and a CRC-32. The checksum turns a truncated or mistyped token into an error, instead

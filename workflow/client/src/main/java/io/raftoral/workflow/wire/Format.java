@@ -1,9 +1,9 @@
 package io.raftoral.workflow.wire;
 
 /**
- * The replicated version number that determines what a group's log and state may contain. A release
- * supports all formats up to its {@link #NEWEST}. A group starts at {@link #FIRST}, and the leader
- * raises the format once every member has announced a newer one. It never decreases.
+ * The replicated version number that determines what a Raft group's log and state may contain. A
+ * release supports all formats up to its {@link #NEWEST}. A group starts at {@link #FIRST}, and the
+ * leader raises the format once every member has announced a newer one. It never decreases.
  *
  * <p>Until then, the group stores nothing that an older release would misread, which allows rolling
  * upgrades and rollbacks. An older release stops at the command that raises the format, and rejects
@@ -29,7 +29,7 @@ public final class Format {
   /** Release 0.5.0. Commands that need this format have version 6. */
   public static final int FIFTH = 5;
 
-  /** The newest that this release knows. */
+  /** The newest format that this release supports. */
   public static final int NEWEST = FIFTH;
 
   /**

@@ -20,7 +20,7 @@ public final class GatewayFailures {
   private static final int MAX_TYPE = 256;
   private static final String DELAY_FIELD = "delayMs";
 
-  /** Precedes the delay of an unwrapped failure, among its supertypes. */
+  /** The prefix of the pseudo-supertype in which an unwrapped failure stores its retry delay. */
   private static final String RETRY_AFTER = "io.raftoral.workflow.RetryAfter:";
 
   private static final Pattern DELAY = Pattern.compile(Pattern.quote(RETRY_AFTER) + "\\d{1,18}");
@@ -44,21 +44,21 @@ public final class GatewayFailures {
             .map(line -> line.strip().replaceFirst("^at ", "").replaceAll("\\s+", " "))
             .map(line -> Texts.storable(Texts.cut(line, Thrown.MAX_LINE)))
             .toList();
-    Result.Failure own =
+    Result.Failure workerFailure =
         new Result.Failure(
             Texts.storable(Texts.cut(failure.type(), MAX_TYPE)),
             message,
             failure.retryable() ? List.of() : List.of(TaskProtocol.NOT_RETRYABLE),
             new Result.Origin(frames, null, List.of(), new TreeMap<>(failure.fields())));
     if (!failure.retryable() || !failure.retryAfter().isPositive()) {
-      return own;
+      return workerFailure;
     }
     Map<String, String> delay = Map.of(DELAY_FIELD, Long.toString(failure.retryAfter().toMillis()));
     return new Result.Failure(
         RetryLaterException.class.getName(),
-        "retry after " + failure.retryAfter() + ": " + own.text(),
+        "retry after " + failure.retryAfter() + ": " + workerFailure.text(),
         List.of(RuntimeException.class.getName(), Exception.class.getName()),
-        new Result.Origin(List.of(), own, List.of(), new TreeMap<>(delay)));
+        new Result.Origin(List.of(), workerFailure, List.of(), new TreeMap<>(delay)));
   }
 
   private static boolean isOnlyAFrame(String line, String message) {
@@ -76,17 +76,18 @@ public final class GatewayFailures {
    * handler has thrown has stack frames, and is returned unchanged.
    */
   public static Result.Failure unwrap(Result.Failure failure) {
-    Result.Failure own = failure.origin().cause();
-    if (own == null
+    Result.Failure workerFailure = failure.origin().cause();
+    if (workerFailure == null
         || !isRetryLater(failure)
-        || isRetryLater(own)
-        || own.type().isEmpty()
+        || isRetryLater(workerFailure)
+        || workerFailure.type().isEmpty()
         || !failure.origin().lines().isEmpty()) {
       return failure;
     }
-    List<String> supertypes = new ArrayList<>(own.supertypes());
+    List<String> supertypes = new ArrayList<>(workerFailure.supertypes());
     supertypes.add(RETRY_AFTER + failure.origin().fields().getOrDefault(DELAY_FIELD, "0"));
-    return new Result.Failure(own.type(), own.message(), supertypes, own.origin());
+    return new Result.Failure(
+        workerFailure.type(), workerFailure.message(), supertypes, workerFailure.origin());
   }
 
   private static boolean isRetryLater(Result.Failure failure) {

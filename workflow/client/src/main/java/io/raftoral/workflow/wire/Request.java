@@ -26,7 +26,7 @@ public sealed interface Request {
   }
 
   /**
-   * Starts a run, or finds the one that has this id. Only the leader can.
+   * Starts a run, or finds the one that has this id. The start is committed through the leader.
    *
    * @param version 0 for the newest one
    * @param inputJson not to be changed
@@ -168,7 +168,9 @@ public sealed interface Request {
     }
   }
 
-  /** A request of a session, in which a client has many waits on one node. */
+  /**
+   * A request of a wait session, which multiplexes a client's {@link Wait} requests to one node.
+   */
   sealed interface OfWaitSession extends Request {}
 
   /**
@@ -188,7 +190,7 @@ public sealed interface Request {
     public record Added(long number, Wait request, long timeoutMs) {}
   }
 
-  /** Waits until waits of a session have ended. */
+  /** A long poll for the responses to those waits of a session that have ended. */
   record PollWaits(long session) implements OfWaitSession {}
 
   /**
@@ -325,7 +327,10 @@ public sealed interface Request {
     }
   }
 
-  /** A request to a voter as a witness of lease extensions. */
+  /**
+   * A request to a voter in its role as a witness, which confirms and remembers extensions of owner
+   * leases.
+   */
   sealed interface ToWitness extends OfOwner {}
 
   /**
@@ -774,10 +779,10 @@ public sealed interface Request {
   /** Searches the receiving node's run index. */
   record Search(RunSearch search) implements Read {}
 
-  /** The workflow types of the asked node. */
+  /** Requests the workflow types of the receiving node. */
   record AskTypes() implements Read {}
 
-  /** Counts of runs, and of what happened in the last {@code seconds}. */
+  /** Requests counts of runs, and of what happened in the last {@code seconds}. */
   record AskStatistics(int seconds) implements Read {}
 
   /**
@@ -828,33 +833,33 @@ public sealed interface Request {
   }
 
   /**
-   * A part of a backup.
+   * Requests one part of a backup.
    *
-   * @param view the backup, empty for a new one
+   * @param view the ID of a backup in progress, empty for a new one
    * @param cursor where the part begins, empty for the first
    * @param stale whether a new backup may lack recently acknowledged writes
    */
   record TakeBackup(String view, byte[] cursor, boolean stale) implements Request {}
 
   /**
-   * Every node's view of itself.
+   * Requests the status of every node.
    *
    * @param brief whether to omit the state digests, which are slow to compute
    */
   record AskCluster(boolean brief) implements Request {
-    /** Every node's view with a digest of its state. */
+    /** Requests each status with a digest of the node's state. */
     public AskCluster() {
       this(false);
     }
   }
 
   /**
-   * The asked node's view of itself.
+   * Requests the status of the receiving node.
    *
    * @param brief whether to omit the state digest
    */
   record AskNode(boolean brief) implements Request {
-    /** The node's view with a digest of its state. */
+    /** Requests the status with a digest of the node's state. */
     public AskNode() {
       this(false);
     }

@@ -39,7 +39,7 @@ public sealed interface Result {
    *
    * @param message empty if there was none
    * @param supertypes names of superclasses, nearest first
-   * @param origin where it came from; unknown in runs of the first format
+   * @param origin the stack frames, causes and fields; unknown in runs of the first format
    */
   record Failure(String type, String message, List<String> supertypes, Origin origin)
       implements Result {
@@ -81,7 +81,7 @@ public sealed interface Result {
               ExceptionFields.isPartial(origin.fields) ? new TreeMap<>() : origin.fields));
     }
 
-    /** Type and message. */
+    /** Returns the type and message. */
     public String text() {
       return message.isEmpty() ? type : type + ": " + message;
     }
@@ -99,7 +99,7 @@ public sealed interface Result {
           : text + "; caused by " + origin.cause.causes();
     }
 
-    /** Type and message, with lines and causes as a stack trace has them. */
+    /** Formats this failure and its causes as a stack trace. */
     public String trace() {
       return trace(Set.of());
     }
@@ -131,11 +131,11 @@ public sealed interface Result {
     }
 
     /** Attaches this failure to an exception as its cause, if more than a message was recorded. */
-    public <X extends Throwable> X explain(X told) {
+    public <X extends Throwable> X explain(X exception) {
       if (!origin.equals(Origin.UNKNOWN)) {
-        told.initCause(Thrown.recorded(this));
+        exception.initCause(Thrown.recorded(this));
       }
-      return told;
+      return exception;
     }
 
     /** Whether it is an exception of the class of this name or of a subclass. */
@@ -190,7 +190,7 @@ public sealed interface Result {
       @Nullable Failure cause,
       List<Failure> suppressed,
       SortedMap<String, String> fields) {
-    /** Nothing is known. */
+    /** The origin of a failure without recorded details. */
     public static final Origin UNKNOWN = new Origin(List.of(), null, List.of());
 
     /** Copies lists and map. */

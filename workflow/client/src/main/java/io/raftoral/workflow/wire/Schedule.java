@@ -43,7 +43,7 @@ public record Schedule(
   /** The placeholder for an absent time. */
   public static final long NEVER = -1;
 
-  private static final String PARTS = "-";
+  private static final String REVISION_SEPARATOR = "-";
 
   /** Creates a schedule without a revision. */
   public Schedule(
@@ -60,10 +60,10 @@ public record Schedule(
   }
 
   /** Returns a copy with another queue, or with none. */
-  public Schedule withQueue(@Nullable QueueEntry changed) {
+  public Schedule withQueue(@Nullable QueueEntry newValue) {
     return new Schedule(
         id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision,
-        changed);
+        newValue);
   }
 
   /**
@@ -94,7 +94,7 @@ public record Schedule(
     public static final Progress NONE =
         new Progress(false, NEVER, 0, NEVER, "", 0, 0, List.of(), NEVER, List.of());
 
-    /** How many ends are kept. */
+    /** The maximum number of run outcomes that are kept. */
     static final int MAX_ENDS = 10;
 
     /** Copies the lists. */
@@ -125,10 +125,10 @@ public record Schedule(
     }
 
     /** Returns a copy with another due time. */
-    public Progress due(long changed) {
+    public Progress due(long newValue) {
       return new Progress(
           paused,
-          changed,
+          newValue,
           version,
           lastMs,
           lastWorkflowId,
@@ -139,8 +139,8 @@ public record Schedule(
           ends);
     }
 
-    /** Returns a copy in which all times up to {@code changed} are processed. */
-    public Progress passed(long changed) {
+    /** Returns a copy in which all times up to {@code newValue} are processed. */
+    public Progress passed(long newValue) {
       return new Progress(
           paused,
           nextMs,
@@ -150,16 +150,16 @@ public record Schedule(
           started,
           skipped,
           waiting,
-          changed,
+          newValue,
           ends);
     }
 
     /** Returns a copy with another type version; 0 keeps the current one. */
-    public Progress versioned(int changed) {
+    public Progress versioned(int newValue) {
       return new Progress(
           paused,
           nextMs,
-          changed == 0 ? version : changed,
+          newValue == 0 ? version : newValue,
           lastMs,
           lastWorkflowId,
           started,
@@ -169,9 +169,9 @@ public record Schedule(
           ends);
     }
 
-    public Progress pause(boolean changed) {
+    public Progress pause(boolean newValue) {
       return new Progress(
-          changed,
+          newValue,
           nextMs,
           version,
           lastMs,
@@ -202,13 +202,14 @@ public record Schedule(
           ends);
     }
 
+    /** Returns a copy that buffers one more due time. */
     public Progress waits(long atMs) {
       List<Long> longer = new ArrayList<>(waiting);
       longer.add(atMs);
       return waiting(longer);
     }
 
-    public Progress waiting(List<Long> changed) {
+    public Progress waiting(List<Long> newValue) {
       return new Progress(
           paused,
           nextMs,
@@ -217,16 +218,16 @@ public record Schedule(
           lastWorkflowId,
           started,
           skipped,
-          changed,
+          newValue,
           passedMs,
           ends);
     }
   }
 
   /**
-   * The end of one of its runs.
+   * The outcome of a run that the schedule started.
    *
-   * @param dueMs for which time it was started
+   * @param dueMs the scheduled time of the run
    */
   public record End(long dueMs, long endedMs, RunStatus status) {
     private static final String PREFIX = "STATUS_";
@@ -252,9 +253,9 @@ public record Schedule(
   }
 
   /** Returns a copy with other progress. */
-  public Schedule with(Progress changed) {
+  public Schedule with(Progress newValue) {
     return new Schedule(
-        id, type, input, timing, overlap, catchUpMs, headers, createdMs, changed, "", queue);
+        id, type, input, timing, overlap, catchUpMs, headers, createdMs, newValue, "", queue);
   }
 
   /** Returns a copy without the input, which keeps listings small. */
@@ -285,7 +286,7 @@ public record Schedule(
         headers,
         createdMs,
         progress,
-        definition() + PARTS + begun(),
+        settingsFingerprint() + REVISION_SEPARATOR + startedOrBufferedRuns(),
         queue);
   }
 
@@ -297,16 +298,26 @@ public record Schedule(
    */
   public boolean isAs(String seen, boolean runs) {
     return seen.isEmpty()
-        || seen.equals(definition() + PARTS + begun())
-        || !runs && seen.startsWith(definition() + PARTS);
+        || seen.equals(settingsFingerprint() + REVISION_SEPARATOR + startedOrBufferedRuns())
+        || !runs && seen.startsWith(settingsFingerprint() + REVISION_SEPARATOR);
   }
 
   /** Returns a fingerprint of the schedule's settings. */
-  private String definition() {
-    Progress told = Progress.NONE.pause(progress.paused);
+  private String settingsFingerprint() {
+    Progress pauseState = Progress.NONE.pause(progress.paused);
     byte[] bytes =
         new Schedule(
-                id, type, input, timing, overlap, catchUpMs, headers, createdMs, told, "", queue)
+                id,
+                type,
+                input,
+                timing,
+                overlap,
+                catchUpMs,
+                headers,
+                createdMs,
+                pauseState,
+                "",
+                queue)
             .encode()
             .toByteArray();
     try {
@@ -318,7 +329,7 @@ public record Schedule(
   }
 
   /** Returns the number of runs that were started or are buffered. */
-  private long begun() {
+  private long startedOrBufferedRuns() {
     return progress.started + progress.waiting.size();
   }
 

@@ -10,8 +10,9 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * Seals results in {@link Envelopes}. A failure's messages and fields are sealed. Its class names
- * stay readable for retry policies, and its stack frames for operators.
+ * Seals and opens results. To seal is to encode with the value codec, which usually encrypts; see
+ * {@link Envelopes}. A failure's messages and fields are sealed. Its class names stay readable for
+ * retry policies, and its stack frames for operators.
  */
 public final class SealedResults {
   /** A pseudo-supertype that marks a sealed failure. No real exception has this class. */
@@ -27,7 +28,7 @@ public final class SealedResults {
       case Failure failure when envelopes.seal() && !failure.supertypes().contains(SEALED) -> {
         List<String> supertypes = new ArrayList<>(failure.supertypes());
         supertypes.add(SEALED);
-        yield texts(failure, supertypes, envelopes::seal);
+        yield mapStrings(failure, supertypes, envelopes::seal);
       }
       case Failure failure -> failure;
       case Result.Unknown unknown -> unknown;
@@ -53,7 +54,7 @@ public final class SealedResults {
 
   private static Failure open(Envelopes envelopes, String what, Failure failure) {
     return failure.supertypes().contains(SEALED)
-        ? texts(
+        ? mapStrings(
             failure,
             failure.supertypes().stream().filter(name -> !name.equals(SEALED)).toList(),
             text -> envelopes.open(what, text))
@@ -65,7 +66,7 @@ public final class SealedResults {
     try {
       return open(envelopes, "a failure", failure);
     } catch (PayloadException withoutKey) {
-      return texts(
+      return mapStrings(
           failure,
           failure.supertypes().stream().filter(name -> !name.equals(SEALED)).toList(),
           Envelopes.NONE::showText);
@@ -74,13 +75,13 @@ public final class SealedResults {
 
   /** Redacts a failure for logs, keeping only class names and stack frames. */
   public static Failure redacted(Failure failure) {
-    return texts(
+    return mapStrings(
         failure,
         failure.supertypes(),
         text -> text.isEmpty() ? text : "(its message is secret: see the workflow's description)");
   }
 
-  private static Failure texts(
+  private static Failure mapStrings(
       Failure failure, List<String> supertypes, UnaryOperator<String> change) {
     Origin origin = failure.origin();
     TreeMap<String, String> fields = new TreeMap<>();
@@ -92,9 +93,9 @@ public final class SealedResults {
         supertypes,
         new Origin(
             origin.lines(),
-            cause == null ? null : texts(cause, cause.supertypes(), change),
+            cause == null ? null : mapStrings(cause, cause.supertypes(), change),
             origin.suppressed().stream()
-                .map(each -> texts(each, each.supertypes(), change))
+                .map(each -> mapStrings(each, each.supertypes(), change))
                 .toList(),
             fields));
   }

@@ -9,7 +9,7 @@ import io.raftoral.workflow.RunSearch;
  * would return extra runs, so the client checks the level in each response.
  */
 public final class SearchConditions {
-  /** Those of release 0.1.0. */
+  /** The conditions of release 0.1.0. */
   public static final int FIRST = 1;
 
   /** Release 0.2.0: runs that are stuck or have diverged, and those of one id. */
@@ -21,15 +21,18 @@ public final class SearchConditions {
   /** Release 0.5.0: numbers in errors, which earlier releases ignore. */
   public static final int FOURTH = 4;
 
-  /** What this release knows. */
+  /** The highest level that this release supports. */
   public static final int NEWEST = FOURTH;
 
   private SearchConditions() {}
 
   /** Refuses the answer of a node that has ignored conditions of a filter. */
-  public static void check(RunFilter filter, int known) {
-    boolean second = filter.stuckFor() != null || filter.workflowId() != null || filter.diverged();
-    check(filter.newest() || asksForChange(filter) ? THIRD : second ? SECOND : FIRST, known);
+  public static void check(RunFilter filter, int nodeLevel) {
+    boolean needsSecondLevel =
+        filter.stuckFor() != null || filter.workflowId() != null || filter.diverged();
+    check(
+        filter.newest() || asksForChange(filter) ? THIRD : needsSecondLevel ? SECOND : FIRST,
+        nodeLevel);
   }
 
   /** Whether a filter tests a version marker. */
@@ -43,14 +46,14 @@ public final class SearchConditions {
   }
 
   /** Refuses the answer of a node that has ignored conditions of a search. */
-  public static void check(RunSearch search, int known) {
-    check(search.filter(), known);
+  public static void check(RunSearch search, int nodeLevel) {
+    check(search.filter(), nodeLevel);
     check(
         search.text().isEmpty() && search.failure().isEmpty() && search.dueBefore() == null
             ? FIRST
             : THIRD,
-        known);
-    if (known < FOURTH && hasDigits(search.failure())) {
+        nodeLevel);
+    if (nodeLevel < FOURTH && hasDigits(search.failure())) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           "the responding node runs an older release, which ignores numbers in errors: upgrade it, or write # for each number");
@@ -62,15 +65,17 @@ public final class SearchConditions {
     return failure.chars().anyMatch(each -> each >= '0' && each <= '9');
   }
 
-  private static void check(int needed, int known) {
-    if (known < needed) {
-      String lacks =
-          needed == SECOND
+  private static void check(int requiredLevel, int nodeLevel) {
+    if (nodeLevel < requiredLevel) {
+      String missingFeature =
+          requiredLevel == SECOND
               ? "filter for stuck runs, for runs that have diverged, or for the runs of one ID"
               : "filter for the latest run of each ID, for ID substrings, for errors or for changed code";
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
-          "the responding node runs an older release, which has no " + lacks + ": upgrade it");
+          "the responding node runs an older release, which has no "
+              + missingFeature
+              + ": upgrade it");
     }
   }
 }

@@ -32,13 +32,13 @@ public final class TaskProtocol {
   /** The longest time for which a worker's long poll waits. */
   public static final long POLL_MS = 5_000;
 
-  /** Marks a failure, among its supertypes, that no retry policy may retry. */
+  /** A pseudo-supertype that marks a failure that no retry policy may retry. */
   public static final String NOT_RETRYABLE = "io.raftoral.workflow.Returned";
 
   /**
    * The response of a node that does not own an execution now, or has not committed its result yet.
-   * It renews nothing. The sender repeats the report, and tries the other nodes. Applications never
-   * see it.
+   * It does not renew the task's lease. The sender repeats the report, and tries the other nodes.
+   * Applications never see it.
    */
   public static final Tasks.Receipt RETRY =
       new Tasks.Receipt(

@@ -4,7 +4,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A worker's report about one execution. A report without a result is a heartbeat.
+ * A worker's report about one {@link TaskExecution}. Its values are {@linkplain SealedResults
+ * sealed}. A report without a result is a heartbeat.
  *
  * @param progress the latest progress as sealed JSON; empty if the task reported progress that
  *     cannot be stored, and null if it reported none

@@ -42,7 +42,7 @@ final class Thrown {
   private static final int MAX_CHARS = 32_000;
 
   /** The message length that a cause keeps even when the budget is exhausted. */
-  private static final int LEAST_MESSAGE = 200;
+  private static final int MIN_CAUSE_MESSAGE = 200;
 
   /** Bounds the traversal of a cause chain, which can be endless. */
   private static final int MAX_DEPTH = 1_000;
@@ -54,7 +54,7 @@ final class Thrown {
           .toList();
 
   /** The packages whose frames are omitted. */
-  private static final List<String> MACHINERY =
+  private static final List<String> OMITTED_PREFIXES =
       List.of(
           "java.",
           "javax.",
@@ -69,7 +69,7 @@ final class Thrown {
           "io.raftoral.workflow.engine.runtime.",
           "io.raftoral.workflow.weave.");
 
-  private int left = MAX_CHARS;
+  private int remainingChars = MAX_CHARS;
 
   private Thrown() {}
 
@@ -78,14 +78,14 @@ final class Thrown {
     return new Thrown().describe(thrown, true);
   }
 
-  private Result.Failure describe(Throwable outermost, boolean first) {
+  private Result.Failure describe(Throwable outermost, boolean isMainChain) {
     List<Throwable> chain = chain(outermost);
-    Result.Failure made = null;
+    Result.Failure result = null;
     // The root cause is the most useful, so it gets the budget first.
     for (int i = chain.size() - 1; i > 0; i--) {
-      made = one(chain.get(i), made, first, false);
+      result = describeOne(chain.get(i), result, isMainChain, false);
     }
-    return one(outermost, made, first, first);
+    return describeOne(outermost, result, isMainChain, isMainChain);
   }
 
   /**
@@ -111,23 +111,26 @@ final class Thrown {
    */
   private static @Nullable Throwable cause(Throwable thrown) {
     try {
-      RecordedException told = told(thrown);
-      return told == null ? thrown.getCause() : told.getCause();
+      RecordedException wrapped = wrappedException(thrown);
+      return wrapped == null ? thrown.getCause() : wrapped.getCause();
     } catch (RuntimeException | Error failed) {
       return null;
     }
   }
 
   /** Returns the recorded exception that an engine exception wraps, or null. */
-  private static @Nullable RecordedException told(Throwable thrown) {
+  private static @Nullable RecordedException wrappedException(Throwable thrown) {
     return thrown instanceof RaftoralException
             && thrown.getCause() instanceof RecordedException recorded
         ? recorded
         : null;
   }
 
-  private Result.Failure one(
-      Throwable thrown, Result.@Nullable Failure cause, boolean withSuppressed, boolean whole) {
+  private Result.Failure describeOne(
+      Throwable thrown,
+      Result.@Nullable Failure cause,
+      boolean withSuppressed,
+      boolean isOutermost) {
     List<String> supertypes = new ArrayList<>();
     if (!(thrown instanceof RecordedException)) {
       for (Class<?> type = thrown.getClass().getSuperclass();
@@ -136,20 +139,20 @@ final class Thrown {
         supertypes.add(type.getName());
       }
     }
-    RecordedException told = told(thrown);
+    RecordedException wrapped = wrappedException(thrown);
     List<String> lines = new ArrayList<>();
-    if (told != null) {
-      addLines(lines, told);
+    if (wrapped != null) {
+      addLines(lines, wrapped);
     }
     addLines(lines, thrown);
     List<Result.Failure> suppressed = new ArrayList<>();
     if (withSuppressed) {
       List<Throwable> all = new ArrayList<>(List.of(thrown.getSuppressed()));
-      if (told != null) {
-        all.addAll(List.of(told.getSuppressed()));
+      if (wrapped != null) {
+        all.addAll(List.of(wrapped.getSuppressed()));
       }
       for (Throwable each : all) {
-        if (suppressed.size() < MAX_SUPPRESSED && left > 0) {
+        if (suppressed.size() < MAX_SUPPRESSED && remainingChars > 0) {
           suppressed.add(describe(each, false));
         }
       }
@@ -159,9 +162,11 @@ final class Thrown {
             ? recorded.type()
             : thrown.getClass().getName();
     int maxMessage =
-        whole ? Result.Failure.MAX_MESSAGE : Math.clamp(left, LEAST_MESSAGE, MAX_CAUSE_MESSAGE);
+        isOutermost
+            ? Result.Failure.MAX_MESSAGE
+            : Math.clamp(remainingChars, MIN_CAUSE_MESSAGE, MAX_CAUSE_MESSAGE);
     String message = Texts.storable(Texts.cut(message(thrown), maxMessage));
-    left -= whole ? 0 : message.length();
+    remainingChars -= isOutermost ? 0 : message.length();
     return new Result.Failure(
         type,
         message,
@@ -170,15 +175,15 @@ final class Thrown {
             lines,
             cause,
             suppressed,
-            whole
+            isOutermost
                 ? fields(thrown)
-                : withSuppressed ? affordable(fields(thrown)) : Collections.emptySortedMap()));
+                : withSuppressed ? fitToBudget(fields(thrown)) : Collections.emptySortedMap()));
   }
 
   /** Returns the fields of a cause that fit in the remaining space. */
-  private SortedMap<String, String> affordable(SortedMap<String, String> fields) {
-    SortedMap<String, String> kept = ExceptionFields.shrink(fields, chars(fields) - left);
-    left -= chars(kept);
+  private SortedMap<String, String> fitToBudget(SortedMap<String, String> fields) {
+    SortedMap<String, String> kept = ExceptionFields.shrink(fields, chars(fields) - remainingChars);
+    remainingChars -= chars(kept);
     return kept;
   }
 
@@ -189,9 +194,9 @@ final class Thrown {
   }
 
   private static SortedMap<String, String> fields(Throwable thrown) {
-    RecordedException told = told(thrown);
-    if (told != null) {
-      return new TreeMap<>(told.fields());
+    RecordedException wrapped = wrappedException(thrown);
+    if (wrapped != null) {
+      return new TreeMap<>(wrapped.fields());
     }
     return thrown instanceof RecordedException recorded
         ? new TreeMap<>(recorded.fields())
@@ -204,7 +209,7 @@ final class Thrown {
    * Returns the index of the engine frame that called the application. Later frames depend on the
    * kind of thread.
    */
-  private static int end(StackTraceElement[] trace) {
+  private static int engineFrameIndex(StackTraceElement[] trace) {
     for (int i = trace.length - 1; i > 0; i--) {
       if (isEngine(trace[i].getClassName())) {
         return i;
@@ -218,7 +223,7 @@ final class Thrown {
         || frame.startsWith("io.raftoral.workflow.worker.");
   }
 
-  /** Adds the application's lines, or the first one if there are none. */
+  /** Adds the application's stack frames, or the top frame if there are none. */
   private void addLines(List<String> lines, Throwable thrown) {
     StackTraceElement[] trace;
     try {
@@ -226,16 +231,16 @@ final class Thrown {
     } catch (RuntimeException | Error failed) {
       return;
     }
-    for (StackTraceElement frame : Arrays.asList(trace).subList(0, end(trace))) {
+    for (StackTraceElement frame : Arrays.asList(trace).subList(0, engineFrameIndex(trace))) {
       String line = line(frame);
       // The names of lambda classes differ between processes.
-      boolean machinery =
+      boolean isOmitted =
           line.contains("$$Lambda")
               || isBridge(frame, lines)
               || isEngine(line)
-              || MACHINERY.stream().anyMatch(line::startsWith);
-      if (lines.size() < MAX_LINES && left > 0 && !machinery) {
-        left -= line.length();
+              || OMITTED_PREFIXES.stream().anyMatch(line::startsWith);
+      if (lines.size() < MAX_LINES && remainingChars > 0 && !isOmitted) {
+        remainingChars -= line.length();
         lines.add(line);
       }
     }
@@ -253,7 +258,7 @@ final class Thrown {
         && lines.getLast().startsWith(frame.getClassName() + "." + frame.getMethodName() + "(");
   }
 
-  /** Without class loaders and modules: {@code class.method(File.java:12)}. */
+  /** Formats a frame without its class loader and module: {@code class.method(File.java:12)}. */
   private static String line(StackTraceElement frame) {
     String plain =
         new StackTraceElement(
@@ -278,7 +283,7 @@ final class Thrown {
   static RecordedException recorded(Result.Failure failure) {
     Result.Origin origin = failure.origin();
     Result.Failure cause = origin.cause();
-    RecordedException made =
+    RecordedException result =
         new RecordedException(
             failure.type(),
             failure.supertypes(),
@@ -286,8 +291,8 @@ final class Thrown {
             origin.lines().stream().map(Thrown::frame).toList(),
             cause == null ? null : recorded(cause),
             origin.fields());
-    origin.suppressed().forEach(each -> made.addSuppressed(recorded(each)));
-    return made;
+    origin.suppressed().forEach(each -> result.addSuppressed(recorded(each)));
+    return result;
   }
 
   /** Parses the output of {@link #line}. */
@@ -297,12 +302,12 @@ final class Thrown {
     if (dot < 0 || !line.endsWith(")")) {
       return new StackTraceElement(line, "", null, -1);
     }
-    String place = line.substring(open + 1, line.length() - 1);
-    int colon = place.lastIndexOf(':');
+    String location = line.substring(open + 1, line.length() - 1);
+    int colon = location.lastIndexOf(':');
     int number = -1;
     if (colon >= 0) {
       try {
-        number = Integer.parseInt(place.substring(colon + 1));
+        number = Integer.parseInt(location.substring(colon + 1));
       } catch (NumberFormatException none) {
         colon = -1;
       }
@@ -310,7 +315,7 @@ final class Thrown {
     return new StackTraceElement(
         line.substring(0, dot),
         line.substring(dot + 1, open),
-        colon < 0 ? place : place.substring(0, colon),
+        colon < 0 ? location : location.substring(0, colon),
         number);
   }
 }

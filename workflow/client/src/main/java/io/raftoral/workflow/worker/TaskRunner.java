@@ -28,8 +28,8 @@ import org.slf4j.Logger;
 import org.slf4j.MDC;
 
 /**
- * Runs one execution on the calling thread: decodes its input, calls the handler, and encodes the
- * result.
+ * Runs one attempt of a task on the calling thread: decodes its input, calls the handler, and
+ * encodes the result.
  */
 final class TaskRunner implements EffectProgress, EffectCounts {
   private static final Logger LOG = QueuedLog.of(TaskRunner.class);
@@ -57,7 +57,7 @@ final class TaskRunner implements EffectProgress, EffectCounts {
 
   private volatile boolean dropLogged;
   private boolean declined;
-  private volatile Map<String, Long> counted = Map.of();
+  private volatile Map<String, Long> counterIncrements = Map.of();
 
   /**
    * Creates a runner that passes progress to {@code onProgress}, in the form that a report carries.
@@ -90,7 +90,9 @@ final class TaskRunner implements EffectProgress, EffectCounts {
       // A handler may leave its thread's interrupt status set.
       boolean ignored = Thread.interrupted();
       Result plain = result instanceof Result.Value value ? offload(value, stopped) : result;
-      return plain == null ? null : withCodec(() -> SealedResults.seal(envelopes, plain), stopped);
+      return plain == null
+          ? null
+          : retryDuringCodecOutage(() -> SealedResults.seal(envelopes, plain), stopped);
     } catch (InterruptedException | PayloadException unsealed) {
       if (declined && result != null) {
         // A worker without the key cannot seal its reason, which may quote the input.
@@ -108,7 +110,7 @@ final class TaskRunner implements EffectProgress, EffectCounts {
       return value;
     }
     onProgress.accept(TaskProtocol.uploadingResult());
-    return new Result.Value(withCodec(() -> envelopes.offload(value.json()), stopped));
+    return new Result.Value(retryDuringCodecOutage(() -> envelopes.offload(value.json()), stopped));
   }
 
   private @Nullable Result call(BooleanSupplier mayStart, BooleanSupplier stopped)
@@ -121,12 +123,15 @@ final class TaskRunner implements EffectProgress, EffectCounts {
           PAYLOADS.decode(
               what,
               type.inputType(),
-              withCodec(() -> envelopes.open(what, execution.input()), stopped));
+              retryDuringCodecOutage(() -> envelopes.open(what, execution.input()), stopped));
       progress =
-          withCodec(() -> envelopes.open("the progress of " + type, execution.progress()), stopped);
+          retryDuringCodecOutage(
+              () -> envelopes.open("the progress of " + type, execution.progress()), stopped);
     } catch (RuntimeException | Error unreadable) {
       declined = true;
-      return stopped.getAsBoolean() ? null : logged("is declined", Result.Failure.of(unreadable));
+      return stopped.getAsBoolean()
+          ? null
+          : logFailure("is declined", Result.Failure.of(unreadable));
     }
     if (!mayStart.getAsBoolean()) {
       return null;
@@ -142,7 +147,7 @@ final class TaskRunner implements EffectProgress, EffectCounts {
     } catch (Throwable thrown) {
       // After an interrupt the exception proves nothing: the remote service may still be processing
       // the call.
-      return stopped.getAsBoolean() ? Result.UNKNOWN : logged(Result.Failure.of(thrown));
+      return stopped.getAsBoolean() ? Result.UNKNOWN : logFailure(Result.Failure.of(thrown));
     } finally {
       MDC.clear();
     }
@@ -151,17 +156,18 @@ final class TaskRunner implements EffectProgress, EffectCounts {
       int max = envelopes.maxValueBytes(execution.maxPayloadBytes());
       return json.length <= max
           ? new Result.Value(json)
-          : logged(TaskProtocol.oversized(type.toString(), json.length, max));
+          : logFailure(TaskProtocol.oversized(type.toString(), json.length, max));
     } catch (RuntimeException | Error unwritable) {
-      return logged(TaskProtocol.unrecordable(Result.Failure.of(unwritable)));
+      return logFailure(TaskProtocol.unrecordable(Result.Failure.of(unwritable)));
     }
   }
 
   /**
-   * Retries while the codec is failing, so that an outage of a key service neither uses attempts
-   * nor loses results.
+   * Retries while the codec is failing, so that an outage of a key service neither counts against
+   * the task's retry limit nor loses its result.
    */
-  private <T> T withCodec(Supplier<T> call, BooleanSupplier stopped) throws InterruptedException {
+  private <T> T retryDuringCodecOutage(Supplier<T> call, BooleanSupplier stopped)
+      throws InterruptedException {
     for (boolean first = true; ; first = false) {
       try {
         return call.get();
@@ -186,11 +192,11 @@ final class TaskRunner implements EffectProgress, EffectCounts {
     return declined;
   }
 
-  private Result.Failure logged(Result.Failure failure) {
-    return logged("failed", failure);
+  private Result.Failure logFailure(Result.Failure failure) {
+    return logFailure("failed", failure);
   }
 
-  private Result.Failure logged(String what, Result.Failure failure) {
+  private Result.Failure logFailure(String what, Result.Failure failure) {
     LOG.warn(
         "attempt {} of {} of {} {}: {}",
         execution.effect().attempt(),
@@ -265,17 +271,17 @@ final class TaskRunner implements EffectProgress, EffectCounts {
               + name
               + " cannot be added");
     }
-    counted = sum(counted, Map.of(name, amount));
+    counterIncrements = sum(counterIncrements, Map.of(name, amount));
   }
 
   @Override
   public Map<String, Long> sums() {
-    return sum(execution.counts(), counted);
+    return sum(execution.counts(), counterIncrements);
   }
 
   /** Returns what this attempt has added to the run's counters. */
   Map<String, Long> counted() {
-    return counted;
+    return counterIncrements;
   }
 
   private static Map<String, Long> sum(Map<String, Long> one, Map<String, Long> other) {

@@ -35,7 +35,8 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   /**
-   * Traces handlers with the first of a client's interceptors that can. Call it before adding any.
+   * Traces handlers with the first of a client's interceptors that is a {@link TaskTracer}. Call
+   * this before adding any handler.
    */
   public WorkerBuilder tracedBy(List<?> interceptors) {
     tracer =
@@ -76,8 +77,8 @@ public final class WorkerBuilder implements Worker.Builder {
   }
 
   @Override
-  public Worker.Builder name(String changed) {
-    name = Names.check("worker", changed);
+  public Worker.Builder name(String workerName) {
+    name = Names.check("worker", workerName);
     return this;
   }
 
@@ -91,10 +92,11 @@ public final class WorkerBuilder implements Worker.Builder {
   public Worker start() {
     TaskProtocol.checkNames(handlers.keySet());
     WorkerRuntime runtime = runtimes.get();
-    String chosen =
+    String effectiveName =
         name == null ? host() + "-" + Long.toHexString(runtime.randomLong() >>> 40) : name;
     WorkerLoop loop =
-        new WorkerLoop(runtime, chosen, new TreeMap<>(handlers), envelopes, concurrency, leaseMs);
+        new WorkerLoop(
+            runtime, effectiveName, new TreeMap<>(handlers), envelopes, concurrency, leaseMs);
     loop.start();
     return loop;
   }

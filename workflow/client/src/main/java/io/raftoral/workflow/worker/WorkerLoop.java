@@ -28,6 +28,9 @@ import org.slf4j.Logger;
  * The worker's side of the protocol: polls every node, takes tasks up to its free capacity, renews
  * their leases and delivers their results.
  *
+ * <p>An <em>exchange</em> is one {@link Request.ExchangeTasks} request, which delivers heartbeats
+ * and results. A <em>take</em> is an exchange that also asks for new tasks.
+ *
  * <p>Every event, such as a response, a timer or a finished task, changes the state under one lock.
  * {@link #advance} then derives the requests that are due, which are sent after the lock is
  * released. Nothing here blocks.
@@ -85,11 +88,11 @@ final class WorkerLoop implements Worker {
 
   private int running;
 
-  /** The capacity that takes in flight have promised to nodes. */
-  private int promised;
+  /** The capacity that is reserved for the tasks that in-flight requests may return. */
+  private int reservedCapacity;
 
   private final AbandonedHandlers abandoned = new AbandonedHandlers();
-  private long takes;
+  private long takeCounter;
   private long membersDueMs;
   private boolean membersProblemLogged;
   private long timerMs = NEVER;
@@ -117,7 +120,7 @@ final class WorkerLoop implements Worker {
     int exchanges;
 
     /** The ID of a take whose response was lost. Repeating it recovers the executions. */
-    @Nullable String lostTake;
+    @Nullable String lostTakeId;
 
     long lastTakeMs;
     long lastRequestMs;
@@ -251,13 +254,13 @@ final class WorkerLoop implements Worker {
     if (nowMs >= membersDueMs) {
       refreshMembers();
     }
-    NodeLink taker = chooseTaker(nowMs);
-    if (taker != null) {
-      exchange(taker, true, nowMs);
+    NodeLink taskSource = chooseTaskSource(nowMs);
+    if (taskSource != null) {
+      exchange(taskSource, true, nowMs);
     }
     for (NodeLink link : links.values()) {
       if (canSend(link, nowMs)) {
-        boolean recovers = link.lostTake != null && !link.taking;
+        boolean recovers = link.lostTakeId != null && !link.taking;
         // A busy worker does not poll, and would otherwise disappear from the node's list of
         // workers.
         boolean overdue =
@@ -303,7 +306,7 @@ final class WorkerLoop implements Worker {
                 link ->
                     link.tasks.isEmpty()
                         && !link.taking
-                        && (link.lostTake == null || link.failures > 2));
+                        && (link.lostTakeId == null || link.failures > 2));
   }
 
   private void terminate() {
@@ -449,7 +452,7 @@ final class WorkerLoop implements Worker {
           link.node,
           describe(answer));
     }
-    // Capacity is promised again only after the node has responded to a poll.
+    // Capacity is reserved again only after the node has responded to a poll.
     link.hasTasks = false;
     long backoffMs = FIRST_BACKOFF_MS << Math.min(link.failures - 1, 10);
     link.pausedUntilMs =
@@ -463,7 +466,7 @@ final class WorkerLoop implements Worker {
   }
 
   private int freeCapacity() {
-    return concurrency - running - promised;
+    return concurrency - running - reservedCapacity;
   }
 
   private static boolean canSend(NodeLink link, long nowMs) {
@@ -480,10 +483,10 @@ final class WorkerLoop implements Worker {
   }
 
   /**
-   * Returns the node that gets the free capacity. Nodes take turns, but a report that is due saves
-   * a round trip.
+   * Returns the node to take tasks from. Nodes take turns, but a node for which a report is due is
+   * preferred, because that saves a round trip.
    */
-  private @Nullable NodeLink chooseTaker(long nowMs) {
+  private @Nullable NodeLink chooseTaskSource(long nowMs) {
     if (shutdownMs != NEVER || freeCapacity() <= 0) {
       return null;
     }
@@ -502,12 +505,13 @@ final class WorkerLoop implements Worker {
 
   private void exchange(NodeLink link, boolean take, long nowMs) {
     List<TaskReport> reports = collectReports(link, nowMs);
-    String takeId = !take ? "" : link.lostTake != null ? link.lostTake : takePrefix + ++takes;
+    String takeId =
+        !take ? "" : link.lostTakeId != null ? link.lostTakeId : takePrefix + ++takeCounter;
     int max =
         take && link.hasTasks && shutdownMs == NEVER
             ? Math.clamp(freeCapacity(), 0, TaskProtocol.MAX_BATCH)
             : 0;
-    promised += max;
+    reservedCapacity += max;
     link.exchanges++;
     link.woken = false;
     link.lastRequestMs = nowMs;
@@ -566,12 +570,12 @@ final class WorkerLoop implements Worker {
 
   private void onExchanged(
       NodeLink link, Request.ExchangeTasks request, long sentMs, Answer answer) {
-    promised -= request.max();
+    reservedCapacity -= request.max();
     link.exchanges--;
     Answer.TaskBatch batch = answer instanceof Answer.TaskBatch received ? received : null;
     if (!request.takeId().isEmpty()) {
       link.taking = false;
-      link.lostTake = batch == null ? request.takeId() : null;
+      link.lostTakeId = batch == null ? request.takeId() : null;
     }
     for (TaskReport report : request.reports()) {
       LeasedTask task = link.tasks.get(report.execution());

@@ -15,15 +15,18 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests parsing and reloading of the file that grants roles to certificates and tokens. */
 class AccessFileTest {
   private static final String SECRET = "0123456789abcdef0123";
 
   @TempDir private Path directory;
 
+  /** Writes the access file, replacing each {@code $} with the secret token. */
   private Path write(String text) throws IOException {
     return Files.writeString(directory.resolve("access"), text.replace("$", SECRET));
   }
 
+  /** Polls twice, because one poll does not apply a change: the file may be half written. */
   private static void reload(AccessFile file) {
     file.poll();
     file.poll();
@@ -68,7 +71,7 @@ class AccessFileTest {
   }
 
   @Test
-  void anUpdateWithInvalidLinesStillRevokes() throws IOException {
+  void aReloadedFileWithInvalidLinesStillRevokesRoles() throws IOException {
     AccessFile file =
         AccessFile.read(
             write(

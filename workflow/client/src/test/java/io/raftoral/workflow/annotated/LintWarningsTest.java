@@ -16,7 +16,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each test starts a JVM, because SLF4J selects its provider only once. */
+/**
+ * Tests where lint warnings are written, with and without an SLF4J provider. Each test starts a
+ * JVM, because SLF4J selects its provider only once.
+ */
 class LintWarningsTest {
   private static final String WARNING = "keeps the THREADS scheduler";
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Names as Kotlin's compiler writes them. */
+/** Tests that a method is recognized although the Kotlin compiler has mangled its name. */
 class KotlinCodeTest {
   @Test
   void aMethodIsFoundByItsSourceName() {

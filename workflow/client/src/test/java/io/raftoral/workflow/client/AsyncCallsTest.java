@@ -39,9 +39,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Asynchronous calls against a node that responds only when the test lets it. */
+/** Tests asynchronous client calls against a node that responds only when the test lets it. */
 class AsyncCallsTest {
-  private static final Duration LONG = Duration.ofMinutes(10);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(10);
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of("order", 1, String.class, String.class, (context, input) -> input);
 
@@ -51,7 +51,7 @@ class AsyncCallsTest {
   private final List<RaftoralClient> clients = new ArrayList<>();
 
   private RaftoralClient client(ClientInterceptor... interceptors) {
-    return client(LONG, interceptors);
+    return client(LONG_TIMEOUT, interceptors);
   }
 
   private RaftoralClient client(Duration timeout, ClientInterceptor... interceptors) {
@@ -197,7 +197,7 @@ class AsyncCallsTest {
 
   @Test
   void callsAndWaitsHaveSeparateLimitsAndAreRejectedUntilSomeComplete() throws Exception {
-    AsyncCalls calls = new AsyncCalls(List.of(), false, LONG, 1);
+    AsyncCalls calls = new AsyncCalls(List.of(), false, LONG_TIMEOUT, 1);
     Request query = new Request.Query("w", "sum", new byte[0]);
     assertThat(submit(calls, new Request.AwaitEnd("w"))).isNotDone();
     assertRejected(submit(calls, new Request.AwaitEnd("w")), "1 asynchronous waits for results");
@@ -291,7 +291,7 @@ class AsyncCallsTest {
     node.thenHang();
     RaftoralClient client =
         RemoteClient.connect(
-            ClientOptions.of(List.of("127.0.0.1:1")).withTimeout(LONG), address -> node);
+            ClientOptions.of(List.of("127.0.0.1:1")).withTimeout(LONG_TIMEOUT), address -> node);
     var sent = client.startAsync(ORDER, "w", "");
     node.awaitHanging();
 
@@ -306,7 +306,7 @@ class AsyncCallsTest {
   }
 
   @Test
-  void anExistingInterceptorRunsOnTheCallersThreadAndAddsHeaders() throws Exception {
+  void aSynchronousInterceptorRunsOnTheCallersThreadAndAddsHeaders() throws Exception {
     ClientInterceptor threadHeader =
         new ClientInterceptor() {
           @Override

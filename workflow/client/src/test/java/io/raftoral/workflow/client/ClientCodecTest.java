@@ -115,7 +115,7 @@ class ClientCodecTest {
           1,
           0,
           List.of("no room"));
-  private static final NodeStatus LOST =
+  private static final NodeStatus UNREACHABLE_NODE =
       new NodeStatus("n2", "127.0.0.1:7102", false, "", 0, null, false, 0, 0, 0, "", 0, 0);
 
   private static final Schedule SCHEDULE =
@@ -268,13 +268,13 @@ class ClientCodecTest {
     assertThat(ClientProto.Request.parseFrom(bytes).getBodyCase())
         .isEqualTo(ClientProto.Request.BodyCase.START_QUEUED);
 
-    ClientProto.Request nonsense =
+    ClientProto.Request invalidPriority =
         ClientProto.Request.newBuilder()
             .setStartQueued(
                 ClientProto.StartAgain.newBuilder()
                     .setQueue(WorkflowProto.QueueEntry.newBuilder().setQueue("q").setPriority(77)))
             .build();
-    assertThatThrownBy(() -> ClientCodec.decodeCall(nonsense.toByteArray()))
+    assertThatThrownBy(() -> ClientCodec.decodeCall(invalidPriority.toByteArray()))
         .isInstanceOf(InvalidProtocolBufferException.class)
         .hasMessageContaining("a priority is 1 to 9, not 77");
   }
@@ -387,7 +387,7 @@ class ClientCodecTest {
                     new Roster.Node(3, "n3", "127.0.0.1:7103", Roster.Standing.LEARNER))),
             Map.of("n1", 1L, "n2", 2L),
             "backup-1"),
-        new Answer.Cluster(new ClusterStatus("c", List.of(NODE, LOST), "9f3c")),
+        new Answer.Cluster(new ClusterStatus("c", List.of(NODE, UNREACHABLE_NODE), "9f3c")),
         new Answer.Node(NODE));
   }
 
@@ -401,9 +401,9 @@ class ClientCodecTest {
   @Test
   void variablesKeepTheirOrder() throws Exception {
     Answer answer = answers().filter(Answer.Described.class::isInstance).findFirst().orElseThrow();
-    Answer back =
+    Answer decoded =
         ClientCodec.decodeReply(ClientCodec.encode(new ClientCodec.Reply(answer, ""))).answer();
-    assertThat(((Answer.Described) back).description().variables().keySet())
+    assertThat(((Answer.Described) decoded).description().variables().keySet())
         .containsExactly("z", "a");
   }
 

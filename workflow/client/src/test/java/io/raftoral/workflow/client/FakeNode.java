@@ -22,8 +22,8 @@ final class FakeNode implements RequestChannel {
   private final Queue<Behaviour> script = new ArrayDeque<>();
   private Behaviour last = (request, timeout) -> CompletableFuture.failedFuture(down());
   final List<Request> received = new ArrayList<>();
-  private final List<CompletableFuture<byte[]>> hanging = new ArrayList<>();
-  private final CountDownLatch asked = new CountDownLatch(1);
+  private final List<CompletableFuture<byte[]>> hangingRequests = new ArrayList<>();
+  private final CountDownLatch firstHangingRequest = new CountDownLatch(1);
   private boolean closed;
 
   /** How the node treats one request. */
@@ -50,10 +50,12 @@ final class FakeNode implements RequestChannel {
     return thenAnswer(new Answer.Refused(refusal, "refused by the test"));
   }
 
+  /** Refuses the connection, so that the request is certainly not executed. */
   FakeNode thenDown() {
     return then((request, timeout) -> CompletableFuture.failedFuture(down()));
   }
 
+  /** Drops the connection, so that the request may have been executed. */
   FakeNode thenBreak() {
     return then(
         (request, timeout) ->
@@ -66,8 +68,8 @@ final class FakeNode implements RequestChannel {
     return then(
         (request, timeout) -> {
           CompletableFuture<byte[]> never = new CompletableFuture<>();
-          hanging.add(never);
-          asked.countDown();
+          hangingRequests.add(never);
+          firstHangingRequest.countDown();
           return never
               .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
               .exceptionallyCompose(
@@ -95,7 +97,7 @@ final class FakeNode implements RequestChannel {
   @Override
   public synchronized void close() {
     closed = true;
-    hanging.forEach(
+    hangingRequests.forEach(
         request ->
             request.completeExceptionally(
                 new RequestFailedException(Reason.CLOSED, "closed", true)));
@@ -103,7 +105,7 @@ final class FakeNode implements RequestChannel {
 
   /** Waits until a request hangs here. */
   void awaitHanging() throws InterruptedException {
-    if (!asked.await(60, TimeUnit.SECONDS)) {
+    if (!firstHangingRequest.await(60, TimeUnit.SECONDS)) {
       throw new AssertionError("nobody asked");
     }
   }

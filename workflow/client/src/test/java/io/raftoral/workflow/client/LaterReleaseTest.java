@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * response.
  */
 class LaterReleaseTest {
-  private static final int LATER = 4711;
+  private static final int UNKNOWN_ENUM_VALUE = 4711;
 
   @Test
   void anUnrecognizedReplicaStateIsUnknownAndItsProblemKeepsItsName() throws Exception {
@@ -50,11 +50,13 @@ class LaterReleaseTest {
     ClientProto.RunPage.Builder page =
         ClientProto.RunPage.newBuilder()
             .addRuns(
-                ClientProto.RunSummary.newBuilder().setWorkflowId("paused").setStatusValue(LATER))
+                ClientProto.RunSummary.newBuilder()
+                    .setWorkflowId("paused")
+                    .setStatusValue(UNKNOWN_ENUM_VALUE))
             .addRuns(
                 ClientProto.RunSummary.newBuilder()
                     .setWorkflowId("expired")
-                    .setStatusValue(LATER)
+                    .setStatusValue(UNKNOWN_ENUM_VALUE)
                     .setEndedAtMs(7))
             .addRuns(
                 ClientProto.RunSummary.newBuilder()
@@ -72,14 +74,16 @@ class LaterReleaseTest {
   @Test
   void anUnknownKindOfOutcomeMapsToFailed() throws Exception {
     ClientProto.Ended.Builder ended =
-        ClientProto.Ended.newBuilder().setStatusValue(LATER).setFailureMessage("expired");
+        ClientProto.Ended.newBuilder()
+            .setStatusValue(UNKNOWN_ENUM_VALUE)
+            .setFailureMessage("expired");
 
     assertThat(decode(ClientProto.Answer.newBuilder().setEnded(ended), Answer.Failed.class))
         .isEqualTo(new Answer.Failed(null, "", "expired"));
   }
 
   @Test
-  void anUnknownMemberStandingMapsToLearner() throws Exception {
+  void anUnknownMemberRoleMapsToLearner() throws Exception {
     ClientProto.Members.Builder members =
         ClientProto.Members.newBuilder()
             .addNodes(
@@ -97,7 +101,7 @@ class LaterReleaseTest {
   }
 
   @Test
-  void standingsKeepTheNamesThatOlderReleasesKnow() {
+  void memberRolesKeepTheNamesThatOlderReleasesKnow() {
     assertThat(Roster.Standing.values())
         .extracting(Enum::name)
         .containsExactly("VOTER", "LEARNER", "REMOVED");
@@ -110,7 +114,7 @@ class LaterReleaseTest {
             .setId("s")
             .setType("order")
             .setEveryMs(1000)
-            .setOverlapValue(LATER);
+            .setOverlapValue(UNKNOWN_ENUM_VALUE);
 
     ClientProto.Schedules.Builder listed =
         ClientProto.Schedules.newBuilder().addSchedules(schedule);
@@ -137,13 +141,13 @@ class LaterReleaseTest {
   @Test
   void aFilterWithAnUnknownStatusIsRejected() {
     ClientProto.ListRuns.Builder list =
-        ClientProto.ListRuns.newBuilder().setPageSize(1).setStatusValue(LATER);
+        ClientProto.ListRuns.newBuilder().setPageSize(1).setStatusValue(UNKNOWN_ENUM_VALUE);
 
     assertThatThrownBy(
             () ->
                 ClientCodec.decodeCall(
                     ClientProto.Request.newBuilder().setListRuns(list).build().toByteArray()))
-        .as("without the filter, the answer would be runs that nobody asked for")
+        .as("ignoring the unknown status would return runs that do not match")
         .isInstanceOf(InvalidProtocolBufferException.class);
   }
 

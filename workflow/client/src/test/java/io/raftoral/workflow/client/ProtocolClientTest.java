@@ -22,22 +22,24 @@ import org.junit.jupiter.api.Test;
 
 class ProtocolClientTest {
   /** How many runs the node looks at for each request. */
-  private static final int EXAMINED = 10;
+  private static final int RUNS_PER_REQUEST = 10;
 
-  private final List<Integer> sizes = new ArrayList<>();
+  private final List<Integer> requestedPageSizes = new ArrayList<>();
 
-  /** Runs 0 to 99, of which the last fifteen match. */
+  /** Simulates a node that lists the runs numbered 0 to 99, of which the last fifteen match. */
   private RunPage node(RunFilter filter) {
-    sizes.add(filter.pageSize());
+    requestedPageSizes.add(filter.pageSize());
     int from = filter.pageToken().isEmpty() ? 0 : Integer.parseInt(filter.pageToken());
     List<RunSummary> found =
-        IntStream.range(from, Math.min(100, from + EXAMINED))
+        IntStream.range(from, Math.min(100, from + RUNS_PER_REQUEST))
             .filter(run -> run >= 85)
             .limit(filter.pageSize())
             .mapToObj(ProtocolClientTest::run)
             .toList();
     int next =
-        found.size() == filter.pageSize() ? (int) found.getLast().run() + 1 : from + EXAMINED;
+        found.size() == filter.pageSize()
+            ? (int) found.getLast().run() + 1
+            : from + RUNS_PER_REQUEST;
     return new RunPage(found, next < 100 ? String.valueOf(next) : "");
   }
 
@@ -55,7 +57,7 @@ class ProtocolClientTest {
     assertThat(first.runs())
         .extracting(RunSummary::run)
         .containsExactly(85L, 86L, 87L, 88L, 89L, 90L, 91L, 92L);
-    assertThat(sizes).endsWith(8, 3);
+    assertThat(requestedPageSizes).endsWith(8, 3);
     RunPage last = list(8, first.nextPageToken(), Duration.ofDays(1));
     assertThat(last.runs()).hasSize(7);
     assertThat(last.nextPageToken()).isEmpty();
@@ -72,7 +74,7 @@ class ProtocolClientTest {
   @Test
   @SuppressWarnings("NullAway") // deliberately passes null
   void nullArgumentsAreRejectedByNameBeforeSending() {
-    Requester nobody =
+    Requester failingRequester =
         new Requester() {
           @Override
           public Answer ask(Request request, Deadline deadline) {
@@ -82,7 +84,8 @@ class ProtocolClientTest {
           @Override
           public void close() {}
         };
-    RaftoralClient client = new ProtocolClient(nobody, Duration.ofSeconds(1), List.of(), null);
+    RaftoralClient client =
+        new ProtocolClient(failingRequester, Duration.ofSeconds(1), List.of(), null);
     Map<String, ThrowingCallable> calls =
         Map.of(
             "workflowId must not be null", () -> client.start("order", null, "{}"),

@@ -15,7 +15,11 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The requests that a gateway sends when a node wakes a poll. */
+/**
+ * Tests how {@link ProtocolTasks} reacts when a node answers its long poll because tasks are
+ * waiting (a wake-up). Unless a {@code take} call is in progress, it declines the wake-up by
+ * sending a request that takes no tasks, so that the node wakes another worker.
+ */
 class ProtocolTasksTest {
   private final CompletableFuture<Answer> poll = new CompletableFuture<>();
   private final List<Request.ExchangeTasks> exchanges = new ArrayList<>();

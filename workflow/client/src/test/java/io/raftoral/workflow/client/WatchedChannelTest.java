@@ -13,8 +13,9 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that a hanging node is distinguished from a slow one. */
 class WatchedChannelTest {
-  private static final WatchedChannel.ProbeTiming LITTLE = new WatchedChannel.ProbeTiming(1, 50, 1);
-  private static final Duration LONG = Duration.ofMinutes(10);
+  private static final WatchedChannel.ProbeTiming FAST_PROBES =
+      new WatchedChannel.ProbeTiming(1, 50, 1);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(10);
   private static final byte[] REQUEST =
       ClientCodec.encode(new ClientCodec.Call(new Request.AwaitEnd("id"), false));
   private static final byte[] ANSWER =
@@ -22,8 +23,8 @@ class WatchedChannelTest {
 
   @Test
   void aRequestToAHangingNodeFailsLongBeforeItsTimeout() {
-    try (WatchedChannel channel = new WatchedChannel(new FakeNode().thenHang(), LITTLE)) {
-      CompletableFuture<byte[]> response = channel.request(REQUEST, LONG);
+    try (WatchedChannel channel = new WatchedChannel(new FakeNode().thenHang(), FAST_PROBES)) {
+      CompletableFuture<byte[]> response = channel.request(REQUEST, LONG_TIMEOUT);
       assertThat(
               response.handle((answer, failure) -> failure).orTimeout(1, TimeUnit.MINUTES).join())
           .isInstanceOfSatisfying(
@@ -37,23 +38,23 @@ class WatchedChannelTest {
 
   @Test
   void aSlowNodeThatRespondsToProbesIsAwaited() throws Exception {
-    CountDownLatch pulses = new CountDownLatch(5);
-    CompletableFuture<byte[]> slow = new CompletableFuture<>();
+    CountDownLatch probes = new CountDownLatch(5);
+    CompletableFuture<byte[]> slowResponse = new CompletableFuture<>();
     FakeNode node =
         new FakeNode()
             .then(
                 (request, timeout) -> {
                   if (request instanceof Request.AwaitEnd) {
-                    return slow;
+                    return slowResponse;
                   }
-                  pulses.countDown();
+                  probes.countDown();
                   return CompletableFuture.completedFuture(ANSWER);
                 });
-    try (WatchedChannel channel = new WatchedChannel(node, LITTLE)) {
-      CompletableFuture<byte[]> response = channel.request(REQUEST, LONG);
-      assertThat(pulses.await(1, TimeUnit.MINUTES)).isTrue();
+    try (WatchedChannel channel = new WatchedChannel(node, FAST_PROBES)) {
+      CompletableFuture<byte[]> response = channel.request(REQUEST, LONG_TIMEOUT);
+      assertThat(probes.await(1, TimeUnit.MINUTES)).isTrue();
       assertThat(response).isNotDone();
-      slow.complete(ANSWER);
+      slowResponse.complete(ANSWER);
       assertThat(response.orTimeout(1, TimeUnit.MINUTES).join()).isEqualTo(ANSWER);
     }
   }

@@ -42,8 +42,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that values survive a round trip in the current payload format. */
 class CurrentPayloadFormatTest {
-  private final Payloads runs = Payloads.of(Format.NEWEST);
-  private final Payloads requests = Payloads.ofRequests();
+  private final Payloads runCodec = Payloads.of(Format.NEWEST);
+  private final Payloads clientCodec = Payloads.ofRequests();
 
   sealed interface Event {
     record Card(int cents) implements Event {}
@@ -97,20 +97,20 @@ class CurrentPayloadFormatTest {
 
   record Box<T>(T content, Optional<T> other) {}
 
-  static final class Closed {
+  static final class PrivateFields {
     private String name = "";
     private int cents;
 
-    Closed() {}
+    PrivateFields() {}
 
-    Closed(String name, int cents) {
+    PrivateFields(String name, int cents) {
       this.name = name;
       this.cents = cents;
     }
 
     @Override
     public boolean equals(@Nullable Object other) {
-      return other instanceof Closed that && name.equals(that.name) && cents == that.cents;
+      return other instanceof PrivateFields that && name.equals(that.name) && cents == that.cents;
     }
 
     @Override
@@ -128,7 +128,7 @@ class CurrentPayloadFormatTest {
 
   static Stream<Case> values() {
     ZonedDateTime paris = ZonedDateTime.parse("2026-07-01T00:30+02:00[Europe/Paris]");
-    ZonedDateTime secondTime = ZonedDateTime.parse("2026-10-25T02:30+01:00[Europe/Paris]");
+    ZonedDateTime repeatedDstHour = ZonedDateTime.parse("2026-10-25T02:30+01:00[Europe/Paris]");
     Map<String, Object> anything = new LinkedHashMap<>();
     anything.put("exact", new BigDecimal("19.90"));
     anything.put("huge", new BigDecimal("1E+400"));
@@ -153,12 +153,12 @@ class CurrentPayloadFormatTest {
         new Case(Booked.class, new BankBook.Created("a")),
         new Case(Room.class, Room.DOUBLE),
         new Case(ZonedDateTime.class, paris),
-        new Case(ZonedDateTime.class, secondTime),
+        new Case(ZonedDateTime.class, repeatedDstHour),
         new Case(ZonedDateTime.class, paris.withZoneSameInstant(ZoneOffset.UTC)),
         new Case(OffsetDateTime.class, paris.toOffsetDateTime()),
         new Case(Instant.class, Instant.parse("2026-11-24T10:00:00.123456789Z")),
         new Case(Trip.class, trip),
-        new Case(Closed.class, new Closed("a", 5)),
+        new Case(PrivateFields.class, new PrivateFields("a", 5)),
         new Case(new TypeRef<Map<String, Object>>() {}.type(), anything),
         new Case(Object.class, new BigDecimal("1.00")),
         new Case(BigDecimal.class, new BigDecimal("19.90")),
@@ -191,19 +191,19 @@ class CurrentPayloadFormatTest {
   @ParameterizedTest
   @MethodSource("values")
   void valuesSurviveARoundTrip(Case each) {
-    byte[] sent = requests.encode("value", each.type(), each.value());
-    Object received = runs.decode("value", each.type(), sent);
+    byte[] sent = clientCodec.encode("value", each.type(), each.value());
+    Object received = runCodec.decode("value", each.type(), sent);
     assertThat(received).isEqualTo(each.value());
 
-    byte[] recorded = runs.encodeStable("value", each.type(), received);
-    assertThat(runs.decode("value", each.type(), recorded)).isEqualTo(each.value());
-    assertThat(requests.decode("value", each.type(), recorded)).isEqualTo(each.value());
+    byte[] recorded = runCodec.encodeStable("value", each.type(), received);
+    assertThat(runCodec.decode("value", each.type(), recorded)).isEqualTo(each.value());
+    assertThat(clientCodec.decode("value", each.type(), recorded)).isEqualTo(each.value());
   }
 
   @Test
   void aValueWrittenAsItsOwnClassIsReadAsItsSealedSupertype() {
-    byte[] json = requests.encode("signal", Event.Card.class, new Event.Card(5));
-    assertThat(runs.decode("signal", Event.class, json)).isEqualTo(new Event.Card(5));
+    byte[] json = clientCodec.encode("signal", Event.Card.class, new Event.Card(5));
+    assertThat(runCodec.decode("signal", Event.class, json)).isEqualTo(new Event.Card(5));
     assertThat(Payloads.of(Format.FIRST).decode("signal", Event.class, json))
         .isEqualTo(new Event.Card(5));
     assertThat(Payloads.of(Format.FIRST).decode("signal", Event.Card.class, json))
@@ -215,10 +215,11 @@ class CurrentPayloadFormatTest {
     Payloads old = Payloads.of(Format.FIRST);
     byte[] text = old.encode("room", Room.class, Room.SUITE);
     assertThat(Payloads.text(text)).isEqualTo("\"the suite\"");
-    assertThat(runs.decode("room", Room.class, text)).isEqualTo(Room.SUITE);
-    assertThat(Payloads.text(runs.encode("room", Room.class, Room.SUITE))).isEqualTo("\"SUITE\"");
+    assertThat(runCodec.decode("room", Room.class, text)).isEqualTo(Room.SUITE);
+    assertThat(Payloads.text(runCodec.encode("room", Room.class, Room.SUITE)))
+        .isEqualTo("\"SUITE\"");
     assertThatThrownBy(
-            () -> runs.decode("room", Room.class, old.encode("room", Room.class, Room.DOUBLE)))
+            () -> runCodec.decode("room", Room.class, old.encode("room", Room.class, Room.DOUBLE)))
         .isInstanceOf(PayloadException.class)
         .hasMessageContaining("room");
   }
@@ -226,7 +227,7 @@ class CurrentPayloadFormatTest {
   /** A client does not know whether a node of release 0.1.0 will read it. */
   @Test
   void requestsEncodeEnumsInAFormThatEveryReleaseReads() {
-    byte[] json = requests.encode("sign", Event.Sign.class, Event.Sign.GO);
+    byte[] json = clientCodec.encode("sign", Event.Sign.class, Event.Sign.GO);
     assertThat(Payloads.text(json)).isEqualTo("\"go on\"");
     assertThat(Payloads.of(Format.FIRST).decode("sign", Event.Sign.class, json))
         .isEqualTo(Event.Sign.GO);
@@ -237,11 +238,11 @@ class CurrentPayloadFormatTest {
   @Test
   void resultsAreReadByClientsOfTheFirstRelease() {
     Stay stay = new Stay("Ann", List.of(Event.Sign.GO));
-    byte[] json = runs.encode("stay", Stay.class, stay);
+    byte[] json = runCodec.encode("stay", Stay.class, stay);
     assertThat(Payloads.text(json)).contains("GO");
     byte[] sent = Payloads.forClients("stay", Stay.class, json);
     assertThat(Payloads.of(Format.FIRST).decode("stay", Stay.class, sent)).isEqualTo(stay);
-    assertThat(requests.decode("stay", Stay.class, sent)).isEqualTo(stay);
+    assertThat(clientCodec.decode("stay", Stay.class, sent)).isEqualTo(stay);
 
     byte[] price = json("{\"cents\":1,\"gone\":2}");
     assertThat(Payloads.forClients("price", Price.class, price)).isSameAs(price);
@@ -255,10 +256,11 @@ class CurrentPayloadFormatTest {
 
   @Test
   void wholeNumbersAreExactOrRefused() {
-    assertThat(runs.decode("price", Price.class, json("{\"cents\":5.0,\"total\":1e3}")))
+    assertThat(runCodec.decode("price", Price.class, json("{\"cents\":5.0,\"total\":1e3}")))
         .isEqualTo(new Price(5, 1000));
     for (String wrong : List.of("19.99", "3000000000", "1e10", "1e999999999", "4294967297.0")) {
-      assertThatThrownBy(() -> runs.decode("price", Price.class, json("{\"cents\":" + wrong + "}")))
+      assertThatThrownBy(
+              () -> runCodec.decode("price", Price.class, json("{\"cents\":" + wrong + "}")))
           .as(wrong)
           .isInstanceOf(PayloadException.class)
           .hasMessageContaining("cents");
@@ -269,11 +271,12 @@ class CurrentPayloadFormatTest {
   void severalValuesAreEncodedAsOneArray() {
     Payloads.Parts parts = new Payloads.Parts(List.of(Event.class, BigDecimal.class, String.class));
     @Nullable Object[] values = {new Event.Card(1), new BigDecimal("1.50"), null};
-    byte[] json = requests.encode("arguments", parts, values);
-    assertThat((Object[]) runs.decode("arguments", parts, json)).isEqualTo(values);
-    assertThatThrownBy(() -> runs.decode("the arguments", parts, json("[{\"@type\":\"Card\"},1]")))
+    byte[] json = clientCodec.encode("arguments", parts, values);
+    assertThat((Object[]) runCodec.decode("arguments", parts, json)).isEqualTo(values);
+    assertThatThrownBy(
+            () -> runCodec.decode("the arguments", parts, json("[{\"@type\":\"Card\"},1]")))
         .hasMessageContaining("the arguments has 2 elements, but there are 3 parameters");
-    assertThatThrownBy(() -> runs.decode("the arguments", parts, json("{}")))
+    assertThatThrownBy(() -> runCodec.decode("the arguments", parts, json("{}")))
         .hasMessageContaining("JSON array");
   }
 
@@ -285,7 +288,7 @@ class CurrentPayloadFormatTest {
 
   @Test
   void aClassThatCannotBeResolvedOnReadIsRejectedOnWrite() {
-    assertThatThrownBy(() -> requests.encode("the signal", Wide.class, new Found(1)))
+    assertThatThrownBy(() -> clientCodec.encode("the signal", Wide.class, new Found(1)))
         .isInstanceOf(PayloadException.class)
         .hasMessageContaining("would not be found again");
   }
@@ -328,8 +331,8 @@ class CurrentPayloadFormatTest {
   static Stream<Case> lost() {
     BitSet bits = new BitSet();
     bits.set(5);
-    List<Object> itself = new ArrayList<>();
-    itself.add(itself);
+    List<Object> cyclicList = new ArrayList<>();
+    cyclicList.add(cyclicList);
     return Stream.of(
         new Case(BitSet.class, bits),
         new Case(CompletableFuture.class, CompletableFuture.completedFuture("done")),
@@ -343,7 +346,7 @@ class CurrentPayloadFormatTest {
         new Case(
             new TypeRef<Box<Animal>>() {}.type(), new Box<Animal>(new Bird(), Optional.empty())),
         new Case(Path.class, Path.of("a:b")),
-        new Case(Object.class, itself));
+        new Case(Object.class, cyclicList));
   }
 
   record Id(String value) {}
@@ -351,55 +354,60 @@ class CurrentPayloadFormatTest {
   @ParameterizedTest
   @MethodSource("lost")
   void aValueThatARoundTripWouldChangeIsRejected(Case each) {
-    for (Payloads one : List.of(runs, requests)) {
-      assertThatThrownBy(() -> one.encode("the value", each.type(), each.value()))
+    for (Payloads codec : List.of(runCodec, clientCodec)) {
+      assertThatThrownBy(() -> codec.encode("the value", each.type(), each.value()))
           .isInstanceOf(PayloadException.class)
           .satisfies(
               refused ->
                   assertThat(refused.getMessage())
                       .startsWith("the value cannot be written")
                       .hasSizeLessThan(600));
-      assertThatThrownBy(() -> one.encodeStable("the value", each.type(), each.value()))
+      assertThatThrownBy(() -> codec.encodeStable("the value", each.type(), each.value()))
           .isInstanceOf(PayloadException.class);
     }
   }
 
   @Test
   void typesThatCannotBeDeserializedAreReported() {
-    assertThat(runs.unreadable(new TypeRef<Map<Point, String>>() {}.type()))
+    assertThat(runCodec.unreadable(new TypeRef<Map<Point, String>>() {}.type()))
         .contains("Point")
         .contains("@JsonKey");
-    assertThat(runs.unreadable(new TypeRef<List<Map<Point, String>>>() {}.type()))
+    assertThat(runCodec.unreadable(new TypeRef<List<Map<Point, String>>>() {}.type()))
         .contains("Point");
     for (Type fine :
         List.of(int.class, Point.class, Object.class, List.class, Void.class, Event.class)) {
-      assertThat(runs.unreadable(fine)).isNull();
+      assertThat(runCodec.unreadable(fine)).isNull();
     }
   }
 
-  record Kept(Pattern pattern, Calendar time, Optional<Optional<String>> note) {}
+  record PartlySerializable(Pattern pattern, Calendar time, Optional<Optional<String>> note) {}
 
-  private static Kept kept(int flags, String zone, Optional<String> note) {
+  private static PartlySerializable partlySerializable(
+      int flags, String zone, Optional<String> note) {
     Calendar time = Calendar.getInstance(TimeZone.getTimeZone(zone), Locale.ROOT);
     time.setTimeInMillis(1_000);
-    return new Kept(Pattern.compile("a+", flags), time, Optional.of(note));
+    return new PartlySerializable(Pattern.compile("a+", flags), time, Optional.of(note));
   }
 
   @Test
   void partlySerializableTypesAreAcceptedOnlyIfNothingIsLost() {
     Payloads payloads = Payloads.of(Format.NEWEST);
-    byte[] json = payloads.encode("it", Kept.class, kept(0, "UTC", Optional.of("x")));
-    Kept back = (Kept) Objects.requireNonNull(payloads.decode("it", Kept.class, json));
-    assertThat(back.pattern().pattern()).isEqualTo("a+");
-    assertThat(back.time().getTimeInMillis()).isEqualTo(1_000);
-    assertThat(back.note()).contains(Optional.of("x"));
+    byte[] json =
+        payloads.encode(
+            "it", PartlySerializable.class, partlySerializable(0, "UTC", Optional.of("x")));
+    PartlySerializable decoded =
+        (PartlySerializable)
+            Objects.requireNonNull(payloads.decode("it", PartlySerializable.class, json));
+    assertThat(decoded.pattern().pattern()).isEqualTo("a+");
+    assertThat(decoded.time().getTimeInMillis()).isEqualTo(1_000);
+    assertThat(decoded.note()).contains(Optional.of("x"));
 
-    for (Kept lossy :
+    for (PartlySerializable lossy :
         List.of(
-            kept(Pattern.CASE_INSENSITIVE, "UTC", Optional.of("x")),
-            kept(0, "Asia/Tokyo", Optional.of("x")),
-            kept(0, "UTC", Optional.empty()))) {
-      assertThatThrownBy(() -> payloads.encode("it", Kept.class, lossy))
+            partlySerializable(Pattern.CASE_INSENSITIVE, "UTC", Optional.of("x")),
+            partlySerializable(0, "Asia/Tokyo", Optional.of("x")),
+            partlySerializable(0, "UTC", Optional.empty()))) {
+      assertThatThrownBy(() -> payloads.encode("it", PartlySerializable.class, lossy))
           .isInstanceOf(PayloadException.class)
           .hasMessageContaining("comes back");
     }

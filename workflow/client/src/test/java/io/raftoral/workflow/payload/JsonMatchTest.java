@@ -12,12 +12,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonMatchTest {
-  private static boolean matches(String wanted, String json) {
-    return matches(json, Comparison.EQUAL, wanted);
+  private static boolean matches(String operand, String json) {
+    return matches(json, Comparison.EQUAL, operand);
   }
 
-  private static boolean matches(String json, Comparison comparison, String wanted) {
-    return JsonMatch.of(comparison, wanted).matches(json.getBytes(StandardCharsets.UTF_8));
+  private static boolean matches(String json, Comparison comparison, String operand) {
+    return JsonMatch.of(comparison, operand).matches(json.getBytes(StandardCharsets.UTF_8));
   }
 
   @ParameterizedTest
@@ -85,8 +85,8 @@ class JsonMatchTest {
         "{\"a\":1,\"b\":[2]} | { \"b\": [2.0], \"a\": 1 }",
         "null | null"
       })
-  void equivalentJsonMatches(String wanted, String json) {
-    assertThat(matches(wanted, json)).isTrue();
+  void equivalentJsonMatches(String operand, String json) {
+    assertThat(matches(operand, json)).isTrue();
   }
 
   @ParameterizedTest
@@ -100,8 +100,8 @@ class JsonMatchTest {
         "{} | null",
         "\"a\" | \"A\""
       })
-  void differentJsonDoesNotMatch(String wanted, String json) {
-    assertThat(matches(wanted, json)).isFalse();
+  void differentJsonDoesNotMatch(String operand, String json) {
+    assertThat(matches(operand, json)).isFalse();
   }
 
   @ParameterizedTest

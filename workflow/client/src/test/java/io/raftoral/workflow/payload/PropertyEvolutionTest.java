@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * How values are compared, read and carried over when another build's classes have other
+ * Tests how values are compared, read and carried over when another build's classes have other
  * properties.
  */
 class PropertyEvolutionTest {

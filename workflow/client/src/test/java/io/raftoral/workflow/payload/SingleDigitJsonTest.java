@@ -14,12 +14,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests the workaround in {@link JsonBytes}. The result depends on the JIT compiler's profile, so
- * each case runs in its own JVM.
+ * Tests that very short JSON can still be parsed after JIT compilation, which needs the padding
+ * workaround in {@link JsonBytes}. The result depends on the JIT compiler's profile, so each case
+ * runs in its own JVM.
  */
 class SingleDigitJsonTest {
   /** Enough iterations for the JIT compiler to optimize the parser. */
-  private static final int UNTIL_COMPILED = 30_000;
+  private static final int WARM_UP_ITERATIONS = 30_000;
 
   /** The JVM deoptimizes the code after at most four unexpected inputs. */
   private static final int UNEXPECTED_INPUTS = 10;
@@ -58,7 +59,7 @@ class SingleDigitJsonTest {
     public static void main(String[] arguments) {
       Reading reading = Reading.valueOf(arguments[0]);
       Consumer<byte[]> reader = reader(reading);
-      for (int i = 0; i < UNTIL_COMPILED; i++) {
+      for (int i = 0; i < WARM_UP_ITERATIONS; i++) {
         reader.accept(new byte[] {'1', '0', '0'});
       }
       for (int i = 0; i < UNEXPECTED_INPUTS; i++) {

@@ -33,7 +33,7 @@ class ValueFingerprintTest {
 
   record Order(String id, Money price, List<String> items) {}
 
-  /** The order of a later release. */
+  /** {@link Order} with the fields that a later release of the application adds. */
   record LaterOrder(
       String id, Money price, List<String> items, @Nullable String note, int priority) {}
 
@@ -111,8 +111,8 @@ class ValueFingerprintTest {
 
   static Stream<List<Object>> differentValuesHaveDifferentFingerprints() {
     String text = "x".repeat(1 << 20);
-    List<Integer> long1 = IntStream.range(0, 100_000).boxed().toList();
-    List<Integer> long2 = IntStream.range(0, 100_001).boxed().toList();
+    List<Integer> longList = IntStream.range(0, 100_000).boxed().toList();
+    List<Integer> longerList = IntStream.range(0, 100_001).boxed().toList();
     return Stream.of(
         List.of("a", "b"),
         List.of(order("o", "1.50"), order("o", "1.51")),
@@ -124,7 +124,7 @@ class ValueFingerprintTest {
         List.of(new byte[] {1, 2}, new byte[] {2, 1}),
         List.of(new int[] {1, 2}, new int[] {2, 1}),
         List.of(text + "a", text + "b"),
-        List.of(long1, long2),
+        List.of(longList, longerList),
         List.of(
             UUID.fromString("00000000-0000-0001-0000-000000000000"),
             UUID.fromString("00000000-0000-0000-0000-000000000001")),
@@ -143,8 +143,8 @@ class ValueFingerprintTest {
   }
 
   static Stream<Object> incomparableValuesHaveNoFingerprint() {
-    List<Object> itself = new ArrayList<>();
-    itself.add(itself);
+    List<Object> cyclicList = new ArrayList<>();
+    cyclicList.add(cyclicList);
     return Stream.of(
         new Object(),
         (Runnable) () -> {},
@@ -154,7 +154,7 @@ class ValueFingerprintTest {
         Optional.of(Thread.currentThread()),
         new Traced("a", System.nanoTime()),
         Path.of("/tmp/n1"),
-        new Node("a", itself),
+        new Node("a", cyclicList),
         // Only some elements would be hashed, depending on the iteration order.
         Set.of(Set.copyOf(IntStream.range(0, 2_000).boxed().toList()), Set.of(1)),
         Stream.of(1),

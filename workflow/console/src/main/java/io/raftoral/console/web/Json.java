@@ -141,14 +141,15 @@ public final class Json {
     try {
       return Json.MAPPER.treeToValue(tree, type);
     } catch (UnrecognizedPropertyException e) {
-      Collection<Object> known = e.getKnownPropertyIds();
+      Collection<Object> validFields = e.getKnownPropertyIds();
       throw ProblemException.badRequest(
           "the body has an unknown field \""
               + path(e)
               + "\"; the valid fields are "
-              + (known == null ? List.of() : known.stream().sorted().toList()));
+              + (validFields == null ? List.of() : validFields.stream().sorted().toList()));
     } catch (MismatchedInputException e) {
-      throw ProblemException.badRequest("\"" + path(e) + "\" must be " + words(e.getTargetType()));
+      throw ProblemException.badRequest(
+          "\"" + path(e) + "\" must be " + describeType(e.getTargetType()));
     } catch (JacksonException e) {
       throw ProblemException.badRequest(
           "\"" + path(e) + "\" is invalid: " + e.getOriginalMessage());
@@ -168,7 +169,7 @@ public final class Json {
     return path.toString();
   }
 
-  private static String words(Class<?> type) {
+  private static String describeType(Class<?> type) {
     if (type.isEnum()) {
       return "one of " + Arrays.toString(type.getEnumConstants());
     }

@@ -80,14 +80,14 @@ public final class Page implements HttpServer.Handler {
 
   /** Caches only files that exist, because clients can request any number of other names. */
   private @Nullable File find(String name) {
-    Optional<File> known = files.get(name);
-    if (known == null) {
-      known = read(name);
-      if (known.isPresent()) {
-        files.put(name, known);
+    Optional<File> cachedFile = files.get(name);
+    if (cachedFile == null) {
+      cachedFile = read(name);
+      if (cachedFile.isPresent()) {
+        files.put(name, cachedFile);
       }
     }
-    return known.orElse(null);
+    return cachedFile.orElse(null);
   }
 
   private Optional<File> read(String name) {

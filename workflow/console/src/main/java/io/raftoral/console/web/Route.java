@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The handler for an HTTP method and path.
  *
  * @param template the path as in {@code openapi.yaml}, such as {@code /runs/{id}/journal}
- * @param permission what a caller needs, except for a reader's dry run
+ * @param permission what a caller needs, except that read permission is enough for a dry run
  * @param parameters the allowed query parameters; others are rejected, because a misspelt filter
  *     would match everything
  * @param traffic how the route is used
@@ -113,22 +113,23 @@ public record Route(
 
   /** Matches decoded path segments, and returns the path parameters or null. */
   @Nullable Map<String, String> match(List<String> segments) {
-    String[] wanted = template.substring(1).split("/", -1);
-    if (wanted.length != segments.size()) {
+    String[] templateSegments = template.substring(1).split("/", -1);
+    if (templateSegments.length != segments.size()) {
       return null;
     }
-    Map<String, String> parts = new HashMap<>();
-    for (int i = 0; i < wanted.length; i++) {
+    Map<String, String> pathParameters = new HashMap<>();
+    for (int i = 0; i < templateSegments.length; i++) {
       String segment = segments.get(i);
-      if (wanted[i].startsWith("{")) {
+      if (templateSegments[i].startsWith("{")) {
         if (segment.isEmpty()) {
           return null;
         }
-        parts.put(wanted[i].substring(1, wanted[i].length() - 1), segment);
-      } else if (!wanted[i].equals(segment)) {
+        pathParameters.put(
+            templateSegments[i].substring(1, templateSegments[i].length() - 1), segment);
+      } else if (!templateSegments[i].equals(segment)) {
         return null;
       }
     }
-    return parts;
+    return pathParameters;
   }
 }

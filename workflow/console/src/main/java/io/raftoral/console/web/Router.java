@@ -27,7 +27,10 @@ public final class Router implements HttpServer.Handler {
 
   private static final Logger AUDIT = LoggerFactory.getLogger("io.raftoral.console.audit");
 
-  /** Has its own level, because an open page repeats these reads. */
+  /**
+   * Logs reads of lists and journals. It has its own log level, because an open browser page
+   * repeats them.
+   */
   private static final Logger ROUTINE = LoggerFactory.getLogger(AUDIT.getName() + ".routine");
 
   /** Completion tokens and execution IDs authorize a response, so they must not be logged. */
@@ -110,11 +113,15 @@ public final class Router implements HttpServer.Handler {
     return call == null || Problem.of(thrown).status() != 504 ? null : call.usedKey();
   }
 
+  /**
+   * Dispatches a request. The arrays are output parameters, so that a request that throws can still
+   * be audited.
+   */
   private HttpAnswer route(HttpRequest request, @Nullable Caller[] caller, @Nullable Call[] call) {
     guard.checkHost(request);
     guard.checkOrigin(request);
-    Caller known = access.caller(request);
-    caller[0] = known;
+    Caller authenticatedCaller = access.caller(request);
+    caller[0] = authenticatedCaller;
     if (request.isTooLarge()) {
       throw new ProblemException(
           413,
@@ -126,38 +133,41 @@ public final class Router implements HttpServer.Handler {
     List<String> segments = Uris.segments(request.path().substring(base.length()));
     Map<String, List<String>> query = Uris.parameters(request.query());
     String method = request.method().equals("HEAD") ? "GET" : request.method();
-    TreeSet<String> others = new TreeSet<>();
+    TreeSet<String> allowedMethods = new TreeSet<>();
     for (Route route : routes) {
       Map<String, String> parts = route.match(segments);
       if (parts == null) {
         continue;
       }
       if (!route.method().equals(method)) {
-        others.add(route.method());
+        allowedMethods.add(route.method());
         continue;
       }
-      Call found = new Call(request, known, parts, query);
-      if (!route.allows(found)) {
-        throw new ProblemException(403, "FORBIDDEN", known.denial(route.permission()));
+      Call matchedCall = new Call(request, authenticatedCaller, parts, query);
+      if (!route.allows(matchedCall)) {
+        throw new ProblemException(
+            403, "FORBIDDEN", authenticatedCaller.denial(route.permission()));
       }
       checkParameters(route, query);
       boolean audited =
           route.traffic() == Route.Traffic.BULK_READ
               || route.traffic() == Route.Traffic.AUDITED
                   && !method.equals("GET")
-                  && !route.isDryRun(found);
-      call[0] = audited ? found : null;
-      return whileAuthorized(request, known, route.action().answer(found));
+                  && !route.isDryRun(matchedCall);
+      call[0] = audited ? matchedCall : null;
+      return whileAuthorized(request, authenticatedCaller, route.action().answer(matchedCall));
     }
-    if (others.isEmpty()) {
+    if (allowedMethods.isEmpty()) {
       throw ProblemException.notFound(
           "there is no endpoint " + request.path() + ": see " + base + "/openapi.yaml");
     }
     return answer(
             Problem.of(
                 new ProblemException(
-                    405, "BAD_REQUEST", request.path() + " takes " + String.join(", ", others))))
-        .withHeaders(Map.of("Allow", String.join(", ", others)));
+                    405,
+                    "BAD_REQUEST",
+                    request.path() + " takes " + String.join(", ", allowedMethods))))
+        .withHeaders(Map.of("Allow", String.join(", ", allowedMethods)));
   }
 
   /** Aborts a streamed response when its caller's credential or roles change. */
@@ -219,11 +229,11 @@ public final class Router implements HttpServer.Handler {
   private void audit(
       HttpRequest request, @Nullable Caller caller, @Nullable Call call, HttpAnswer answer) {
     int status = answer.status();
-    boolean changes = !request.method().equals("GET") && !request.method().equals("HEAD");
+    boolean isMutation = !request.method().equals("GET") && !request.method().equals("HEAD");
     if (status == 401 || status == 403 || status == 421) {
       AUDIT.warn("{} was refused with {}", describe(request, caller), status);
     } else if (call != null) {
-      Logger log = changes || answer.body() instanceof HttpAnswer.Streamed ? AUDIT : ROUTINE;
+      Logger log = isMutation || answer.body() instanceof HttpAnswer.Streamed ? AUDIT : ROUTINE;
       if (log.equals(ROUTINE) && call.caller().credential().equals(ConsoleAccess.UNAUTHENTICATED)) {
         return;
       }

@@ -25,7 +25,10 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Classes that were woven after compiling are registered as they are. */
+/**
+ * Tests {@link WeaveMain}, which rewrites (weaves) workflow classes at build time, so that
+ * registration can use them unchanged.
+ */
 class BuildTimeWeavingTest {
   @TempDir private Path directory;
 
@@ -41,17 +44,18 @@ class BuildTimeWeavingTest {
 
     assertThat(WeaveMain.weave(directory))
         .containsExactly(directory.resolve("Built$In.class"), directory.resolve("Built.class"));
-    assertThat(WeaveMain.weave(directory)).as("a second time").isEmpty();
+    assertThat(WeaveMain.weave(directory)).as("files changed by weaving again").isEmpty();
 
     try (URLClassLoader loader =
-        new URLClassLoader(new URL[] {directory.toUri().toURL()}, BuildTimeWeavingTest.class.getClassLoader())) {
+        new URLClassLoader(
+            new URL[] {directory.toUri().toURL()}, BuildTimeWeavingTest.class.getClassLoader())) {
       Class<?> built = loader.loadClass("Built");
       WorkflowType<?, ?> type = Registration.of(built, false, LintPolicy.DEFAULT);
 
       assertThat(Twin.of(built)).isSameAs(built);
       assertThat(type.name()).isEqualTo("Built");
-      Object outside = built.getDeclaredConstructor().newInstance();
-      assertThat(built.getMethod("run").invoke(outside)).as("outside a run").isEqualTo(2);
+      Object instance = built.getDeclaredConstructor().newInstance();
+      assertThat(built.getMethod("run").invoke(instance)).as("outside a run").isEqualTo(2);
     }
   }
 
@@ -79,27 +83,33 @@ class BuildTimeWeavingTest {
               return add.applyAsInt(charge(cents, "x"));
             }
             """);
-    Programs.assertCompiles(Programs.compile(directory, List.of(program), List.of("-proc:none", "-g")));
+    Programs.assertCompiles(
+        Programs.compile(directory, List.of(program), List.of("-proc:none", "-g")));
     Path file = directory.resolve("Debugged.class");
-    Map<String, String> written = debugging(file);
+    Map<String, String> originalDebugInfo = debugInfo(file);
     assertThat(WeaveMain.weave(directory)).containsExactly(file);
-    assertThat(written.get("run")).contains("cents", "doubled", "i", "add");
-    assertThat(debugging(file)).containsAllEntriesOf(written);
+    assertThat(originalDebugInfo.get("run")).contains("cents", "doubled", "i", "add");
+    assertThat(debugInfo(file)).containsAllEntriesOf(originalDebugInfo);
   }
 
   /** Names of the local variables, and the lines, of each method. */
-  private static Map<String, String> debugging(Path file) throws IOException {
+  private static Map<String, String> debugInfo(Path file) throws IOException {
     Map<String, String> methods = new TreeMap<>();
     for (MethodModel method : ClassFile.of().parse(Files.readAllBytes(file)).methods()) {
       Set<String> variables = new TreeSet<>();
       Set<Integer> lines = new TreeSet<>();
-      method.code().ifPresent(code -> code.forEach(element -> {
-        if (element instanceof LocalVariable variable) {
-          variables.add(variable.name().stringValue());
-        } else if (element instanceof LineNumber line) {
-          lines.add(line.line());
-        }
-      }));
+      method
+          .code()
+          .ifPresent(
+              code ->
+                  code.forEach(
+                      element -> {
+                        if (element instanceof LocalVariable variable) {
+                          variables.add(variable.name().stringValue());
+                        } else if (element instanceof LineNumber line) {
+                          lines.add(line.line());
+                        }
+                      }));
       methods.put(method.methodName().stringValue(), variables + " " + lines);
     }
     return methods;

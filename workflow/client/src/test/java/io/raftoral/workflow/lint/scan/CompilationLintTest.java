@@ -25,34 +25,36 @@ class CompilationLintTest {
   @Test
   void compileTimeAndRegistrationLintReportTheSameFindings() throws IOException {
     List<Program> programs = new ArrayList<>(Programs.read("nondeterministic.txt"));
-    for (Program innocent : Programs.read("innocent.txt")) {
-      programs.add(new Program("I" + innocent.name(), "", innocent.body()));
+    for (Program deterministicProgram : Programs.read("innocent.txt")) {
+      programs.add(new Program("I" + deterministicProgram.name(), "", deterministicProgram.body()));
     }
     List<String> options = new ArrayList<>(PROCESSOR);
     options.addAll(List.of("-Araftoral.lint=warning", "-Xmaxwarns", "1000"));
 
-    Set<String> compiled = new TreeSet<>();
+    Set<String> compileTimeFindings = new TreeSet<>();
     for (Diagnostic<? extends JavaFileObject> each :
         Programs.compile(directory, programs, options)) {
       assertThat(each.getKind()).as(each.toString()).isNotEqualTo(Diagnostic.Kind.ERROR);
       String message = each.getMessage(Locale.ROOT);
       if (message.startsWith("[")) {
-        compiled.add(each.getLineNumber() + " " + message);
+        compileTimeFindings.add(each.getLineNumber() + " " + message);
       }
     }
-    Set<String> registered = new TreeSet<>();
+    Set<String> registrationFindings = new TreeSet<>();
     for (Program program : programs) {
       StateLint state = Programs.stateLint(directory, program.name());
-      state.advisories().forEach(each -> registered.add(each.line() + " " + each.message()));
+      state
+          .advisories()
+          .forEach(each -> registrationFindings.add(each.line() + " " + each.message()));
       for (Finding finding : state.withoutSafeSharing(Programs.scan(directory, program.name()))) {
         long line = finding.line() > 0 ? finding.line() : Diagnostic.NOPOS;
-        registered.add(line + " " + finding.message());
+        registrationFindings.add(line + " " + finding.message());
       }
     }
-    registered.removeIf(each -> each.startsWith("-1 "));
-    assertThat(registered).hasSizeGreaterThan(90);
-    assertThat(compiled).containsAll(registered);
-    assertThat(compiled).hasSizeLessThan(registered.size() + 5);
+    registrationFindings.removeIf(each -> each.startsWith("-1 "));
+    assertThat(registrationFindings).hasSizeGreaterThan(90);
+    assertThat(compileTimeFindings).containsAll(registrationFindings);
+    assertThat(compileTimeFindings).hasSizeLessThan(registrationFindings.size() + 5);
   }
 
   @Test
@@ -115,14 +117,14 @@ class CompilationLintTest {
             "",
             "@Replicated final int one = 1;\n@Replicated List<String> two;\npublic void run() {}\npublic void go() {}\n"
                 + "@SideEffect(totalTimeout = \"soon\", verify = \"find\") int pay() { return 1; }");
-    Program twin =
+    Program duplicateName =
         new Program(
             "Same",
             "",
             "public void run() {}\n}\n@DistributedWorkflow(name = \"Same\") class Other { public void run() {}");
 
     List<Diagnostic<? extends JavaFileObject>> diagnostics =
-        Programs.compile(directory, List.of(bad, twin), PROCESSOR);
+        Programs.compile(directory, List.of(bad, duplicateName), PROCESSOR);
 
     int first = Programs.HEAD_LINES + 1;
     assertThat(diagnostics)

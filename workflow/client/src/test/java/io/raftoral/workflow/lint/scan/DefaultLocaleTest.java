@@ -70,7 +70,7 @@ class DefaultLocaleTest {
   private final Map<String, TreeSet<String>> callers = new HashMap<>();
   private final Map<String, MethodModel> methods = new HashMap<>();
 
-  private void read() throws IOException {
+  private void buildCallGraph() throws IOException {
     FileSystem jdk = FileSystems.getFileSystem(URI.create("jrt:/"));
     for (String each : PACKAGES) {
       try (Stream<Path> files = Files.list(jdk.getPath("modules/" + each))) {
@@ -117,16 +117,16 @@ class DefaultLocaleTest {
 
   @Test
   void theLintKnowsEveryJdkMethodThatUsesTheDefaultLocaleOrTimeZone() throws IOException {
-    read();
+    buildCallGraph();
     Map<String, Integer> distance = new TreeMap<>();
-    Deque<String> open = new ArrayDeque<>(DEFAULTS);
+    Deque<String> queue = new ArrayDeque<>(DEFAULTS);
     DEFAULTS.forEach(each -> distance.put(each, 0));
-    while (!open.isEmpty()) {
-      String at = open.removeFirst();
-      int calls = distance.getOrDefault(at, 0);
-      for (String caller : callers.getOrDefault(at, new TreeSet<>())) {
+    while (!queue.isEmpty()) {
+      String callee = queue.removeFirst();
+      int calls = distance.getOrDefault(callee, 0);
+      for (String caller : callers.getOrDefault(callee, new TreeSet<>())) {
         if (calls < MAX_CALLS && distance.putIfAbsent(caller, calls + 1) == null) {
-          open.add(caller);
+          queue.add(caller);
         }
       }
     }

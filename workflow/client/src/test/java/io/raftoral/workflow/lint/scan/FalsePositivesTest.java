@@ -40,20 +40,21 @@ class FalsePositivesTest {
             .filter(each -> each.rule().severity() == Severity.ERROR)
             .toList();
 
-    long lines = classes.stream().mapToLong(name -> executedLines(index, name)).sum();
-    String shown = alarms.stream().map(Finding::message).collect(Collectors.joining("\n"));
+    long lines = classes.stream().mapToLong(name -> executableLines(index, name)).sum();
+    String messages = alarms.stream().map(Finding::message).collect(Collectors.joining("\n"));
     assertThat(lines).isGreaterThan(1_500);
     assertThat(alarms.size())
-        .as("%d lines%n%s", lines, shown)
+        .as("%d lines%n%s", lines, messages)
         .isLessThanOrEqualTo((int) (lines / LINES_PER_FALSE_ALARM));
   }
 
   private static List<String> coreClasses() throws IOException, URISyntaxException {
-    Path place = Path.of(RawNode.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-    if (Files.isDirectory(place)) {
-      return classesBelow(place);
+    Path location =
+        Path.of(RawNode.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    if (Files.isDirectory(location)) {
+      return classesBelow(location);
     }
-    try (FileSystem jar = FileSystems.newFileSystem(place)) {
+    try (FileSystem jar = FileSystems.newFileSystem(location)) {
       return classesBelow(jar.getPath("/"));
     }
   }
@@ -71,7 +72,7 @@ class FalsePositivesTest {
     }
   }
 
-  private static long executedLines(ClassIndex index, String name) {
+  private static long executableLines(ClassIndex index, String name) {
     Set<Integer> lines = new TreeSet<>();
     for (MethodModel method : Objects.requireNonNull(index.find(name)).methods()) {
       method

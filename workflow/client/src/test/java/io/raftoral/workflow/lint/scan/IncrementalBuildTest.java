@@ -13,9 +13,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the lint on three modules that are compiled separately, and then incrementally. */
 class IncrementalBuildTest {
-  private static final String HARMLESS =
+  private static final String DETERMINISTIC_SOURCE =
       "package com.acme.text; public class Codes { public static String of(String s) { return s; } }";
-  private static final String CLOCK =
+  private static final String CLOCK_READING_SOURCE =
       """
       package com.acme.text;
       public class Codes {
@@ -31,7 +31,7 @@ class IncrementalBuildTest {
   @BeforeEach
   void write() {
     modules = new Modules(directory);
-    modules.write("text", "com/acme/text/Codes", HARMLESS);
+    modules.write("text", "com/acme/text/Codes", DETERMINISTIC_SOURCE);
     modules.write(
         "orders",
         "com/acme/orders/Labels",
@@ -59,13 +59,13 @@ class IncrementalBuildTest {
   }
 
   @Test
-  void harmlessModulesCompile() {
+  void deterministicModulesCompile() {
     assertThat(compileAll()).isEqualTo(new Outcome(0, ""));
   }
 
   @Test
   void aFindingInAnotherModuleIsAnErrorWithItsLocationInTheMessage() {
-    modules.write("text", "com/acme/text/Codes", CLOCK);
+    modules.write("text", "com/acme/text/Codes", CLOCK_READING_SOURCE);
 
     Outcome shop = compileAll();
 
@@ -79,13 +79,15 @@ class IncrementalBuildTest {
   @Test
   void aFindingInAClassThatAnIncrementalBuildLeavesOutIsAnError() {
     assertThat(compileAll().code()).isZero();
-    modules.write("text", "com/acme/text/Codes", CLOCK);
+    modules.write("text", "com/acme/text/Codes", CLOCK_READING_SOURCE);
     assertThat(modules.compile("text", List.of()).code()).isZero();
 
-    Outcome part = modules.compile("shop", List.of("orders", "text"), "com/acme/shop/Other");
+    Outcome incrementalBuild =
+        modules.compile("shop", List.of("orders", "text"), "com/acme/shop/Other");
 
-    assertThat(part.output()).contains("[clock] System.nanoTime() in Codes.of (Codes.java:4)");
-    assertThat(part.code()).isEqualTo(1);
+    assertThat(incrementalBuild.output())
+        .contains("[clock] System.nanoTime() in Codes.of (Codes.java:4)");
+    assertThat(incrementalBuild.code()).isEqualTo(1);
     assertThat(Files.exists(modules.classes("shop").resolve("com/acme/shop/Other.class"))).isTrue();
   }
 

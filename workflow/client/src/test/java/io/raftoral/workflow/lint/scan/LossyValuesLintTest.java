@@ -32,13 +32,13 @@ class LossyValuesLintTest {
 
   @TempDir private Path directory;
 
-  private List<String> lost(String body) {
+  private List<String> compileAndLint(String body) {
     Program program = new Program("Shop", "", TYPES + body);
     Programs.assertCompiles(Programs.compile(directory, List.of(program), List.of("-proc:none")));
-    return lostIn("Shop");
+    return findingsIn("Shop");
   }
 
-  private List<String> lostIn(String name) {
+  private List<String> findingsIn(String name) {
     ClassIndex index =
         new ClassIndex(
             ClassSource.of(directory)
@@ -53,7 +53,7 @@ class LossyValuesLintTest {
   @Test
   void everyValueTypeOfAWorkflowClassIsChecked() {
     assertThat(
-            lost(
+            compileAndLint(
                 """
                 @Replicated private Cage cage;
                 public Calendar run(List<Stock> stocks) { return null; }
@@ -82,7 +82,7 @@ class LossyValuesLintTest {
   @Test
   void everyPlainApiCallIsChecked() {
     assertThat(
-            lost(
+            compileAndLint(
                 """
                 public void run() {}
                 static final WorkflowType<Cage, String> TYPE = WorkflowType.of("shop", 1, Cage.class, String.class, (context, cage) -> {
@@ -109,7 +109,7 @@ class LossyValuesLintTest {
   @Test
   void typesThatSurviveARoundTripAreNotReported() throws IOException {
     assertThat(
-            lost(
+            compileAndLint(
                 """
                 sealed interface Shape permits Dot, Line {}
                 record Dot(Point at) implements Shape {}
@@ -129,13 +129,13 @@ class LossyValuesLintTest {
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
     assertThat(programs)
         .hasSizeGreaterThan(50)
-        .allSatisfy(each -> assertThat(lostIn(each.name())).isEmpty());
+        .allSatisfy(each -> assertThat(findingsIn(each.name())).isEmpty());
   }
 
   @Test
   void uncalledSideEffectsAndIneffectiveCatchesAreReported() {
     assertThat(
-            lost(
+            compileAndLint(
                 """
                 static class Declined extends RuntimeException {}
                 interface Bank { String charge(String s) throws Declined; }

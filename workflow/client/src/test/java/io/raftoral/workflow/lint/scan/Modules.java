@@ -13,8 +13,8 @@ import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 
 /**
- * The modules of an application, each with sources and classes of its own, compiled as build tools
- * do it.
+ * A multi-module application for lint tests. Each module has its own source and class directories,
+ * and is compiled separately, as by a build tool.
  */
 final class Modules {
   private final Path root;

@@ -20,25 +20,25 @@ class PlainCodeTest {
   void nonDeterministicWorkflowsAreReported() throws IOException {
     List<Program> programs = Programs.read("plain-nondeterministic.txt");
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
-    List<String> missed = new ArrayList<>();
+    List<String> falseNegatives = new ArrayList<>();
     for (Program program : programs) {
       List<Finding> findings = Programs.scanPlain(directory, program.name());
       if (findings.size() != 1 || !findings.getFirst().rule().id().equals(program.rules())) {
-        missed.add(program.rules() + " in " + program.name() + ", but " + findings);
+        falseNegatives.add(program.rules() + " in " + program.name() + ", but " + findings);
       }
     }
-    assertThat(missed).isEmpty();
+    assertThat(falseNegatives).isEmpty();
   }
 
   @Test
   void deterministicWorkflowsAreAccepted() throws IOException {
     List<Program> programs = Programs.read("plain-innocent.txt");
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
-    List<String> accused = new ArrayList<>();
+    List<String> falsePositives = new ArrayList<>();
     for (Program program : programs) {
       Programs.scanPlain(directory, program.name())
-          .forEach(each -> accused.add(program.name() + ": " + each.message()));
+          .forEach(each -> falsePositives.add(program.name() + ": " + each.message()));
     }
-    assertThat(accused).isEmpty();
+    assertThat(falsePositives).isEmpty();
   }
 }

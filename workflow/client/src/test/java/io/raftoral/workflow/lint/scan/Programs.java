@@ -21,7 +21,10 @@ import javax.tools.JavaFileObject;
 import javax.tools.SimpleJavaFileObject;
 import javax.tools.ToolProvider;
 
-/** Small programs from a file, compiled like those of an application. */
+/**
+ * Reads, compiles and scans the small programs that the lint tests use as input. In a resource
+ * file, each program is a class body that follows a line starting with {@code ---}.
+ */
 final class Programs {
   private static final String HEAD =
       """
@@ -63,7 +66,7 @@ final class Programs {
     for (int i = 1; i < parts.length; i++) {
       int end = parts[i].indexOf('\n');
       String head = parts[i].substring(0, end).strip();
-      // A rule, a name, or both.
+      // The separator line may give the expected lint rule, the class name, or both.
       String name = head.replaceAll("^[a-z-]+ ?", "");
       String rule = head.substring(0, head.length() - name.length()).strip();
       programs.add(
@@ -123,9 +126,7 @@ final class Programs {
         each -> ClassSource.of(directory).bytes(each) != null);
   }
 
-  /**
-   * Scans the plain workflows of a class that was compiled, and of those that are written in it.
-   */
+  /** Scans the plain-API workflows in a compiled class and its nested classes. */
   static List<Finding> scanPlain(Path directory, String name) throws IOException {
     ClassIndex index =
         new ClassIndex(

@@ -24,44 +24,44 @@ import org.junit.jupiter.api.io.TempDir;
 class RealisticWorkflowsTest {
   @TempDir private Path directory;
 
-  private List<String> missed(String file) throws IOException {
+  private List<String> findFalseNegatives(String file) throws IOException {
     List<Program> programs = Programs.read(file);
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
-    List<String> missed = new ArrayList<>();
+    List<String> falseNegatives = new ArrayList<>();
     for (Program program : programs) {
       List<Finding> findings = Programs.scan(directory, program.name());
       if (findings.stream().noneMatch(each -> each.rule().id().equals(program.rules()))) {
-        missed.add(program.rules() + " in " + program.name() + ", but " + findings);
+        falseNegatives.add(program.rules() + " in " + program.name() + ", but " + findings);
       }
     }
-    return missed;
+    return falseNegatives;
   }
 
-  private List<String> accused(String file) throws IOException {
+  private List<String> findFalsePositives(String file) throws IOException {
     List<Program> programs = Programs.read(file);
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
-    List<String> accused = new ArrayList<>();
+    List<String> falsePositives = new ArrayList<>();
     for (Program program : programs) {
       List<Finding> findings = Programs.scan(directory, program.name());
       if (!findings.isEmpty()) {
-        accused.add(program.name() + ": " + findings);
+        falsePositives.add(program.name() + ": " + findings);
       }
     }
-    return accused;
+    return falsePositives;
   }
 
   @Test
   void nonDeterministicWorkflowsAreReported() throws IOException {
-    assertThat(missed("teams-nondeterministic.txt")).isEmpty();
-    assertThat(missed("later-nondeterministic.txt")).isEmpty();
-    assertThat(missed("kinds-nondeterministic.txt")).isEmpty();
+    assertThat(findFalseNegatives("teams-nondeterministic.txt")).isEmpty();
+    assertThat(findFalseNegatives("later-nondeterministic.txt")).isEmpty();
+    assertThat(findFalseNegatives("kinds-nondeterministic.txt")).isEmpty();
   }
 
   @Test
   void deterministicWorkflowsAreAccepted() throws IOException {
-    assertThat(accused("teams-innocent.txt")).isEmpty();
-    assertThat(accused("later-innocent.txt")).isEmpty();
-    assertThat(accused("kinds-innocent.txt")).isEmpty();
+    assertThat(findFalsePositives("teams-innocent.txt")).isEmpty();
+    assertThat(findFalsePositives("later-innocent.txt")).isEmpty();
+    assertThat(findFalsePositives("kinds-innocent.txt")).isEmpty();
   }
 
   /** An existing service must still start after an upgrade. */

@@ -8,7 +8,10 @@ import io.raftoral.workflow.lint.Rule;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Applications and libraries add rules for their own calls. */
+/**
+ * Tests the {@code lint.rules} files, in which applications and libraries add determinism rules for
+ * their own calls.
+ */
 class RuleFileTest {
   private static @Nullable Rule rule(String file, String owner, String name, String descriptor) {
     KnownCalls.Broken broken =

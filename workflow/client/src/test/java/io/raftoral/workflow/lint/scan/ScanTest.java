@@ -19,28 +19,28 @@ class ScanTest {
   void nonDeterministicProgramsAreReported() throws IOException {
     List<Program> programs = Programs.read("nondeterministic.txt");
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
-    List<String> missed = new ArrayList<>();
+    List<String> falseNegatives = new ArrayList<>();
     for (Program program : programs) {
       List<Finding> findings = Programs.scan(directory, program.name());
       if (findings.stream().noneMatch(each -> each.rule().id().equals(program.rules()))) {
-        missed.add(program.rules() + ": " + program.body() + " -> " + findings);
+        falseNegatives.add(program.rules() + ": " + program.body() + " -> " + findings);
       }
       assertThat(findings).allMatch(each -> each.line() > 0 || each.rule() == Rule.LOCK);
     }
     assertThat(programs).hasSizeGreaterThan(90);
-    assertThat(missed).isEmpty();
+    assertThat(falseNegatives).isEmpty();
   }
 
   @Test
   void deterministicProgramsAreAccepted() throws IOException {
     List<Program> programs = Programs.read("innocent.txt");
     Programs.assertCompiles(Programs.compile(directory, programs, List.of("-proc:none")));
-    List<String> accused = new ArrayList<>();
+    List<String> falsePositives = new ArrayList<>();
     for (Program program : programs) {
       Programs.scan(directory, program.name())
-          .forEach(each -> accused.add(program.body() + " -> " + each.message()));
+          .forEach(each -> falsePositives.add(program.body() + " -> " + each.message()));
     }
     assertThat(programs).hasSizeGreaterThan(55);
-    assertThat(accused).isEmpty();
+    assertThat(falsePositives).isEmpty();
   }
 }

@@ -38,6 +38,7 @@ class StateLintTest {
           .map(each -> each.getMessage(Locale.ROOT))
           .filter(each -> each.contains("(" + program.name() + ".java"))
           .forEach(found::add);
+      // Each program's first line is a comment that lists its expected findings.
       String listed = program.body().lines().findFirst().orElseThrow().substring(2).strip();
       List<String> expected = listed.isEmpty() ? List.of() : List.of(listed.split("; ", -1));
       softly.assertThat(found).as(program.name()).hasSameSizeAs(expected);
@@ -63,6 +64,10 @@ class StateLintTest {
     assertThat(compile(mutation, "replicated=off")).isEmpty();
   }
 
+  /**
+   * Returns "threads" if the program needs the thread-based scheduler, and "replay" if its query
+   * {@code q} needs a replay.
+   */
   private List<String> decisions(String name) {
     ClassSource compiled = ClassSource.of(directory);
     ClassIndex index = new ClassIndex(compiled.or(ClassSource.of(getClass().getClassLoader())));
