@@ -44,8 +44,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The HTTP worker protocol against a real node. Each test uses its workflow ID as the name of its
- * task.
+ * Tests the HTTP worker protocol against a real node. Each test uses its workflow ID as the name of
+ * its task.
  */
 @Timeout(120)
 class HttpWorkerTest {
@@ -208,16 +208,16 @@ class HttpWorkerTest {
             + "\r\nAuthorization: "
             + READER[1]
             + "\r\n\r\n";
-    List<Socket> waiting = new ArrayList<>();
+    List<Socket> waitingSockets = new ArrayList<>();
     try {
       for (int i = 0; i <= WaitLimit.MAX_RESULTS; i++) {
-        waiting.add(new Socket(address.getHost(), address.getPort()));
-        waiting.getLast().getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+        waitingSockets.add(new Socket(address.getHost(), address.getPort()));
+        waitingSockets.getLast().getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
       }
       Socket rejected =
           await()
               .atMost(Duration.ofMinutes(1))
-              .until(() -> withResponse(waiting), found -> !found.isEmpty())
+              .until(() -> withResponse(waitingSockets), found -> !found.isEmpty())
               .getFirst();
       assertThat(rejected.getInputStream())
           .asString(StandardCharsets.UTF_8)
@@ -225,7 +225,7 @@ class HttpWorkerTest {
 
       assertThat(send(execution, "heartbeat", "{}").status()).isEqualTo(200);
       assertThat(send(execution, "result", page("done")).status()).isEqualTo(200);
-      for (Socket socket : waiting) {
+      for (Socket socket : waitingSockets) {
         if (!socket.equals(rejected)) {
           assertThat(socket.getInputStream().readNBytes(12))
               .asString(StandardCharsets.UTF_8)
@@ -233,7 +233,7 @@ class HttpWorkerTest {
         }
       }
     } finally {
-      for (Socket socket : waiting) {
+      for (Socket socket : waitingSockets) {
         socket.close();
       }
     }
@@ -682,7 +682,7 @@ class HttpWorkerTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anEncryptedInputNeedsAConsoleThatMayDecrypt(boolean may, @TempDir Path data)
+  void anEncryptedInputNeedsAConsoleThatMayDecrypt(boolean mayDecrypt, @TempDir Path data)
       throws Exception {
     ConsoleOptions options = ConsoleOptions.on("127.0.0.1:0");
     try (RaftoralNode node =
@@ -692,7 +692,7 @@ class HttpWorkerTest {
                 .dataDir(data)
                 .register(RENDER)
                 .valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[16])))
-                .console(may ? options.withValues() : options)
+                .console(mayDecrypt ? options.withValues() : options)
                 .start();
         HttpClient http = HttpClient.newHttpClient()) {
       var _ = node.client().start(RENDER, "secret", "secret");
@@ -705,8 +705,8 @@ class HttpWorkerTest {
               .POST(HttpRequest.BodyPublishers.ofString(takeBody("secret", 10_000)))
               .build();
       HttpResponse<String> response = http.send(request, HttpResponse.BodyHandlers.ofString());
-      assertThat(response.statusCode()).isEqualTo(may ? 200 : 403);
-      assertThat(response.body()).contains(may ? "input of secret" : "--console-values");
+      assertThat(response.statusCode()).isEqualTo(mayDecrypt ? 200 : 403);
+      assertThat(response.body()).contains(mayDecrypt ? "input of secret" : "--console-values");
     }
   }
 }

@@ -48,7 +48,9 @@ class PageTest {
   private static final RaftoralClient UNUSED_CLIENT =
       RaftoralClient.connect(List.of("127.0.0.1:1"), Duration.ofSeconds(1));
 
-  private static final ConsoleProvider.Home ALONE = new ConsoleProvider.Home("test", null);
+  /** Describes a console that belongs to the cluster "test", but not to one of its nodes. */
+  private static final ConsoleProvider.Home STANDALONE_HOME =
+      new ConsoleProvider.Home("test", null);
 
   @TempDir private Path directory;
 
@@ -73,28 +75,30 @@ class PageTest {
     assertThat(node.client().clusterStatus().nodes())
         .singleElement()
         .satisfies(
-            one -> assertThat(String.valueOf(one.console())).startsWith("http://127.0.0.1:"));
+            status -> assertThat(String.valueOf(status.console())).startsWith("http://127.0.0.1:"));
     node.close();
     try (ConsoleProvider.Console other =
-        new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), UNUSED_CLIENT, ALONE)) {
-      String taken = other.url().substring("http://".length());
+        new ConsoleStarter()
+            .open(ConsoleOptions.on("127.0.0.1:0"), UNUSED_CLIENT, STANDALONE_HOME)) {
+      String addressInUse = other.url().substring("http://".length());
       assertThatThrownBy(
               () ->
                   Raftoral.node("n1")
                       .listen("127.0.0.1:0")
                       .peers("n1=127.0.0.1:0")
                       .dataDir(directory)
-                      .console(taken)
+                      .console(addressInUse)
                       .start())
           .isInstanceOf(ConfigurationException.class)
-          .hasMessageContaining(taken);
+          .hasMessageContaining(addressInUse);
     }
   }
 
   @Test
   void thePageLoadsNoExternalResourcesAndIsCacheable() throws Exception {
     try (ConsoleProvider.Console console =
-            new ConsoleStarter().open(ConsoleOptions.on("127.0.0.1:0"), UNUSED_CLIENT, ALONE);
+            new ConsoleStarter()
+                .open(ConsoleOptions.on("127.0.0.1:0"), UNUSED_CLIENT, STANDALONE_HOME);
         HttpClient http = HttpClient.newHttpClient()) {
       HttpResponse<String> page = get(http, console.url() + "/");
       assertThat(page.statusCode()).isEqualTo(200);
@@ -128,27 +132,33 @@ class PageTest {
   @Test
   void withTlsClientsNeedACertificateOrAToken() throws Exception {
     TestAuthority authority = new TestAuthority(directory);
-    TlsFiles own = authority.issueServer("console");
+    TlsFiles serverFiles = authority.issueServer("console");
     TlsFiles mia = authority.issue(CertificateIdentity.client("test", "mia"), YEAR);
     TlsFiles wall = authority.issue(CertificateIdentity.client("test", "wall"), YEAR);
     TlsFiles stranger = authority.issue(CertificateIdentity.client("other", "eve"), YEAR);
     Path tokens = directory.resolve("tokens");
     Files.writeString(tokens, "operator tom 0123456789abcdef0123\n");
     ConsoleOptions options =
-        ConsoleOptions.on("127.0.0.1:0", new Tls(own.authority(), own.certificate(), own.key()))
+        ConsoleOptions.on(
+                "127.0.0.1:0",
+                new Tls(serverFiles.authority(), serverFiles.certificate(), serverFiles.key()))
             .withTokens(tokens)
             .withReaders(Set.of("wall"));
     try (ConsoleProvider.Console console =
-        new ConsoleStarter().open(options, UNUSED_CLIENT, ALONE)) {
+        new ConsoleStarter().open(options, UNUSED_CLIENT, STANDALONE_HOME)) {
       String session = console.url() + "/api/v1/session";
       assertThat(console.url()).startsWith("https://");
-      assertThat(get(client(own, null), session).statusCode()).isEqualTo(401);
-      assertThat(get(client(own, null), console.url() + "/").statusCode()).isEqualTo(200);
-      assertThat(get(client(own, mia), session).body()).contains("\"mia\"", "operator");
-      assertThat(get(client(own, wall), session).body()).contains("\"wall\"", "reader");
-      assertThat(get(client(own, stranger), session).statusCode()).isEqualTo(401);
+      assertThat(get(client(serverFiles, null), session).statusCode()).isEqualTo(401);
+      assertThat(get(client(serverFiles, null), console.url() + "/").statusCode()).isEqualTo(200);
+      assertThat(get(client(serverFiles, mia), session).body()).contains("\"mia\"", "operator");
+      assertThat(get(client(serverFiles, wall), session).body()).contains("\"wall\"", "reader");
+      assertThat(get(client(serverFiles, stranger), session).statusCode()).isEqualTo(401);
       assertThat(
-              get(client(own, null), session, "Authorization", "Bearer 0123456789abcdef0123")
+              get(
+                      client(serverFiles, null),
+                      session,
+                      "Authorization",
+                      "Bearer 0123456789abcdef0123")
                   .body())
           .contains("\"tom\"");
       assertThat(get(HttpClient.newHttpClient(), session.replace("https", "http")).body())
@@ -159,25 +169,27 @@ class PageTest {
   @Test
   void withAnAccessFileAnUnlistedCertificateHasNoAccess() throws Exception {
     TestAuthority authority = new TestAuthority(directory);
-    TlsFiles own = authority.issueServer("console");
+    TlsFiles serverFiles = authority.issueServer("console");
     Path access =
         Files.writeString(
             directory.resolve("access"),
             "reader certificate wal\noperator certificate n1\nproxy certificate nginx\nreader user ada");
     ConsoleOptions options =
-        ConsoleOptions.on("127.0.0.1:0", new Tls(own.authority(), own.certificate(), own.key()));
+        ConsoleOptions.on(
+            "127.0.0.1:0",
+            new Tls(serverFiles.authority(), serverFiles.certificate(), serverFiles.key()));
     assertThatThrownBy(
             () ->
                 new ConsoleStarter()
                     .open(
                         options.withReaders(Set.of("wall")),
                         UNUSED_CLIENT,
-                        ALONE,
+                        STANDALONE_HOME,
                         access,
                         UNUSED_CLIENT))
         .hasMessageContaining("reader certificate NAME");
     try (ConsoleProvider.Console console =
-        new ConsoleStarter().open(options, UNUSED_CLIENT, ALONE, access, UNUSED_CLIENT)) {
+        new ConsoleStarter().open(options, UNUSED_CLIENT, STANDALONE_HOME, access, UNUSED_CLIENT)) {
       for (var expected :
           Map.of(
                   CertificateIdentity.client("test", "wal"), "\"reader\"",
@@ -185,7 +197,7 @@ class PageTest {
                   CertificateIdentity.client("test", "nginx"), "\"ada\"",
                   CertificateIdentity.node("test", "n1"), "UNAUTHENTICATED")
               .entrySet()) {
-        try (HttpClient http = client(own, authority.issue(expected.getKey(), YEAR))) {
+        try (HttpClient http = client(serverFiles, authority.issue(expected.getKey(), YEAR))) {
           assertThat(get(http, console.url() + "/api/v1/session", "X-Forwarded-User", "ada").body())
               .contains(expected.getValue());
         }
@@ -194,26 +206,27 @@ class PageTest {
   }
 
   /** Creates an HTTP client that trusts the CA, with an optional client certificate. */
-  private static HttpClient client(TlsFiles trusted, @Nullable TlsFiles shown) throws Exception {
+  private static HttpClient client(TlsFiles trusted, @Nullable TlsFiles clientFiles)
+      throws Exception {
     KeyStore trust = KeyStore.getInstance("PKCS12");
     trust.load(null, null);
     trust.setCertificateEntry("ca", certificate(trusted.authority()));
-    TrustManagerFactory trusting = TrustManagerFactory.getInstance("PKIX");
-    trusting.init(trust);
+    TrustManagerFactory trustManagers = TrustManagerFactory.getInstance("PKIX");
+    trustManagers.init(trust);
     KeyStore keys = KeyStore.getInstance("PKCS12");
     keys.load(null, null);
-    if (shown != null) {
-      String pem = Files.readString(shown.key()).replaceAll("-----[A-Z ]+-----|\\s", "");
+    if (clientFiles != null) {
+      String pem = Files.readString(clientFiles.key()).replaceAll("-----[A-Z ]+-----|\\s", "");
       PrivateKey key =
           KeyFactory.getInstance("EC")
               .generatePrivate(new PKCS8EncodedKeySpec(Base64.getDecoder().decode(pem)));
       keys.setKeyEntry(
-          "own", key, new char[0], new Certificate[] {certificate(shown.certificate())});
+          "own", key, new char[0], new Certificate[] {certificate(clientFiles.certificate())});
     }
-    KeyManagerFactory showing = KeyManagerFactory.getInstance("PKIX");
-    showing.init(keys, new char[0]);
+    KeyManagerFactory keyManagers = KeyManagerFactory.getInstance("PKIX");
+    keyManagers.init(keys, new char[0]);
     SSLContext context = SSLContext.getInstance("TLSv1.3");
-    context.init(showing.getKeyManagers(), trusting.getTrustManagers(), null);
+    context.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
     return HttpClient.newBuilder().sslContext(context).version(HttpClient.Version.HTTP_1_1).build();
   }
 

@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PythonWorkerIT {
   private static final Path ROOT = Path.of(System.getProperty("raftoral.root"));
   private static final String TOKEN = "0123456789abcdef-worker";
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   record Book(List<String> pages) {}
 
@@ -81,7 +81,7 @@ class PythonWorkerIT {
                         .withRetry(RetryPolicy.NONE),
                     price)
                 .withHeartbeatTimeout(Duration.ofMillis(1_500))
-                .withCancellationWait(PATIENCE)
+                .withCancellationWait(MAX_WAIT)
                 .call();
           });
 
@@ -96,7 +96,7 @@ class PythonWorkerIT {
     }
 
     void awaitLog(String text) {
-      await().atMost(PATIENCE).untilAsserted(() -> assertThat(log()).contains(text));
+      await().atMost(MAX_WAIT).untilAsserted(() -> assertThat(log()).contains(text));
     }
 
     void signal(String name) throws IOException, InterruptedException {
@@ -128,7 +128,7 @@ class PythonWorkerIT {
                     .register(PRICE)
                     .start()));
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(
             () ->
                 client().clusterStatus().nodes().stream()
@@ -186,7 +186,7 @@ class PythonWorkerIT {
 
   private void awaitProgress(String id) {
     await()
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(
             () ->
                 client().describe(id).activities().stream()
@@ -248,20 +248,20 @@ class PythonWorkerIT {
 
   @Test
   void tasksSurviveAFrozenWorkerAKilledWorkerAndAKilledNode() throws Exception {
-    PythonProcess frozen = startWorker(TOKEN);
+    PythonProcess frozenWorker = startWorker(TOKEN);
     var book = client().start(COUNT, "book", 60);
     awaitProgress("book");
-    frozen.signal("STOP");
-    PythonProcess killed = startWorker(TOKEN);
-    killed.awaitLog("attempt 2");
-    assertThat(killed.log()).containsPattern("Counting book from page [1-9]\\d*, attempt 2");
-    killed.signal("KILL");
-    frozen.signal("CONT");
-    frozen.awaitLog("Task count-words of book was cancelled");
+    frozenWorker.signal("STOP");
+    PythonProcess killedWorker = startWorker(TOKEN);
+    killedWorker.awaitLog("attempt 2");
+    assertThat(killedWorker.log()).containsPattern("Counting book from page [1-9]\\d*, attempt 2");
+    killedWorker.signal("KILL");
+    frozenWorker.signal("CONT");
+    frozenWorker.awaitLog("Task count-words of book was cancelled");
     assertThat(book.result()).isEqualTo(180);
 
     var runs = IntStream.range(0, 24).mapToObj(i -> client().start(COUNT, "run-" + i, 5)).toList();
-    frozen.awaitLog("Counting run-");
+    frozenWorker.awaitLog("Counting run-");
     // The worker uses this node's console.
     nodes.getFirst().kill();
     runs.forEach(run -> assertThat(run.result()).isEqualTo(15));

@@ -25,12 +25,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Tests batches that end both permit holders and the runs queued behind them. */
+/**
+ * Tests the console's batch operations when they cancel or terminate both the runs that hold a
+ * queue's permits and the runs that wait for those permits.
+ */
 class QueuedBatchTest {
   /** The workflows whose payment has begun. */
   private static final Queue<String> PAYING = new ConcurrentLinkedQueue<>();
 
-  /** Pays in the queue that its input names. */
+  /** Calls a payment side effect, which is limited by the queue that the input names. */
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
           "order",
@@ -67,9 +70,9 @@ class QueuedBatchTest {
 
   @ParameterizedTest
   @CsvSource({"TERMINATE, filter", "TERMINATE, ids", "CANCEL, filter"})
-  void permitsFreedByABatchDoNotStartItsOtherRuns(String action, String by) {
+  void permitsFreedByABatchDoNotStartItsOtherRuns(String action, String selectBy) {
     RaftoralClient client = console.client();
-    String orders = action + "-" + by;
+    String orders = action + "-" + selectBy;
     String bank = orders + "-bank";
     client.queues().put(orders, QueueLimits.atMost(3).withRunningPerKey(1));
     client.queues().put(bank, QueueLimits.atMost(1));
@@ -88,32 +91,32 @@ class QueuedBatchTest {
             queue -> queue.running() == 1 && queue.waiting() == 2);
     await().atMost(Duration.ofMinutes(1)).until(() -> PAYING.stream().anyMatch(ids::contains));
 
-    String meant =
-        by.equals("ids")
+    String selectionJson =
+        selectBy.equals("ids")
             ? "\"ids\": " + ids.stream().collect(Collectors.joining("\", \"", "[\"", "\"]"))
             : "\"filter\": {\"idPrefix\": \"" + orders + "\"}";
     String batch =
         "/batches/"
             + console
-                .post("/batches", "{\"action\": \"" + action + "\", " + meant + "}")
+                .post("/batches", "{\"action\": \"" + action + "\", " + selectionJson + "}")
                 .json()
                 .get("batch")
                 .asString();
-    JsonNode over =
+    JsonNode finishedBatch =
         await()
             .atMost(Duration.ofMinutes(1))
             .until(
                 () -> console.get(batch).json(),
                 view -> view.get("state").asString().equals("FINISHED"));
 
-    assertThat(over.get("done").asInt()).isEqualTo(30);
-    QueueDescription left =
+    assertThat(finishedBatch.get("done").asInt()).isEqualTo(30);
+    QueueDescription emptyQueue =
         await()
             .atMost(Duration.ofMinutes(1))
             .until(
                 () -> client.queues().describe(orders),
                 queue -> queue.running() + queue.waiting() == 0);
-    assertThat(left.begun()).as("orders that have begun").isEqualTo(3);
+    assertThat(emptyQueue.begun()).as("orders that have begun").isEqualTo(3);
     await()
         .atMost(Duration.ofMinutes(1))
         .until(

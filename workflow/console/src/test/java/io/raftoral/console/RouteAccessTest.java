@@ -49,7 +49,10 @@ import org.junit.jupiter.api.parallel.Isolated;
 /** Checks every route against every role. A new route needs a row in {@link #ALLOWED}. */
 @Isolated
 class RouteAccessTest {
-  /** "service" is a starter and a reader. */
+  /**
+   * The callers that may use each route. Each caller is named after its role, except "service",
+   * which has both the starter and the reader role.
+   */
   private static final String ALLOWED =
       """
       GET /activity: operator reader service
@@ -128,7 +131,7 @@ class RouteAccessTest {
           .replace("$", SECRET);
 
   @TempDir private Path directory;
-  private final List<Request> sent = new CopyOnWriteArrayList<>();
+  private final List<Request> sentRequests = new CopyOnWriteArrayList<>();
   private AccessFile file;
   private List<Route> routes;
   private Router router;
@@ -139,7 +142,7 @@ class RouteAccessTest {
         new Requester() {
           @Override
           public Answer ask(Request request, Deadline deadline) {
-            sent.add(request);
+            sentRequests.add(request);
             throw new RefusedException(RefusedException.Code.NO_LEADER, "no leader");
           }
 
@@ -181,16 +184,16 @@ class RouteAccessTest {
   }
 
   @Test
-  void aDryRunIsOnlyForReadersAndSendsNoChange() {
+  void aDryRunGivesExtraAccessOnlyToReadersAndSendsOnlyReadRequests() {
     for (Route route : routes) {
       for (String caller : List.of("starter", "worker", "unlisted")) {
         assertThat(allows(route, "dryRun=true", bearer(caller)))
             .isEqualTo(allows(route, "", bearer(caller)));
       }
-      sent.clear();
+      sentRequests.clear();
       assertThat(allows(route, "dryRun=true", bearer("reader")))
           .isEqualTo(allows(route, "", bearer("reader")) || route.parameters().contains("dryRun"));
-      assertThat(sent)
+      assertThat(sentRequests)
           .as(route.template())
           .map(Permission::of)
           .isSubsetOf(Permission.DISCOVER, Permission.READ, Permission.READ_TASKS);

@@ -36,19 +36,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Long tasks on a Java and a Python worker start exactly once while their owner is killed and all
- * nodes are restarted. Every node and worker is a process. Needs {@code python3}.
+ * Long tasks on a Java and a Python worker start exactly once although the node that owns their
+ * workflow is killed and all nodes are restarted: the next owner adopts the running tasks. Every
+ * node and worker is a process. Needs {@code python3}.
  */
 @Timeout(900)
 class TaskAdoptionIT {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
   private static final List<String> TASKS = List.of("java", "python");
   private static final String TOKEN = "0123456789abcdef-worker";
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(3);
 
   /**
-   * A handler logs its start, and runs for this many seconds and until the file {@code finish}
-   * exists.
+   * The input of a task. The handler appends the label to the file {@code starts}, runs for {@code
+   * seconds}, and then waits until the file {@code finish} exists.
    */
   record Step(String label, int seconds) {}
 
@@ -73,7 +74,7 @@ class TaskAdoptionIT {
       worker.run()
       """;
 
-  /** Runs a task of each delivery on each worker, all at once. */
+  /** Runs one task per delivery guarantee on each worker, all at once. */
   private static final WorkflowType<Integer, String> WORKFLOW =
       WorkflowType.of(
           "long",
@@ -102,8 +103,8 @@ class TaskAdoptionIT {
   }
 
   /**
-   * Takes its name, whether every node owns workflows, its console's address and all nodes'
-   * addresses. Closes at the end of its input.
+   * A node process. The arguments are its name, whether every node owns workflows, its console's
+   * address and all nodes' addresses. The node closes when standard input ends.
    */
   static final class NodeMain {
     private NodeMain() {}
@@ -126,12 +127,12 @@ class TaskAdoptionIT {
     }
   }
 
-  /** Takes the nodes' addresses. */
+  /** A Java worker process. The arguments are the nodes' addresses. */
   static final class WorkerMain {
     private WorkerMain() {}
 
     static void main(String[] addresses) {
-      RaftoralClient.connect(List.of(addresses), PATIENCE)
+      RaftoralClient.connect(List.of(addresses), MAX_WAIT)
           .worker()
           .concurrency(32)
           .handle(
@@ -154,7 +155,7 @@ class TaskAdoptionIT {
 
   private final List<String> addresses = freeAddresses();
   private final List<String> consoles = freeAddresses();
-  private final RaftoralClient client = RaftoralClient.connect(addresses, PATIENCE);
+  private final RaftoralClient client = RaftoralClient.connect(addresses, MAX_WAIT);
   private final Map<String, Process> processes = new TreeMap<>();
   private final List<WorkflowHandle<String>> runs = new ArrayList<>();
 
@@ -185,14 +186,14 @@ class TaskAdoptionIT {
 
     startRun("first", 60);
     startRun("second", 60);
-    Awaitility.await().during(Duration.ofSeconds(2)).atMost(PATIENCE).until(this::haveAllStarted);
+    Awaitility.await().during(Duration.ofSeconds(2)).atMost(MAX_WAIT).until(this::haveAllStarted);
     String owner = Objects.requireNonNull(client.describe("second").owner());
     process(owner).destroyForcibly().waitFor();
     launchNode(owner, everyNode);
     awaitCluster(everyNode);
 
     for (String node : NODES) {
-      // These tasks may be too young to have a record when the node begins to close.
+      // The node may begin to close before it has recorded which workers run these new tasks.
       startRun("before-" + node, 0);
       process(node).getOutputStream().close();
       assertThat(process(node).waitFor()).isZero();
@@ -202,7 +203,7 @@ class TaskAdoptionIT {
     Files.createFile(directory.resolve("finish"));
 
     List<String> results =
-        runs.stream().flatMap(run -> Stream.of(run.result(PATIENCE).split(" "))).toList();
+        runs.stream().flatMap(run -> Stream.of(run.result(MAX_WAIT).split(" "))).toList();
     assertThat(Files.readAllLines(directory.resolve("starts")))
         .doesNotHaveDuplicates()
         .containsExactlyInAnyOrderElementsOf(results);
@@ -239,7 +240,7 @@ class TaskAdoptionIT {
   private void await(String what, Callable<Boolean> condition) {
     Awaitility.await(what + ", in " + directory)
         .pollInterval(Duration.ofMillis(250))
-        .atMost(PATIENCE)
+        .atMost(MAX_WAIT)
         .until(condition);
   }
 

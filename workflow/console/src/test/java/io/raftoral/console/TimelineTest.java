@@ -27,26 +27,26 @@ class TimelineTest {
   }
 
   private static TimelineView timeline(
-      @Nullable Instant ended, int limit, HistoryEntry... journal) {
-    return found("", ended, limit, journal);
+      @Nullable Instant endTime, int limit, HistoryEntry... journal) {
+    return searchTimeline("", endTime, limit, journal);
   }
 
-  private static TimelineView found(
-      String find, @Nullable Instant ended, int limit, HistoryEntry... journal) {
-    RunStatus status = ended == null ? RunStatus.RUNNING : RunStatus.COMPLETED;
-    RunSummary run = new RunSummary("w", 1, "type", 1, status, START, ended, journal.length);
+  private static TimelineView searchTimeline(
+      String searchText, @Nullable Instant endTime, int limit, HistoryEntry... journal) {
+    RunStatus status = endTime == null ? RunStatus.RUNNING : RunStatus.COMPLETED;
+    RunSummary run = new RunSummary("w", 1, "type", 1, status, START, endTime, journal.length);
     Timeline timeline =
         new Timeline(
-            run, journal[0].time().isBefore(START) ? at(-100) : START, at(100), limit, find);
+            run, journal[0].time().isBefore(START) ? at(-100) : START, at(100), limit, searchText);
     List.of(journal).forEach(timeline::add);
     return timeline.view();
   }
 
-  private static List<String> shown(TimelineView view) {
-    return view.bars().stream().map(TimelineTest::shown).toList();
+  private static List<String> describe(TimelineView view) {
+    return view.bars().stream().map(TimelineTest::describe).toList();
   }
 
-  private static String shown(Bar bar) {
+  private static String describe(Bar bar) {
     Instant to = bar.to();
     String times =
         (bar.from().getEpochSecond() - START.getEpochSecond())
@@ -74,7 +74,7 @@ class TimelineTest {
             entry("", 5, 9, "effect", "charge", "\"receipt\""),
             entry("", 6, 9, "timer-set", "", "2027-01-31T05:00:15Z"),
             entry("", 7, 15, "timer-fired", "", "2027-01-31T05:00:15Z"));
-    assertThat(shown(view))
+    assertThat(describe(view))
         .containsExactlyInAnyOrder(
             "effect charge 1-9 done",
             "attempt charge 1-3 failed",
@@ -91,7 +91,7 @@ class TimelineTest {
             entry("", 1, -95, "effect", "reserve", "1"),
             entry("", 2, -90, "effect", "charge", "1"),
             entry("", 3, 4, "effect", "ship", "1"));
-    assertThat(shown(view))
+    assertThat(describe(view))
         .containsExactly(
             "effect reserve -100--95 done", "effect charge -95--90 done", "effect ship 0-4 done");
     assertThat(view.from()).isEqualTo(at(-100));
@@ -148,7 +148,7 @@ class TimelineTest {
             entry("2.0.", 1, 4, "effect", "hotel", "1"),
             entry("2.0.", 2, 5, "branch-end", "", "1"),
             entry("2.1.", 1, 3, "timer-set", "", "2027-01-31T06:00:00Z"));
-    assertThat(shown(view))
+    assertThat(describe(view))
         .containsExactlyInAnyOrder(
             "child part-1 1- open",
             "branch 2-5 done",
@@ -167,16 +167,16 @@ class TimelineTest {
             entry("", 2, 60, "effect", "slow", "1"),
             entry("", 3, 61, "effect", "bad", "java.lang.IllegalStateException: no"),
             entry("", 4, 62, "signal", "go", "1"));
-    assertThat(shown(view)).containsExactly("effect slow 1-60 done", "effect bad 60-61 failed");
+    assertThat(describe(view)).containsExactly("effect slow 1-60 done", "effect bad 60-61 failed");
     assertThat(view.total()).isEqualTo(4);
-    TimelineView found =
-        found(
+    TimelineView searchResult =
+        searchTimeline(
             "QUI",
             at(90),
             1,
             entry("", 1, 1, "effect", "quick", "1"),
             entry("", 2, 60, "effect", "slow", "1"));
-    assertThat(shown(found)).containsExactly("effect quick 0-1 done");
+    assertThat(describe(searchResult)).containsExactly("effect quick 0-1 done");
   }
 
   @Test
@@ -190,7 +190,7 @@ class TimelineTest {
             entry("2.0.", 3, 6, "effect", "charge", "1"),
             entry("1.0.", 4, 7, "branch-end", "", "java.lang.IllegalStateException"),
             entry("", 5, 7, "join", "", "branch 0"));
-    assertThat(shown(view))
+    assertThat(describe(view))
         .containsExactlyInAnyOrder(
             "signal upgrade 1-4 done", "effect charge 4-6 done", "branch 1-7 failed");
   }

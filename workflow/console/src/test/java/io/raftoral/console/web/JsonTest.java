@@ -25,7 +25,7 @@ class JsonTest {
       @Nullable Inner filter,
       @Nullable JsonNode input) {}
 
-  private static void refused(String body, String detail) {
+  private static void assertRejected(String body, String detail) {
     assertThatThrownBy(() -> Json.record(body, Outer.class))
         .isInstanceOf(ProblemException.class)
         .hasMessage(detail);
@@ -57,28 +57,28 @@ class JsonTest {
   @Test
   void aBodyThatIsNotAnObjectIsRejected() {
     for (String body : List.of("null", "[]", "1", "\"x\"")) {
-      refused(body, "the body must be a JSON object");
+      assertRejected(body, "the body must be a JSON object");
     }
-    refused("{\"id\": \"a\",\n  \"", "the body is not valid JSON: see line 2, column 4");
-    refused("{} {}", "the body is not valid JSON: see line 1, column 4");
-    refused(
+    assertRejected("{\"id\": \"a\",\n  \"", "the body is not valid JSON: see line 2, column 4");
+    assertRejected("{} {}", "the body is not valid JSON: see line 1, column 4");
+    assertRejected(
         "[".repeat(5000),
         "the body exceeds the limits on JSON nesting depth, name length or number length");
   }
 
   @Test
   void anInvalidFieldIsNamedInTheError() {
-    refused(
+    assertRejected(
         "{\"di\": 1}",
         "the body has an unknown field \"di\"; the valid fields are [filter, id, input, position]");
-    refused("{\"position\": \"x\"}", "\"position\" must be a whole number");
-    refused("{\"id\": {}}", "\"id\" must be a string");
-    refused("{\"filter\": 1}", "\"filter\" must be an object");
-    refused("{\"filter\": {\"colours\": 1}}", "\"filter.colours\" must be a list");
-    refused(
+    assertRejected("{\"position\": \"x\"}", "\"position\" must be a whole number");
+    assertRejected("{\"id\": {}}", "\"id\" must be a string");
+    assertRejected("{\"filter\": 1}", "\"filter\" must be an object");
+    assertRejected("{\"filter\": {\"colours\": 1}}", "\"filter.colours\" must be a list");
+    assertRejected(
         "{\"filter\": {\"colours\": [\"RED\", \"GREY\"]}}",
         "\"filter.colours[1]\" must be one of [RED, BLUE]");
-    refused(
+    assertRejected(
         "{\"filter\": {\"from\": \"today\"}}",
         "\"filter.from\" must be a time such as 2027-01-31T05:00:00Z");
   }

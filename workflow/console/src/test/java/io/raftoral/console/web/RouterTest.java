@@ -29,7 +29,8 @@ class RouterTest {
   private static final String OPERATOR = "0123456789abcdef-operator";
   private static final String READER = "0123456789abcdef-reader";
 
-  private static final ConsoleAccess OPEN = new ConsoleAccess(false, "test", Set.of(), null, null);
+  private static final ConsoleAccess NO_AUTHENTICATION =
+      new ConsoleAccess(false, "test", Set.of(), null, null);
 
   private final AtomicInteger changes = new AtomicInteger();
 
@@ -49,7 +50,7 @@ class RouterTest {
     return new Router("/api", routes, new Guard(hosts), access, new Page(RouterTest.class, "page"));
   }
 
-  private final Router open = router(Guard.LOOPBACK, OPEN);
+  private final Router openRouter = router(Guard.LOOPBACK, NO_AUTHENTICATION);
 
   private static HttpRequest request(String method, String target, String... headers) {
     Map<String, List<String>> all = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
@@ -78,11 +79,12 @@ class RouterTest {
 
   @Test
   void loopbackRequestsNeedNoAuthentication() {
-    assertThat(open.handle(request("GET", "/api/runs/a%2Fb%20c")).status()).isEqualTo(200);
-    assertThat(text(open.handle(request("GET", "/api/runs/a%2Fb%20c")))).contains("a/b c");
-    assertThat(open.handle(request("POST", "/api/runs/a/cancel")).status()).isEqualTo(200);
+    assertThat(openRouter.handle(request("GET", "/api/runs/a%2Fb%20c")).status()).isEqualTo(200);
+    assertThat(text(openRouter.handle(request("GET", "/api/runs/a%2Fb%20c")))).contains("a/b c");
+    assertThat(openRouter.handle(request("POST", "/api/runs/a/cancel")).status()).isEqualTo(200);
     assertThat(
-            open.handle(
+            openRouter
+                .handle(
                     request(
                         "POST",
                         "/api/runs/a/cancel",
@@ -97,24 +99,25 @@ class RouterTest {
 
   @Test
   void crossOriginRequestsAreRejected() {
-    List<String[]> foreign =
+    List<String[]> crossOriginHeaders =
         List.of(
             new String[] {"Origin", "http://evil.example"},
             new String[] {"Origin", "http://localhost:9999"},
             new String[] {"Origin", "null"},
             new String[] {"Sec-Fetch-Site", "cross-site"},
             new String[] {"Sec-Fetch-Site", "same-site"});
-    for (String[] header : foreign) {
-      assertThat(open.handle(request("POST", "/api/runs/a/cancel", header)).status())
+    for (String[] header : crossOriginHeaders) {
+      assertThat(openRouter.handle(request("POST", "/api/runs/a/cancel", header)).status())
           .as(header[1])
           .isEqualTo(403);
-      assertThat(open.handle(request("GET", "/api/runs/a", header)).status())
+      assertThat(openRouter.handle(request("GET", "/api/runs/a", header)).status())
           .as(header[1])
           .isEqualTo(403);
     }
     assertThat(changes).hasValue(0);
     assertThat(
-            open.handle(
+            openRouter
+                .handle(
                     request(
                         "POST",
                         "/api/runs/a/cancel",
@@ -128,23 +131,24 @@ class RouterTest {
 
   @Test
   void eventStreamsDisableProxyBuffering() {
-    assertThat(open.handle(request("GET", "/api/events")).headers())
+    assertThat(openRouter.handle(request("GET", "/api/events")).headers())
         .containsEntry("X-Accel-Buffering", "no");
-    assertThat(open.handle(request("GET", "/api/runs/a")).headers())
+    assertThat(openRouter.handle(request("GET", "/api/runs/a")).headers())
         .doesNotContainKey("X-Accel-Buffering");
   }
 
   @Test
   void dnsRebindingIsRejected() {
-    assertThat(open.handle(request("GET", "/api/runs/a", "Host", "evil.example:7180")).status())
+    assertThat(
+            openRouter.handle(request("GET", "/api/runs/a", "Host", "evil.example:7180")).status())
         .isEqualTo(421);
-    assertThat(open.handle(request("GET", "/", "Host", "evil.example:7180")).status())
+    assertThat(openRouter.handle(request("GET", "/", "Host", "evil.example:7180")).status())
         .isEqualTo(421);
     HttpRequest plain = request("GET", "/api/runs/a");
-    HttpRequest without =
+    HttpRequest withoutHost =
         new HttpRequest("GET", "/api/runs/a", "", Map.of(), plain.body(), plain.from(), null);
-    assertThat(open.handle(without).status()).isEqualTo(421);
-    Router proxied = router(Set.of("*.example.com"), OPEN);
+    assertThat(openRouter.handle(withoutHost).status()).isEqualTo(421);
+    Router proxied = router(Set.of("*.example.com"), NO_AUTHENTICATION);
     assertThat(proxied.handle(request("GET", "/api/runs/a", "Host", "ops.example.com")).status())
         .isEqualTo(200);
     assertThat(proxied.handle(request("GET", "/api/runs/a", "Host", "a.b.example.com")).status())
@@ -158,9 +162,9 @@ class RouterTest {
     Files.writeString(
         file, "# people\noperator mia " + OPERATOR + "\n\nreader wall " + READER + "\n");
     Router router = router(Guard.LOOPBACK, tokens(file));
-    HttpAnswer nobody = router.handle(request("GET", "/api/runs/a"));
-    assertThat(nobody.status()).isEqualTo(401);
-    assertThat(nobody.headers()).containsKey("WWW-Authenticate");
+    HttpAnswer anonymousResponse = router.handle(request("GET", "/api/runs/a"));
+    assertThat(anonymousResponse.status()).isEqualTo(401);
+    assertThat(anonymousResponse.headers()).containsKey("WWW-Authenticate");
     assertThat(
             router.handle(request("GET", "/api/runs/a", "Authorization", "Bearer wrong")).status())
         .isEqualTo(401);
@@ -227,11 +231,12 @@ class RouterTest {
 
   @Test
   void unknownRoutesMethodsAndParametersAreRejected() {
-    assertThat(open.handle(request("GET", "/api/nothing")).status()).isEqualTo(404);
-    assertThat(open.handle(request("DELETE", "/api/runs/a")).headers())
+    assertThat(openRouter.handle(request("GET", "/api/nothing")).status()).isEqualTo(404);
+    assertThat(openRouter.handle(request("DELETE", "/api/runs/a")).headers())
         .containsEntry("Allow", "GET");
-    assertThat(text(open.handle(request("GET", "/api/runs/a?limt=1")))).contains("limt", "limit");
-    assertThat(open.handle(request("GET", "/api/runs/%zz")).status()).isEqualTo(400);
-    assertThat(open.handle(request("GET", "/api/runs/%ff")).status()).isEqualTo(400);
+    assertThat(text(openRouter.handle(request("GET", "/api/runs/a?limt=1"))))
+        .contains("limt", "limit");
+    assertThat(openRouter.handle(request("GET", "/api/runs/%zz")).status()).isEqualTo(400);
+    assertThat(openRouter.handle(request("GET", "/api/runs/%ff")).status()).isEqualTo(400);
   }
 }

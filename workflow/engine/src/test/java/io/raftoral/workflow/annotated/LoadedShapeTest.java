@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Reflection, which Java 21 clients use, and class-file parsing find the same workflow shape for
- * every test class in this module.
+ * Reflection, which Java 21 clients use, and class-file parsing find the same {@link WorkflowShape}
+ * (name, version, entry method and handlers) for every workflow class of the tests in this module.
  */
 class LoadedShapeTest {
   @Test
@@ -25,26 +25,26 @@ class LoadedShapeTest {
 
     assertThat(classes).hasSizeGreaterThan(30);
     for (Class<?> type : classes) {
-      WorkflowShape read = Objects.requireNonNull(ShapeReader.ofLoaded(type));
-      WorkflowShape loaded = LoadedShape.of(type);
+      WorkflowShape fromClassFile = Objects.requireNonNull(ShapeReader.ofLoaded(type));
+      WorkflowShape fromReflection = LoadedShape.of(type);
 
-      if (read.entry() == null) {
-        assertThat(loaded.entry()).as("entry of %s", type).isNull();
-        assertThat(loaded.problems()).as("problems of %s", type).isNotEmpty();
-      } else if (read.problems().isEmpty()) {
-        assertThat(loaded.problems()).as("problems of %s", type).isEmpty();
-        assertThat(loaded.name()).isEqualTo(read.name());
-        assertThat(loaded.version()).isEqualTo(read.version());
-        assertThat(loaded.entry()).as("entry of %s", type).isEqualTo(read.entry());
-        assertThat(loaded.handlers().stream().map(LoadedShapeTest::shown))
+      if (fromClassFile.entry() == null) {
+        assertThat(fromReflection.entry()).as("entry of %s", type).isNull();
+        assertThat(fromReflection.problems()).as("problems of %s", type).isNotEmpty();
+      } else if (fromClassFile.problems().isEmpty()) {
+        assertThat(fromReflection.problems()).as("problems of %s", type).isEmpty();
+        assertThat(fromReflection.name()).isEqualTo(fromClassFile.name());
+        assertThat(fromReflection.version()).isEqualTo(fromClassFile.version());
+        assertThat(fromReflection.entry()).as("entry of %s", type).isEqualTo(fromClassFile.entry());
+        assertThat(fromReflection.handlers().stream().map(LoadedShapeTest::describe))
             .as("handlers of %s", type)
             .containsExactlyInAnyOrderElementsOf(
-                read.handlers().stream().map(LoadedShapeTest::shown).toList());
+                fromClassFile.handlers().stream().map(LoadedShapeTest::describe).toList());
       }
     }
   }
 
-  private static String shown(HandlerMethod handler) {
+  private static String describe(HandlerMethod handler) {
     return handler.kind() + " " + handler.name() + " " + handler.method();
   }
 

@@ -22,7 +22,7 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Registration reports the same findings however an application is packaged. */
+/** Registration reports the same lint findings however an application is packaged. */
 class PackedApplicationTest {
   private static final String SHOP =
       """
@@ -75,7 +75,7 @@ class PackedApplicationTest {
   }
 
   /** The application, a library, and Raftoral itself in one jar. */
-  private Path shaded() throws IOException {
+  private Path buildShadedJar() throws IOException {
     Path jar = directory.resolve("all.jar");
     try (OutputStream file = Files.newOutputStream(jar);
         JarOutputStream out = new JarOutputStream(file)) {
@@ -97,13 +97,13 @@ class PackedApplicationTest {
     return jar;
   }
 
-  private void register(String codes) throws IOException, ClassNotFoundException {
+  private void register(String codesSource) throws IOException, ClassNotFoundException {
     compile(
         "org/vendor/Library",
         "package org.vendor; public class Library { static int calls; public static String text(String s) { calls++; return s; } }");
-    compile("com/acme/text/Codes", codes);
+    compile("com/acme/text/Codes", codesSource);
     compile("com/acme/Shop", SHOP);
-    try (OneJar loader = new OneJar(shaded())) {
+    try (OneJar loader = new OneJar(buildShadedJar())) {
       Registration.of(Class.forName("com.acme.Shop", false, loader), true, LintPolicy.DEFAULT);
     }
   }

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Classes that cannot be workflows are refused when they are registered, with the fix. */
+/**
+ * Classes that cannot be workflows are rejected at registration, with an error message that says
+ * how to fix them.
+ */
 class RefusedClassesTest {
 
   @DistributedWorkflow
@@ -266,7 +269,7 @@ class RefusedClassesTest {
     }
   }
 
-  /** Jackson finds its constructor. */
+  /** A valid payload, although it has no default constructor: Jackson finds the one that it has. */
   static class Closed {
     final int value;
 

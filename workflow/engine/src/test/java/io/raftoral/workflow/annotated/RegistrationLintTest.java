@@ -59,16 +59,16 @@ class RegistrationLintTest {
 
   @Test
   void agentToolsAreLintedAsWorkflowCodeButAreNotEntryMethods() {
-    assertThatThrownBy(() -> registered(Agent.class, LintPolicy.DEFAULT))
+    assertThatThrownBy(() -> register(Agent.class, LintPolicy.DEFAULT))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("[clock] System.nanoTime() in RegistrationLintTest.Agent.time");
-    assertThat(registered(Agent.class, LintPolicy.parse("clock=off"))).isEqualTo("Agent");
+    assertThat(register(Agent.class, LintPolicy.parse("clock=off"))).isEqualTo("Agent");
     assertThat(LoadedShape.of(Agent.class).entry())
         .extracting(WorkflowShape.Method::name)
         .isEqualTo("run");
   }
 
-  private static String registered(Class<?> type, LintPolicy policy, Object... services) {
+  private static String register(Class<?> type, LintPolicy policy, Object... services) {
     return Registration.of(type, true, policy, services).name();
   }
 
@@ -76,15 +76,15 @@ class RegistrationLintTest {
   void newerLintRulesOnlyWarnByDefault() {
     Bank bank = order -> order;
 
-    assertThat(registered(Careless.class, LintPolicy.DEFAULT, bank)).isEqualTo("Careless");
-    assertThat(registered(Flowing.class, LintPolicy.DEFAULT)).isEqualTo("Flowing");
+    assertThat(register(Careless.class, LintPolicy.DEFAULT, bank)).isEqualTo("Careless");
+    assertThat(register(Flowing.class, LintPolicy.DEFAULT)).isEqualTo("Flowing");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"error", "io=error", "lock=off,io=error"})
-  void newerLintRulesAreErrorsOnRequest(String policy) {
+  void newerLintRulesAreErrorsUnderAStrictPolicy(String policy) {
     assertThatThrownBy(
-            () -> registered(Careless.class, LintPolicy.parse(policy), (Bank) order -> order))
+            () -> register(Careless.class, LintPolicy.parse(policy), (Bank) order -> order))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(
             "[io] RegistrationLintTest.Bank.charge() on a constructor argument in")
@@ -92,8 +92,8 @@ class RegistrationLintTest {
   }
 
   @Test
-  void aStreamIsRejectedOnRequest() {
-    assertThatThrownBy(() -> registered(Flowing.class, LintPolicy.parse("error")))
+  void aStreamParameterIsRejectedUnderAStrictPolicy() {
+    assertThatThrownBy(() -> register(Flowing.class, LintPolicy.parse("error")))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(
             "the parameter of RegistrationLintTest.Flowing.run cannot be sent as JSON: a Stream is not serializable");

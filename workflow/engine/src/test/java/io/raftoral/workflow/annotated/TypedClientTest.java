@@ -56,7 +56,7 @@ class TypedClientTest {
 
   record Receipt(String item, int paid) {}
 
-  /** A service. */
+  /** An external service that is injected into the workflows. */
   interface Bank {
     int charge(int cents);
   }
@@ -188,8 +188,8 @@ class TypedClientTest {
           .isInstanceOf(UpdateFailedException.class)
           .hasMessageContaining("air costs less than nothing");
 
-      List<Order> dear = run.query(Basket::dearerThan, 10);
-      assertThat(dear).containsExactly(new Order("car", 500));
+      List<Order> expensiveOrders = run.query(Basket::dearerThan, 10);
+      assertThat(expensiveOrders).containsExactly(new Order("car", 500));
       assertThat(run.query(Basket::shown)).isEqualTo("car {book=[5], car=[500]} false");
       run.update(Basket::forget);
       assertThat(run.query(Basket::dearerThan, 0)).isEmpty();
@@ -201,11 +201,13 @@ class TypedClientTest {
       assertThatThrownBy(() -> run.query(Basket::hashCode))
           .hasMessageContaining("hashCode is not annotated as a @Query method");
 
-      WorkflowRun<Basket> found = node.client().find(Basket.class, "b");
-      found.signal(Basket::close);
+      WorkflowRun<Basket> foundRun = node.client().find(Basket.class, "b");
+      foundRun.signal(Basket::close);
       run.result(MAX_WAIT);
-      assertThat(found.query(Basket::shown)).as("after its end").endsWith("true");
-      assertThatThrownBy(() -> found.signal(Basket::close)).isInstanceOf(RefusedException.class);
+      assertThat(foundRun.query(Basket::shown))
+          .as("a query after the run has finished")
+          .endsWith("true");
+      assertThatThrownBy(() -> foundRun.signal(Basket::close)).isInstanceOf(RefusedException.class);
     }
   }
 
@@ -258,12 +260,12 @@ class TypedClientTest {
             .register(Parcel.class)
             .start()) {
       TypedRun<Parcel, Integer> run = node.client().start(Parcel::run, "p");
-      WorkflowRun<Parcel> found = node.client().find(Parcel.class, "p");
+      WorkflowRun<Parcel> foundRun = node.client().find(Parcel.class, "p");
       for (int i = 0; i < 3; i++) {
         run.signal(Parcel::hook, "event-17", "x");
-        found.signal(Parcel::ping, "event-18");
+        foundRun.signal(Parcel::ping, "event-18");
         assertThat(run.update(Parcel::add, "request-1", 1_000)).isEqualTo(1_101);
-        assertThat(found.update(Parcel::more, "request-2")).containsExactly(11_101);
+        assertThat(foundRun.update(Parcel::more, "request-2")).containsExactly(11_101);
         assertThat(run.update("more", "request-2", new TypeRef<List<Integer>>() {}, null))
             .containsExactly(11_101);
       }
@@ -288,7 +290,9 @@ class TypedClientTest {
       StartOptions reuseId = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED);
       node.client().with(reuseId).start(Parcel::run, "q");
       node.client().find(Parcel.class, "q").cancel("changed my mind", "request-4");
-      assertThat(other.update(Parcel::add, 1)).as("the next run goes on").isEqualTo(1);
+      assertThat(other.update(Parcel::add, 1))
+          .as("the repeated cancellation does not affect the next run")
+          .isEqualTo(1);
       other.terminate("enough", "request-5");
       assertThat(other.describe().summary().status()).isEqualTo(RunStatus.TERMINATED);
     }
@@ -359,17 +363,17 @@ class TypedClientTest {
       }
       assertThat(run.query(Turns::between, 1, 3)).isEqualTo("bob>eve,eve>ann>bob");
 
-      WorkflowRun<Turns> found = node.client().find(Turns.class, "t");
-      found.signal(Turns::shout, "hey", 2);
+      WorkflowRun<Turns> foundRun = node.client().find(Turns.class, "t");
+      foundRun.signal(Turns::shout, "hey", 2);
       await()
           .until(
               () ->
                   run.query(Turns::between, 0, 0).isEmpty()
-                      && found.describe().summary().run() > 1);
-      found.signal(Turns::shout, "event-1", "ho", 3);
-      found.signal(Turns::shout, "event-1", "ho", 3);
+                      && foundRun.describe().summary().run() > 1);
+      foundRun.signal(Turns::shout, "event-1", "ho", 3);
+      foundRun.signal(Turns::shout, "event-1", "ho", 3);
       assertThat(run.result(MAX_WAIT))
-          .as("of the run that was continued with two inputs")
+          .as("the result after continuing as new with two arguments")
           .containsExactly("hohoho");
     }
   }
@@ -391,7 +395,7 @@ class TypedClientTest {
               () ->
                   String.valueOf(tomorrow.describe().summary().activity()).contains("kind=timer"));
       assertThat(tomorrow.describe().signals())
-          .as("what waits until it begins")
+          .as("signals that are pending during the start delay")
           .containsExactly("ping");
       tomorrow.cancel("not needed");
       assertThatThrownBy(() -> tomorrow.result(MAX_WAIT)).hasMessageContaining("not needed");

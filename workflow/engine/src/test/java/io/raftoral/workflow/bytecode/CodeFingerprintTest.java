@@ -12,16 +12,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link CodeFingerprint}, the hash that tells whether two nodes run the same workflow code.
+ */
 class CodeFingerprintTest {
   /** Stands in for a workflow's code. */
   public static class Code {}
 
   /** A class loader whose jar was replaced after it loaded a class. */
-  private static final class Replaced extends ClassLoader {
+  private static final class ReplacedJarLoader extends ClassLoader {
     final Object code;
     private final InputStream unreadable = InputStream.nullInputStream();
 
-    Replaced(byte[] bytes) throws ReflectiveOperationException, IOException {
+    ReplacedJarLoader(byte[] bytes) throws ReflectiveOperationException, IOException {
       super(CodeFingerprintTest.class.getClassLoader());
       unreadable.close();
       code =
@@ -43,7 +46,7 @@ class CodeFingerprintTest {
   @Test
   void codeWithUnreadableClassFilesGetsAnotherFingerprintAndStillRuns() throws Exception {
     assertThat(CodeFingerprint.of(new Code())).isEqualTo(CodeFingerprint.of(new Code()));
-    assertThat(CodeFingerprint.of(new Replaced(bytes()).code))
+    assertThat(CodeFingerprint.of(new ReplacedJarLoader(bytes()).code))
         .isNotEqualTo(CodeFingerprint.of(new Code()));
   }
 

@@ -18,13 +18,14 @@ import java.util.jar.JarOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/** Tests how {@link CodeRelease} detects an application's version from its jar. */
 class CodeReleaseTest {
   /** Stands in for a workflow's code. */
   public static class Code {}
 
   @TempDir Path directory;
 
-  /** The release of the class, loaded from a jar with further files. */
+  /** Packs {@link Code} and {@code files} into a jar, and returns the release that is detected. */
   private String release(String jar, Map<String, String> files)
       throws IOException, ReflectiveOperationException {
     String file = Code.class.getName().replace('.', '/') + ".class";
@@ -69,13 +70,13 @@ class CodeReleaseTest {
 
   @Test
   void anUnversionedJarUsesTheCodeFingerprintAsItsRelease() throws Exception {
-    Map<String, String> others =
+    Map<String, String> libraryMetadata =
         Map.of(
             "META-INF/maven/a/a/pom.properties",
             "version=1",
             "META-INF/maven/b/b/pom.properties",
             "version=2");
-    assertThat(release("app.jar", others))
+    assertThat(release("app.jar", libraryMetadata))
         .matches("code [0-9a-f]{8}")
         .isEqualTo(release("other.jar", Map.of()));
     assertThat(release("blank.jar", manifest(" "))).isEqualTo(release("other.jar", Map.of()));
@@ -85,7 +86,7 @@ class CodeReleaseTest {
   }
 
   @Test
-  void aLongNameIsTruncated() throws Exception {
+  void aLongReleaseNameIsTruncated() throws Exception {
     assertThat(release("long.jar", manifest("1." + "0".repeat(60) + "-and-more")))
         .hasSize(CodeRelease.MAX_CHARS);
   }

@@ -17,6 +17,10 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests how {@link MarkerScanner} finds a workflow's version markers: its calls of {@code changed}
+ * and {@code version}.
+ */
 class MarkerScannerTest {
   private static Map<String, Integer> markers(WorkflowCode<String, Object> code) {
     return MarkerScanner.markers(WorkflowType.of("w", 1, String.class, Object.class, code).code());
@@ -83,7 +87,7 @@ class MarkerScannerTest {
   }
 
   @Test
-  void anAnnouncementKeepsAnyChangeIdAndSurvivesDamage() {
+  void aBuildAnnouncementRoundTripsAnyChangeIdAndToleratesCorruption() {
     TreeMap<TypeVersion, Build.Code> types = new TreeMap<>(Build.TYPE_ORDER);
     types.put(
         new TypeVersion("w", 2),

@@ -18,23 +18,26 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Timeouts and cancellations take effect on time, even if an effect's body ignores interrupts. */
+/**
+ * Timeouts and cancellations take effect on time, even if an effect's body ignores interrupts. The
+ * engine then abandons the body, and counts it in {@code leftEffects} until it returns.
+ */
 class AbandonedEffectsTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 
   private final List<EffectContext> calls = new ArrayList<>();
-  private final List<String> reported = new ArrayList<>();
-  private TestCluster three = TestCluster.of(1);
+  private final List<String> observedProgress = new ArrayList<>();
+  private TestCluster cluster = TestCluster.of(1);
 
   /** Whether blocked effect bodies may return. */
   private boolean released;
 
   private void start(WorkflowCode<String, String> code) {
-    three = TestCluster.of(3, WorkflowType.of("w", 1, String.class, String.class, code));
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
+    cluster = TestCluster.of(3, WorkflowType.of("w", 1, String.class, String.class, code));
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.settle();
   }
 
   /** Returns an effect whose first attempt ignores interrupts. */
@@ -44,14 +47,14 @@ class AbandonedEffectsTest {
         String.class,
         effect -> {
           calls.add(effect);
-          effect.progress().last(String.class).ifPresent(reported::add);
+          effect.progress().last(String.class).ifPresent(observedProgress::add);
           if (effect.attempt() == 1) {
             effect.progress().report("of the first attempt");
             while (!released) {
               var _ = Thread.interrupted();
               try {
-                three.runtime.block();
-              } catch (InterruptedException unheard) {
+                cluster.runtime.block();
+              } catch (InterruptedException ignored) {
                 // Ignore the interrupt.
               }
             }
@@ -62,23 +65,23 @@ class AbandonedEffectsTest {
         });
   }
 
-  private void ends(RunStatus status, String result) {
+  private void assertRunEnded(RunStatus status, String result) {
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.node(node).blocked).isEmpty();
-      assertThat(three.describe(node, "w").summary().status())
+      assertThat(cluster.node(node).blocked).isEmpty();
+      assertThat(cluster.describe(node, "w").summary().status())
           .as("on node %s", node)
           .isEqualTo(status);
-      assertThat(String.valueOf(three.describe(node, "w").result())).contains(result);
+      assertThat(String.valueOf(cluster.describe(node, "w").result())).contains(result);
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   private void releaseBodies() {
-    assertThat(three.engine(1).status().leftEffects()).isEqualTo(1);
+    assertThat(cluster.engine(1).status().leftEffects()).isEqualTo(1);
     released = true;
-    three.runtime.wakeAll();
-    three.settle();
-    assertThat(three.engine(1).status().leftEffects()).isZero();
+    cluster.runtime.wakeAll();
+    cluster.settle();
+    assertThat(cluster.engine(1).status().leftEffects()).isZero();
   }
 
   @Test
@@ -89,13 +92,13 @@ class AbandonedEffectsTest {
                 .withTimeout(SECOND)
                 .withRetry(RetryPolicy.exponential(3, SECOND))
                 .call());
-    three.advance(5_000);
+    cluster.advance(5_000);
     assertThat(calls).hasSize(2);
     assertThat(calls.getFirst().operationKey()).isEqualTo(calls.getLast().operationKey());
-    assertThat(reported).containsExactly("of the first attempt");
-    ends(RunStatus.COMPLETED, "attempt 2");
+    assertThat(observedProgress).containsExactly("of the first attempt");
+    assertRunEnded(RunStatus.COMPLETED, "attempt 2");
     releaseBodies();
-    ends(RunStatus.COMPLETED, "attempt 2");
+    assertRunEnded(RunStatus.COMPLETED, "attempt 2");
   }
 
   @Test
@@ -118,28 +121,28 @@ class AbandonedEffectsTest {
                                     String.class,
                                     effect -> {
                                       calls.add(effect);
-                                      three.world.block();
-                                      three.world.call(effect);
+                                      cluster.world.block();
+                                      cluster.world.call(effect);
                                       return "once";
                                     })
                                 .withDelivery(Delivery.AT_MOST_ONCE)
                                 .call()))));
-    three.advance(5_000);
-    three.world.unblock();
-    three.settle();
+    cluster.advance(5_000);
+    cluster.world.unblock();
+    cluster.settle();
     assertThat(calls).hasSize(3);
-    ends(RunStatus.COMPLETED, "attempt 2 and once");
+    assertRunEnded(RunStatus.COMPLETED, "attempt 2 and once");
     releaseBodies();
   }
 
   @Test
   void aCancelledRunEndsAlthoughItsEffectDoesNot() {
     start((context, input) -> uninterruptible(context, "e").call());
-    CompletableFuture<?> asked =
-        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
-    three.advance(1_000);
-    assertThat(asked).isCompleted();
-    ends(RunStatus.CANCELLED, "");
+    CompletableFuture<?> cancellation =
+        cluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    cluster.advance(1_000);
+    assertThat(cancellation).isCompleted();
+    assertRunEnded(RunStatus.CANCELLED, "");
     releaseBodies();
   }
 
@@ -156,9 +159,9 @@ class AbandonedEffectsTest {
             return "unknown";
           }
         });
-    three.advance(5_000);
+    cluster.advance(5_000);
     assertThat(calls).hasSize(1);
-    ends(RunStatus.COMPLETED, "unknown");
+    assertRunEnded(RunStatus.COMPLETED, "unknown");
     releaseBodies();
   }
 
@@ -169,13 +172,13 @@ class AbandonedEffectsTest {
           for (int i = 0; ; i++) {
             try {
               uninterruptible(context, "e" + i).withTimeout(SECOND).call();
-            } catch (RuntimeException late) {
+            } catch (RuntimeException timedOut) {
               // Continue with the next effect.
             }
           }
         });
-    three.advance(300_000);
+    cluster.advance(300_000);
     assertThat(calls).hasSize(101);
-    assertThat(three.engine(1).status().leftEffects()).isEqualTo(100);
+    assertThat(cluster.engine(1).status().leftEffects()).isEqualTo(100);
   }
 }

@@ -29,19 +29,19 @@ import org.junit.jupiter.api.Test;
  * suspended.
  */
 class ActivityTest {
-  private static final EngineConfig.Sleep QUICK = new EngineConfig.Sleep(100, 10_000);
+  private static final EngineConfig.Sleep SUSPEND_QUICKLY = new EngineConfig.Sleep(100, 10_000);
 
-  private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
+  private final AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
 
   private TestCluster started(WorkflowCode<String, String> code) {
     WorkflowType<String, String> type = WorkflowType.of("w", 1, String.class, String.class, code);
-    TestCluster three = TestCluster.of(3, config -> config.withSleep(QUICK), type);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.submit("w", "w", "\"in\"");
-    return three;
+    TestCluster cluster = TestCluster.of(3, config -> config.withSleep(SUSPEND_QUICKLY), type);
+    currentCluster.set(cluster);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.submit("w", "w", "\"in\"");
+    return cluster;
   }
 
   private String call(WorkflowContext context, String name) {
@@ -50,7 +50,7 @@ class ActivityTest {
             name,
             String.class,
             effect -> {
-              cluster.get().world.call(effect);
+              currentCluster.get().world.call(effect);
               throw new IOException("the bank is closed");
             })
         .withRetry(RetryPolicy.exponential(9, Duration.ofSeconds(1)))
@@ -58,51 +58,60 @@ class ActivityTest {
         .call();
   }
 
-  private static Instant now(TestCluster three) {
-    return Instant.ofEpochMilli(three.runtime.nowMs());
+  private static Instant now(TestCluster cluster) {
+    return Instant.ofEpochMilli(cluster.runtime.nowMs());
   }
 
-  private static List<String> stuck(TestCluster three, int node, Duration time) {
-    return three.engine(node).views().list(RunFilter.ALL.withStuckFor(time)).runs().stream()
+  private static List<String> stuckWorkflowIds(TestCluster cluster, int node, Duration time) {
+    return cluster.engine(node).views().list(RunFilter.ALL.withStuckFor(time)).runs().stream()
         .map(RunSummary::workflowId)
         .toList();
   }
 
   @Test
   void aHangingEffectIsVisibleOnEveryNodeAndItsOwnerShowsTheThread() {
-    TestCluster three = started((context, input) -> call(context, "charge"));
-    three.world.block();
-    three.settle();
-    Instant begun = now(three);
-    three.advance(60_000);
+    TestCluster cluster = started((context, input) -> call(context, "charge"));
+    cluster.world.block();
+    cluster.settle();
+    Instant startTime = now(cluster);
+    cluster.advance(60_000);
 
     for (int node = 1; node <= 3; node++) {
-      RunDescription run = three.describe(node, "w");
+      RunDescription run = cluster.describe(node, "w");
       assertThat(run.activities())
           .as("on n%s", node)
           .containsExactly(
               new RunActivity(
-                  "", "effect", "charge", 1, begun, begun.plusSeconds(300), "n1", null, "", null));
+                  "",
+                  "effect",
+                  "charge",
+                  1,
+                  startTime,
+                  startTime.plusSeconds(300),
+                  "n1",
+                  null,
+                  "",
+                  null));
       assertThat(run.summary().activity()).isEqualTo(run.activities().getFirst());
-      assertThat(stuck(three, node, Duration.ofSeconds(60))).containsExactly("w");
-      assertThat(stuck(three, node, Duration.ofSeconds(61))).isEmpty();
+      assertThat(stuckWorkflowIds(cluster, node, Duration.ofSeconds(60))).containsExactly("w");
+      assertThat(stuckWorkflowIds(cluster, node, Duration.ofSeconds(61))).isEmpty();
     }
-    List<RunThread> threads = three.engine(1).views().replicaWithThreads("w").threads();
+    List<RunThread> threads = cluster.engine(1).views().replicaWithThreads("w").threads();
     assertThat(threads).hasSize(1);
     assertThat(threads.getFirst().activity().name()).isEqualTo("charge");
     assertThat(threads.getFirst().stack()).anyMatch(line -> line.contains("ActivityTest"));
-    assertThat(three.engine(2).views().replicaWithThreads("w").threads()).isEmpty();
+    assertThat(cluster.engine(2).views().replicaWithThreads("w").threads()).isEmpty();
   }
 
   @Test
   void aRepeatedlyFailingEffectReportsItsErrorAndNextRetry() {
-    TestCluster three = started((context, input) -> call(context, "charge"));
-    three.settle();
-    Instant begun = now(three);
-    three.advance(1_500);
+    TestCluster cluster = started((context, input) -> call(context, "charge"));
+    cluster.settle();
+    Instant startTime = now(cluster);
+    cluster.advance(1_500);
 
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").activities())
+      assertThat(cluster.describe(node, "w").activities())
           .as("on n%s", node)
           .containsExactly(
               new RunActivity(
@@ -110,37 +119,37 @@ class ActivityTest {
                   "retry",
                   "charge",
                   3,
-                  begun.plusSeconds(1),
-                  begun.plusSeconds(3),
+                  startTime.plusSeconds(1),
+                  startTime.plusSeconds(3),
                   "n1",
-                  begun,
+                  startTime,
                   "java.io.IOException: the bank is closed",
                   null));
     }
     // The effect has been retried since, but the run still counts as stuck.
-    three.advance(10_000);
-    assertThat(stuck(three, 2, Duration.ofMillis(11_500))).containsExactly("w");
+    cluster.advance(10_000);
+    assertThat(stuckWorkflowIds(cluster, 2, Duration.ofMillis(11_500))).containsExactly("w");
   }
 
   @Test
   void aNewLeaderKnowsAnEffectsErrorAndFirstFailureTime() {
-    TestCluster three = started((context, input) -> call(context, "charge"));
-    three.settle();
-    Instant begun = now(three);
-    three.advance(1_500);
-    three.crash(1);
-    three.elect(2);
-    three.settle();
+    TestCluster cluster = started((context, input) -> call(context, "charge"));
+    cluster.settle();
+    Instant startTime = now(cluster);
+    cluster.advance(1_500);
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.settle();
 
-    RunActivity activity = three.describe(3, "w").activities().getFirst();
+    RunActivity activity = cluster.describe(3, "w").activities().getFirst();
     assertThat(activity.node()).isEqualTo("n2");
-    assertThat(activity.failingSince()).isEqualTo(begun);
+    assertThat(activity.failingSince()).isEqualTo(startTime);
     assertThat(activity.error()).isEqualTo("java.io.IOException: the bank is closed");
   }
 
   @Test
   void effectProgressCountsAsRunProgress() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) ->
                 context
@@ -148,28 +157,28 @@ class ActivityTest {
                         "copy",
                         String.class,
                         effect -> {
-                          cluster.get().world.call(effect);
+                          currentCluster.get().world.call(effect);
                           effect.progress().report(1);
-                          cluster.get().world.call(effect);
+                          currentCluster.get().world.call(effect);
                           return "done";
                         })
                     .call());
-    three.world.block();
-    three.advance(60_000);
-    assertThat(stuck(three, 3, Duration.ofSeconds(50))).containsExactly("w");
+    cluster.world.block();
+    cluster.advance(60_000);
+    assertThat(stuckWorkflowIds(cluster, 3, Duration.ofSeconds(50))).containsExactly("w");
 
-    three.world.unblock();
-    three.world.block();
-    three.advance(30_000);
-    assertThat(stuck(three, 1, Duration.ofSeconds(50))).isEmpty();
-    assertThat(stuck(three, 3, Duration.ofSeconds(50))).isEmpty();
-    three.advance(60_000);
-    assertThat(stuck(three, 3, Duration.ofSeconds(50))).containsExactly("w");
+    cluster.world.unblock();
+    cluster.world.block();
+    cluster.advance(30_000);
+    assertThat(stuckWorkflowIds(cluster, 1, Duration.ofSeconds(50))).isEmpty();
+    assertThat(stuckWorkflowIds(cluster, 3, Duration.ofSeconds(50))).isEmpty();
+    cluster.advance(60_000);
+    assertThat(stuckWorkflowIds(cluster, 3, Duration.ofSeconds(50))).containsExactly("w");
   }
 
   @Test
   void everyNodeShowsTheProgressOfARunningEffect() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) ->
                 context
@@ -178,13 +187,13 @@ class ActivityTest {
                             () -> copy(context, List.of(7)),
                             () -> copy(context, "x".repeat(9_000))))
                     .toString());
-    three.world.block();
-    three.advance(1_000);
+    cluster.world.block();
+    cluster.advance(1_000);
     for (int node = 1; node <= 3; node++) {
-      List<RunActivity> doing = three.describe(node, "w").activities();
-      assertThat(doing.get(0).reported()).isNull();
-      assertThat(doing.get(1).reported()).as("on n%s", node).isEqualTo("[7]");
-      assertThat(doing.get(2).reported())
+      List<RunActivity> activities = cluster.describe(node, "w").activities();
+      assertThat(activities.get(0).reported()).isNull();
+      assertThat(activities.get(1).reported()).as("on n%s", node).isEqualTo("[7]");
+      assertThat(activities.get(2).reported())
           .startsWith("\"xxx")
           .endsWith("(9002 bytes in all, too long to be shown)")
           .hasSizeLessThan(RunActivity.MAX_REPORTED);
@@ -198,7 +207,7 @@ class ActivityTest {
             String.class,
             effect -> {
               effect.progress().report(progress);
-              cluster.get().world.call(effect);
+              currentCluster.get().world.call(effect);
               return "done";
             })
         .call();
@@ -206,7 +215,7 @@ class ActivityTest {
 
   @Test
   void everyBranchReportsItsActivityAndAStuckOneRepresentsTheRun() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) ->
                 String.join(
@@ -219,11 +228,11 @@ class ActivityTest {
                               return "";
                             },
                             () -> call(context, "charge")))));
-    three.world.block();
-    three.settle();
+    cluster.world.block();
+    cluster.settle();
 
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").activities())
+      assertThat(cluster.describe(node, "w").activities())
           .extracting(RunActivity::branch, RunActivity::kind, RunActivity::name)
           .as("on n%s", node)
           .containsExactly(
@@ -231,76 +240,77 @@ class ActivityTest {
               org.assertj.core.groups.Tuple.tuple("1.0.", "signal", "go"),
               org.assertj.core.groups.Tuple.tuple("1.1.", "timer", ""),
               org.assertj.core.groups.Tuple.tuple("1.2.", "effect", "charge"));
-      RunActivity foremost = three.describe(node, "w").summary().activity();
-      assertThat(foremost).extracting(RunActivity::name).isEqualTo("charge");
+      RunActivity mainActivity = cluster.describe(node, "w").summary().activity();
+      assertThat(mainActivity).extracting(RunActivity::name).isEqualTo("charge");
     }
   }
 
   @Test
   void aSuspendedRunReportsItsWaitAndIsNotStuck() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) -> context.receive("go", String.class, Duration.ofDays(3)).orElse(""));
-    three.settle();
-    Instant begun = now(three);
-    three.advance(1_000);
+    cluster.settle();
+    Instant startTime = now(cluster);
+    cluster.advance(1_000);
 
-    assertThat(three.engine(2).status().asleepRuns()).isEqualTo(1);
+    assertThat(cluster.engine(2).status().asleepRuns()).isEqualTo(1);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").activities())
+      assertThat(cluster.describe(node, "w").activities())
           .containsExactly(
               new RunActivity(
                   "",
                   "signal",
                   "go",
                   0,
-                  begun,
-                  begun.plus(Duration.ofDays(3)),
+                  startTime,
+                  startTime.plus(Duration.ofDays(3)),
                   "",
                   null,
                   "",
                   null));
     }
-    three.advance(60_000);
-    assertThat(stuck(three, 1, Duration.ZERO)).isEmpty();
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    cluster.advance(60_000);
+    assertThat(stuckWorkflowIds(cluster, 1, Duration.ZERO)).isEmpty();
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void aRunThatSleepsBetweenAttemptsIsStuck() {
-    TestCluster three = started((context, input) -> call(context, "charge"));
+    TestCluster cluster = started((context, input) -> call(context, "charge"));
     // The fifth backoff is 16 seconds, which is long enough to suspend the run.
-    three.advance(20_000);
+    cluster.advance(20_000);
 
-    assertThat(three.engine(2).status().asleepRuns()).isEqualTo(1);
-    assertThat(stuck(three, 3, Duration.ofSeconds(20))).containsExactly("w");
-    assertThat(three.describe(3, "w").activities().getFirst().error())
+    assertThat(cluster.engine(2).status().asleepRuns()).isEqualTo(1);
+    assertThat(stuckWorkflowIds(cluster, 3, Duration.ofSeconds(20))).containsExactly("w");
+    assertThat(cluster.describe(3, "w").activities().getFirst().error())
         .contains("the bank is closed");
   }
 
   @Test
   void openRunsAreListedWhetherTheySleepOrNotAndPageByPage() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) -> input.equals("in") ? context.receive("go", String.class) : input);
     for (int i = 0; i < 20; i++) {
-      three.submit("w", "asleep-" + i, "\"in\"");
-      three.submit("w", "over-" + i, "\"out\"");
+      cluster.submit("w", "asleep-" + i, "\"in\"");
+      cluster.submit("w", "over-" + i, "\"out\"");
     }
-    three.advance(1_000);
-    assertThat(three.engine(2).status().asleepRuns()).isEqualTo(21);
+    cluster.advance(1_000);
+    assertThat(cluster.engine(2).status().asleepRuns()).isEqualTo(21);
     for (int i = 0; i < 20; i++) {
-      three.submit("w", "awake-" + i, "\"in\"");
+      cluster.submit("w", "awake-" + i, "\"in\"");
     }
-    three.settle();
+    cluster.settle();
 
-    List<RunSummary> expected = new ArrayList<>(three.engine(2).views().list(RunFilter.ALL).runs());
+    List<RunSummary> expected =
+        new ArrayList<>(cluster.engine(2).views().list(RunFilter.ALL).runs());
     expected.removeIf(run -> run.status() != RunStatus.RUNNING);
     List<RunSummary> open = new ArrayList<>();
     RunFilter filter = new RunFilter(null, RunStatus.RUNNING, 7, "");
     RunPage page;
     do {
-      page = three.engine(2).views().list(filter);
+      page = cluster.engine(2).views().list(filter);
       open.addAll(page.runs());
       filter = filter.after(page);
     } while (!page.nextPageToken().isEmpty());
@@ -309,21 +319,21 @@ class ActivityTest {
 
   @Test
   void anUnconsumedSignalIsVisible() {
-    TestCluster three = started((context, input) -> context.receive("go", String.class));
-    three.settle();
+    TestCluster cluster = started((context, input) -> context.receive("go", String.class));
+    cluster.settle();
     for (String name : List.of("goo", "og")) {
       var _ =
-          three
+          cluster
               .engine(1)
               .requests()
               .execute(
                   new Request.Signal(
                       "w", name, name, "\"\"".getBytes(StandardCharsets.UTF_8), false));
     }
-    three.settle();
+    cluster.settle();
 
-    assertThat(three.describe(2, "w").signals()).containsExactly("goo", "og");
-    assertThat(three.describe(2, "w").activities().getFirst().name()).isEqualTo("go");
+    assertThat(cluster.describe(2, "w").signals()).containsExactly("goo", "og");
+    assertThat(cluster.describe(2, "w").activities().getFirst().name()).isEqualTo("go");
   }
 
   @Test
@@ -335,18 +345,18 @@ class ActivityTest {
             String.class,
             String.class,
             (context, input) -> context.receive("go", String.class));
-    TestCluster three = TestCluster.unopened(3, config -> config, type);
-    three.node(3).registered = List.of();
-    three.open();
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
+    TestCluster cluster = TestCluster.unopened(3, config -> config, type);
+    cluster.node(3).registered = List.of();
+    cluster.open();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.settle();
 
-    assertThat(three.describe(1, "w").activities())
+    assertThat(cluster.describe(1, "w").activities())
         .extracting(RunActivity::kind)
         .containsExactly("signal");
-    RunActivity blocked = three.describe(3, "w").activities().getFirst();
+    RunActivity blocked = cluster.describe(3, "w").activities().getFirst();
     assertThat(blocked.kind()).isEqualTo("blocked");
     assertThat(blocked.node()).isEqualTo("n3");
     assertThat(blocked.text()).contains("w version 1 is not registered on node n3");

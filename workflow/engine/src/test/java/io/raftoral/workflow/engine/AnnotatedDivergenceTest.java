@@ -88,15 +88,15 @@ class AnnotatedDivergenceTest {
         "helper"
       })
   void namesTheLineOfTheWorkflow(String how) {
-    TestCluster three = TestCluster.of(3, Registration.of(Careless.class, true, LintPolicy.NONE));
-    three.elect(1);
-    three.settle();
-    three.submit("Careless", "w", '"' + how + '"');
-    three.settle();
+    TestCluster cluster = TestCluster.of(3, Registration.of(Careless.class, true, LintPolicy.NONE));
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("Careless", "w", '"' + how + '"');
+    cluster.settle();
 
     List<RunProblem> problems =
         List.of(2, 3).stream()
-            .map(node -> three.engine(node).views().replica("w").problem())
+            .map(node -> cluster.engine(node).views().replica("w").problem())
             .filter(Objects::nonNull)
             .toList();
     assertThat(problems)

@@ -28,13 +28,13 @@ import org.junit.jupiter.api.Test;
 
 /** Timeouts, verifiers and limits configured through {@code @SideEffect}. */
 class AnnotatedEffectsTest {
-  private static final List<String> SEEN = new ArrayList<>();
+  private static final List<String> EVENTS = new ArrayList<>();
 
   private static TestCluster cluster = TestCluster.of(1);
 
   @BeforeEach
   void clear() {
-    SEEN.clear();
+    EVENTS.clear();
   }
 
   private static void run(Class<?> type) {
@@ -49,7 +49,7 @@ class AnnotatedEffectsTest {
     return String.valueOf(cluster.describe(cluster.leader(), "w").result());
   }
 
-  private static void waitForEver() {
+  private static void waitForever() {
     try {
       cluster.runtime.block();
     } catch (InterruptedException interrupted) {
@@ -67,13 +67,13 @@ class AnnotatedEffectsTest {
 
     @SideEffect(delivery = Delivery.AT_MOST_ONCE, verify = "findPayment")
     private int pay(int cents) {
-      SEEN.add("pay " + Workflow.idempotencyKey());
-      waitForEver();
+      EVENTS.add("pay " + Workflow.idempotencyKey());
+      waitForever();
       return cents;
     }
 
     public Verified<Integer> findPayment(int cents) {
-      SEEN.add("find " + cents + " in " + till + " by " + Workflow.idempotencyKey());
+      EVENTS.add("find " + cents + " in " + till + " by " + Workflow.idempotencyKey());
       return Verified.happened(cents + 1);
     }
 
@@ -90,13 +90,13 @@ class AnnotatedEffectsTest {
   @Test
   void theVerifyMethodRecoversAnOutcomeLostInALeaderCrash() {
     run(Pays.class);
-    String key = SEEN.getFirst().substring("pay ".length());
+    String key = EVENTS.getFirst().substring("pay ".length());
     cluster.crash(1);
     cluster.elect(2);
     cluster.settle();
 
     assertThat(result()).isEqualTo("\"8, closed\"");
-    assertThat(SEEN).containsExactly("pay " + key, "find 7 in till 1 by " + key);
+    assertThat(EVENTS).containsExactly("pay " + key, "find 7 in till 1 by " + key);
   }
 
   @DistributedWorkflow
@@ -111,12 +111,12 @@ class AnnotatedEffectsTest {
 
     @SideEffect(delivery = Delivery.AT_MOST_ONCE, verify = "isClosed")
     private static String close() {
-      waitForEver();
+      waitForever();
       return "closed";
     }
 
     static Verified<String> isClosed() {
-      SEEN.add("asked");
+      EVENTS.add("asked");
       return Verified.unknown();
     }
   }
@@ -129,7 +129,7 @@ class AnnotatedEffectsTest {
     cluster.settle();
 
     assertThat(result()).isEqualTo("\"unknown\"");
-    assertThat(SEEN).containsExactly("asked");
+    assertThat(EVENTS).containsExactly("asked");
   }
 
   @DistributedWorkflow
@@ -146,7 +146,7 @@ class AnnotatedEffectsTest {
         totalTimeout = "1m",
         retry = @Retry(attempts = 1000, backoff = "10s", maxBackoff = "10s"))
     private int pay() {
-      SEEN.add("pay");
+      EVENTS.add("pay");
       throw new IllegalStateException("closed");
     }
   }
@@ -156,7 +156,7 @@ class AnnotatedEffectsTest {
     run(Fails.class);
     cluster.advance(120_000);
     assertThat(result()).isEqualTo("\"closed\"");
-    assertThat(SEEN).hasSizeBetween(3, 7);
+    assertThat(EVENTS).hasSizeBetween(3, 7);
   }
 
   @DistributedWorkflow
@@ -172,7 +172,7 @@ class AnnotatedEffectsTest {
     @SideEffect(heartbeatTimeout = "30s")
     private int copy() throws TimeoutException {
       Workflow.progress().report(1);
-      waitForEver();
+      waitForever();
       return 1;
     }
   }
@@ -266,7 +266,7 @@ class AnnotatedEffectsTest {
     }
   }
 
-  private static void ask(Request.Command request) {
+  private static void execute(Request.Command request) {
     var _ = cluster.engine(cluster.leader()).requests().execute(request);
     cluster.settle();
   }
@@ -275,8 +275,8 @@ class AnnotatedEffectsTest {
   void anEffectIsQueuedWithItsComputedKeyAndPriority() {
     run(Transfers.class);
     cluster.announceAll();
-    ask(new Request.PutQueue("bank", QueueLimits.atMost(1), false, "put"));
-    ask(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.PAUSE, "pause"));
+    execute(new Request.PutQueue("bank", QueueLimits.atMost(1), false, "put"));
+    execute(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.PAUSE, "pause"));
     cluster.advance(5_000);
     Answer.Queues queues =
         (Answer.Queues) cluster.engine(1).views().answer(new Request.AskQueues("bank"));
@@ -288,7 +288,7 @@ class AnnotatedEffectsTest {
             tuple("refund", "bob", 5),
             tuple("close", "", 9));
 
-    ask(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.RESUME, "resume"));
+    execute(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.RESUME, "resume"));
     cluster.advance(5_000);
     assertThat(result()).isEqualTo("[\"sent\",\"audited\",\"refunded\",\"closed\"]");
   }
@@ -300,7 +300,7 @@ class AnnotatedEffectsTest {
         try {
           pay(length);
         } catch (ConfigurationException | IllegalArgumentException refused) {
-          SEEN.add(String.valueOf(refused.getMessage()));
+          EVENTS.add(String.valueOf(refused.getMessage()));
         }
       }
       return pay(0);
@@ -322,14 +322,14 @@ class AnnotatedEffectsTest {
   @Test
   void anInvalidKeyThrowsInTheWorkflowOnEveryReplica() {
     run(HasBadKeys.class);
-    String isNull =
+    String nullKeyMessage =
         "@SideEffect HasBadKeys.pay did not run: its limitKey is null; return \"\" for a call that is nobody's";
-    String isLong =
+    String longKeyMessage =
         "@SideEffect HasBadKeys.pay did not run: a key is text of at most 256 bytes of UTF-8, but this one has 257; let its limitKey"
             + " return an id or a hash";
-    assertThat(SEEN).containsOnly("no account", isNull, isLong).hasSize(9);
+    assertThat(EVENTS).containsOnly("no account", nullKeyMessage, longKeyMessage).hasSize(9);
     for (int node = 1; node <= 3; node++) {
-      assertThat(cluster.describe(node, "w").failureMessage()).isEqualTo(isNull);
+      assertThat(cluster.describe(node, "w").failureMessage()).isEqualTo(nullKeyMessage);
     }
   }
 
@@ -341,7 +341,7 @@ class AnnotatedEffectsTest {
 
     @SideEffect(delivery = Delivery.AT_MOST_ONCE, verify = "find", noOp = "note")
     String pay(int cents) {
-      waitForEver();
+      waitForever();
       return "paid";
     }
 
@@ -350,7 +350,7 @@ class AnnotatedEffectsTest {
     }
 
     static void note(String outcome) {
-      SEEN.add(outcome);
+      EVENTS.add(outcome);
     }
   }
 
@@ -362,19 +362,19 @@ class AnnotatedEffectsTest {
     cluster.settle();
 
     assertThat(result()).isEqualTo("\"found 7\"");
-    assertThat(SEEN).contains("found 7");
+    assertThat(EVENTS).contains("found 7");
   }
 
   /** Runs the supplier on a new thread, and returns its result or error message. */
-  private static String elsewhere(Supplier<String> what) {
-    String[] came = {""};
+  private static String callOnNewThread(Supplier<String> supplier) {
+    String[] result = {""};
     Thread thread =
         new Thread(
             () -> {
               try {
-                came[0] = what.get();
+                result[0] = supplier.get();
               } catch (IllegalStateException refused) {
-                came[0] = "" + refused.getMessage();
+                result[0] = "" + refused.getMessage();
               }
             },
             "own");
@@ -384,18 +384,18 @@ class AnnotatedEffectsTest {
     } catch (InterruptedException interrupted) {
       throw new IllegalStateException(interrupted);
     }
-    return came[0];
+    return result[0];
   }
 
   @DistributedWorkflow
   static class Strays {
     public String run(int cents) {
-      return elsewhere(() -> pay(cents));
+      return callOnNewThread(() -> pay(cents));
     }
 
     @SideEffect
     private String pay(int cents) {
-      SEEN.add("pay");
+      EVENTS.add("pay");
       return "paid " + cents;
     }
   }
@@ -405,7 +405,7 @@ class AnnotatedEffectsTest {
     run(Strays.class);
     assertThat(result())
         .contains("@SideEffect Strays.pay was called on", "would run on every node");
-    assertThat(SEEN).isEmpty();
+    assertThat(EVENTS).isEmpty();
   }
 
   @DistributedWorkflow
@@ -416,12 +416,12 @@ class AnnotatedEffectsTest {
 
     @SideEffect
     private String payInParts(int cents) {
-      return elsewhere(() -> pay(cents - 1)) + " and " + pay(1);
+      return callOnNewThread(() -> pay(cents - 1)) + " and " + pay(1);
     }
 
     @SideEffect
     private String pay(int cents) {
-      SEEN.add("pay");
+      EVENTS.add("pay");
       return "paid " + cents;
     }
   }
@@ -430,6 +430,6 @@ class AnnotatedEffectsTest {
   void anEffectBodyMayCallOtherEffectsFromItsOwnThreads() {
     run(Shares.class);
     assertThat(result()).isEqualTo("\"paid 6 and paid 1\"");
-    assertThat(SEEN).hasSize(2);
+    assertThat(EVENTS).hasSize(2);
   }
 }

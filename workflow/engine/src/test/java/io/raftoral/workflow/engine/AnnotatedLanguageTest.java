@@ -24,7 +24,10 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Java language constructs in annotated workflows still work after weaving. */
+/**
+ * Java language constructs in annotated workflows still work after weaving, the bytecode rewriting
+ * that implements the annotations.
+ */
 @SuppressWarnings({
   "NullAway",
   "UnnecessaryLambda",
@@ -60,10 +63,12 @@ class AnnotatedLanguageTest {
   }
 
   private static List<String> journal(TestCluster cluster) {
-    return cluster.describe(2, "w").journal().stream().map(AnnotatedLanguageTest::shown).toList();
+    return cluster.describe(2, "w").journal().stream()
+        .map(AnnotatedLanguageTest::describe)
+        .toList();
   }
 
-  private static String shown(Checkpoint checkpoint) {
+  private static String describe(Checkpoint checkpoint) {
     return checkpoint.name() + (checkpoint.value().isEmpty() ? "" : " " + checkpoint.value());
   }
 

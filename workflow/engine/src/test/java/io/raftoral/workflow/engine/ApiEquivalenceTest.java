@@ -136,7 +136,7 @@ class ApiEquivalenceTest {
         + context.now().toEpochMilli() / 1_000_000_000_000_000L;
   }
 
-  /** A workflow in one of the styles, with the types of its children. */
+  /** An annotated or plain workflow type, followed by the types of its children. */
   record Program(WorkflowType<?, ?>... types) {
     static Program of(Class<?>... classes) {
       return new Program(
@@ -147,7 +147,7 @@ class ApiEquivalenceTest {
   }
 
   /** A signal or update that a client sends at the given minute. */
-  record Sent(int minute, String name, String json, boolean update) {}
+  record Message(int minute, String name, String json, boolean update) {}
 
   static Stream<Arguments> programs() {
     return Stream.of(
@@ -161,15 +161,15 @@ class ApiEquivalenceTest {
             "approval",
             "100",
             List.of(
-                new Sent(1, "raise", "50", true),
-                new Sent(5, "raise", "150", true),
-                new Sent(9, "decide", "{\"by\":\"Ann\",\"approved\":true}", false)),
+                new Message(1, "raise", "50", true),
+                new Message(5, "raise", "150", true),
+                new Message(9, "decide", "{\"by\":\"Ann\",\"approved\":true}", false)),
             Program.of(Approval.class),
             new Program(StyledPrograms.APPROVAL)),
         Arguments.of(
             "approval that is late",
             "100",
-            List.of(new Sent(130, "decide", "{\"by\":\"Ann\",\"approved\":false}", false)),
+            List.of(new Message(130, "decide", "{\"by\":\"Ann\",\"approved\":false}", false)),
             Program.of(Approval.class),
             new Program(StyledPrograms.APPROVAL)),
         Arguments.of(
@@ -199,45 +199,47 @@ class ApiEquivalenceTest {
   @ParameterizedTest(name = "{0}")
   @MethodSource("programs")
   void theJournalIsTheSame(
-      String name, String input, List<Sent> sent, Program annotated, Program plain) {
-    assertThat(undisturbed(annotated, input, sent))
-        .isEqualTo(undisturbed(plain, input, sent))
+      String name, String input, List<Message> messages, Program annotated, Program plain) {
+    assertThat(journalWithoutFaults(annotated, input, messages))
+        .isEqualTo(journalWithoutFaults(plain, input, messages))
         .hasSizeGreaterThan(3);
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("programs")
   void theJournalIsTheSameAfterEveryNodeHasDied(
-      String name, String input, List<Sent> sent, Program annotated, Program plain) {
-    assertThat(disturbed(annotated, input, sent))
-        .isEqualTo(disturbed(plain, input, sent))
+      String name, String input, List<Message> messages, Program annotated, Program plain) {
+    assertThat(journalAfterCrashes(annotated, input, messages))
+        .isEqualTo(journalAfterCrashes(plain, input, messages))
         .hasSizeGreaterThan(3);
   }
 
-  private static List<String> undisturbed(Program program, String input, List<Sent> sent) {
+  private static List<String> journalWithoutFaults(
+      Program program, String input, List<Message> messages) {
     TestCluster cluster = started(program, input);
-    advance(cluster, 0, 240, sent);
+    advance(cluster, 0, 240, messages);
     return journals(cluster, 3);
   }
 
-  private static List<String> disturbed(Program program, String input, List<Sent> sent) {
+  private static List<String> journalAfterCrashes(
+      Program program, String input, List<Message> messages) {
     TestCluster cluster = started(program, input);
     cluster.crash(1);
     cluster.elect(2);
-    advance(cluster, 0, 7, sent);
+    advance(cluster, 0, 7, messages);
     cluster.crash(2);
     cluster.crash(3);
     cluster.restart(3);
     cluster.restart(1);
     cluster.restart(2);
     cluster.elect(3);
-    advance(cluster, 7, 240, sent);
+    advance(cluster, 7, 240, messages);
     return journals(cluster, 3);
   }
 
-  private static void advance(TestCluster cluster, int from, int to, List<Sent> sent) {
+  private static void advance(TestCluster cluster, int from, int to, List<Message> messages) {
     int minute = from;
-    for (Sent each : sent) {
+    for (Message each : messages) {
       if (each.minute() >= from && each.minute() < to) {
         cluster.advance((each.minute() - minute) * 60_000L);
         minute = each.minute();

@@ -108,21 +108,21 @@ class ArgumentsTest {
     }
   }
 
-  private static TestCluster run(TestCluster three, String how) {
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(3_000);
-    Holder owner = three.engine(1).ownership().owners().owner(KeyLayout.slot("w"));
+  private static TestCluster run(TestCluster cluster, String how) {
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(3_000);
+    Holder owner = cluster.engine(1).ownership().owners().owner(KeyLayout.slot("w"));
     byte[] input = ('"' + how + '"').getBytes(StandardCharsets.UTF_8);
     var _ =
-        three
+        cluster
             .engine(owner == null ? 1 : (int) owner.node())
             .requests()
             .execute(new Request.Start("Shop", 0, "w", input));
-    three.advance(1_000);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    return three;
+    cluster.advance(1_000);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    return cluster;
   }
 
   private static TestCluster cluster() {
@@ -133,8 +133,8 @@ class ArgumentsTest {
   @ParameterizedTest
   @ValueSource(strings = {"number", "record", "list", "map", "array", "loop"})
   void anArgumentMismatchIsReportedImmediatelyAndTheRunContinues(String how) {
-    TestCluster three = run(cluster().open(), how);
-    List<RunDivergence> divergences = three.describe(1, "w").divergences();
+    TestCluster cluster = run(cluster().open(), how);
+    List<RunDivergence> divergences = cluster.describe(1, "w").divergences();
     assertThat(divergences).extracting(RunDivergence::node).containsExactlyInAnyOrder("n2", "n3");
     assertThat(divergences)
         .allSatisfy(
@@ -144,8 +144,8 @@ class ArgumentsTest {
               assertThat(each.problem().line())
                   .contains("ArgumentsTest$Shop.run(ArgumentsTest.java:");
             });
-    assertThat(three.engine(2).status().blockedRuns()).isZero();
-    assertThat(three.engine(2).status().divergences()).isEqualTo(1);
+    assertThat(cluster.engine(2).status().blockedRuns()).isZero();
+    assertThat(cluster.engine(2).status().divergences()).isEqualTo(1);
   }
 
   @ParameterizedTest
@@ -161,38 +161,38 @@ class ArgumentsTest {
         "mutated"
       })
   void equalOrNonSerializableArgumentsAreNotAMismatch(String how) {
-    TestCluster three = run(cluster().share().open(), how);
-    assertThat(three.describe(1, "w").divergences()).isEmpty();
-    assertThat(three.node(1).blocked).isEmpty();
-    assertThat(three.node(2).blocked).isEmpty();
-    assertThat(three.node(3).blocked).isEmpty();
+    TestCluster cluster = run(cluster().share().open(), how);
+    assertThat(cluster.describe(1, "w").divergences()).isEmpty();
+    assertThat(cluster.node(1).blocked).isEmpty();
+    assertThat(cluster.node(2).blocked).isEmpty();
+    assertThat(cluster.node(3).blocked).isEmpty();
   }
 
   @Test
-  void withOwnersADifferenceIsReportedAndNoReplicaBlocks() {
-    TestCluster three = run(cluster().share().open(), "number");
-    assertThat(three.describe(1, "w").divergences()).hasSize(2);
+  void whenEveryNodeOwnsRunsAMismatchIsReportedAndNoReplicaBlocks() {
+    TestCluster cluster = run(cluster().share().open(), "number");
+    assertThat(cluster.describe(1, "w").divergences()).hasSize(2);
     assertThat(
-            three.node(1).blocked.size()
-                + three.node(2).blocked.size()
-                + three.node(3).blocked.size())
+            cluster.node(1).blocked.size()
+                + cluster.node(2).blocked.size()
+                + cluster.node(3).blocked.size())
         .isZero();
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void argumentsAreNotComparedAcrossReleases(boolean shared) {
-    TestCluster three = cluster();
-    three.node(2).registered = List.of(Registration.of(LaterShop.class, true, LintPolicy.NONE));
-    run((shared ? three.share() : three).open(), "same");
-    assertThat(three.describe(1, "w").divergences()).isEmpty();
+  void argumentsAreNotComparedAcrossReleases(boolean everyNodeOwns) {
+    TestCluster cluster = cluster();
+    cluster.node(2).registered = List.of(Registration.of(LaterShop.class, true, LintPolicy.NONE));
+    run((everyNodeOwns ? cluster.share() : cluster).open(), "same");
+    assertThat(cluster.describe(1, "w").divergences()).isEmpty();
   }
 
   @Test
-  void nothingIsRecordedWhileAMemberHasAnOlderFormat() {
-    TestCluster three = cluster();
-    three.node(3).format = Format.SECOND;
-    run(three.open(), "number");
-    assertThat(three.describe(1, "w").divergences()).isEmpty();
+  void argumentsAreNotComparedWhileAMemberHasAnOlderFormat() {
+    TestCluster cluster = cluster();
+    cluster.node(3).format = Format.SECOND;
+    run(cluster.open(), "number");
+    assertThat(cluster.describe(1, "w").divergences()).isEmpty();
   }
 }

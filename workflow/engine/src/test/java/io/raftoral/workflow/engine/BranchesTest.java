@@ -14,7 +14,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Parallel branches under node failures. */
+/**
+ * Parallel branches under node failures.
+ *
+ * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
+ */
 class BranchesTest extends SchedulerScenarios {
   @Test
   void allJoinsItsBranchesInTheirOrderWhicheverEndsFirst() {
@@ -54,7 +58,7 @@ class BranchesTest extends SchedulerScenarios {
         },
         "a1[undone]z",
         signal("a", "r1", "1"),
-        three -> three.advance(2_000),
+        testCluster -> testCluster.advance(2_000),
         signal("z", "r2", "z"));
   }
 
@@ -97,7 +101,7 @@ class BranchesTest extends SchedulerScenarios {
 
   @Test
   void effectsOfBranchesRunConcurrentlyWithDistinctKeys() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               List<Callable<String>> tasks = new ArrayList<>();
@@ -116,64 +120,65 @@ class BranchesTest extends SchedulerScenarios {
               }
               return String.join(" ", context.all(tasks));
             });
-    long run = three.describe(1, "w").summary().run();
+    long run = testCluster.describe(1, "w").summary().run();
     String prefix = (cooperative ? "test-\\w+/w/" : "test/w/") + run + "/";
     String keys = cooperative ? "1.0.2 1.1.2 1.2.2" : "1.0.1 1.1.1 1.2.1";
-    assertThat(three.describe(3, "w").result())
+    assertThat(testCluster.describe(3, "w").result())
         .matches("\"" + prefix + keys.replace(" ", " " + prefix) + "\"");
   }
 
   @Test
   void onlyCooperativeBranchesCanAssignAVariableOfAnotherBranch() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
-              ReplicatedVar<String> mine = context.replicated("mine", String.class, "m");
+              ReplicatedVar<String> mainVariable = context.replicated("mine", String.class, "m");
               return String.join(
                   "",
                   context.<String>all(
                       List.of(
-                          mine::get,
+                          mainVariable::get,
                           () -> {
-                            mine.set("x");
+                            mainVariable.set("x");
                             return "assigned";
                           })));
             });
     if (cooperative) {
-      assertThat(three.describe(2, "w").variables()).containsEntry("mine", "\"x\"");
+      assertThat(testCluster.describe(2, "w").variables()).containsEntry("mine", "\"x\"");
     } else {
-      assertThat(three.describe(2, "w").failureMessage()).contains("belongs to another branch");
+      assertThat(testCluster.describe(2, "w").failureMessage())
+          .contains("belongs to another branch");
     }
   }
 
   @Test
   void aBranchIsWokenByTheChildThatItWaitsForAndNoOther() {
-    int many = 200;
-    TestCluster three =
+    int childCount = 200;
+    TestCluster testCluster =
         started(
             (context, input) ->
                 context
                     .<Integer, String>all(
-                        IntStream.range(0, many).boxed().toList(),
+                        IntStream.range(0, childCount).boxed().toList(),
                         i -> context.startChild(CHILD, "w-" + i, "wait").result())
                     .toString());
-    long before = three.runtime.turns();
-    var gone =
-        three
+    long before = testCluster.runtime.turns();
+    var signalResponse =
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.Signal("w-7", "r", "go", json("\"!\""), false));
-    three.settle();
-    assertThat(gone).isCompleted();
-    assertThat(three.describe(2, "w-7").result()).isEqualTo("\"wait!\"");
-    assertThat(three.runtime.turns() - before).isLessThan(many / 4);
+    testCluster.settle();
+    assertThat(signalResponse).isCompleted();
+    assertThat(testCluster.describe(2, "w-7").result()).isEqualTo("\"wait!\"");
+    assertThat(testCluster.runtime.turns() - before).isLessThan(childCount / 4);
   }
 
   @Test
   void theBranchConcurrencyLimitHoldsOnAnyNode() {
     everywhere(
         (context, input) -> {
-          Instant began = context.now();
+          Instant startTime = context.now();
           List<Integer> slept =
               context.all(
                   List.of(1, 2, 3, 4, 5),
@@ -183,20 +188,22 @@ class BranchesTest extends SchedulerScenarios {
                     return i;
                   });
           return slept
-              + (context.now().isBefore(began.plusSeconds(30)) ? " too soon" : " in their turns");
+              + (context.now().isBefore(startTime.plusSeconds(30))
+                  ? " too soon"
+                  : " in their turns");
         },
         "[1, 2, 3, 4, 5] in their turns",
-        three -> three.advance(5_000),
-        three -> three.advance(10_000));
+        testCluster -> testCluster.advance(5_000),
+        testCluster -> testCluster.advance(10_000));
   }
 
   @Test
   void pendingBranchesKeepWaitingWhileTheRunIsSuspendedForDays() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three =
+      TestCluster testCluster =
           started(
               (context, input) -> {
-                Instant began = context.now();
+                Instant startTime = context.now();
                 context.<Integer, Integer>all(
                     List.of(1, 2, 3, 4, 5),
                     2,
@@ -204,21 +211,21 @@ class BranchesTest extends SchedulerScenarios {
                       context.sleep(Duration.ofDays(i));
                       return i;
                     });
-                return String.valueOf(Duration.between(began, context.now()).toDays());
+                return String.valueOf(Duration.between(startTime, context.now()).toDays());
               });
-      three.advance(Duration.ofDays(2).toMillis());
-      make(trouble, three);
-      three.advance(Duration.ofDays(8).toMillis());
-      // One slot sleeps for 1 + 3 + 5 days, and the other for 2 + 4.
-      assertThat(three.describe(2, "w").result()).as("%s", trouble).isEqualTo("\"9\"");
-      assertThat(three.digests()).containsOnly(three.digests().getFirst());
+      testCluster.advance(Duration.ofDays(2).toMillis());
+      make(trouble, testCluster);
+      testCluster.advance(Duration.ofDays(8).toMillis());
+      // Two branches run at once: those of 1, 3 and 5 days in sequence, alongside those of 2 and 4.
+      assertThat(testCluster.describe(2, "w").result()).as("%s", trouble).isEqualTo("\"9\"");
+      assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
     }
   }
 
   @Test
   void theBranchConcurrencyLimitHoldsAfterAFailover() {
-    AtomicInteger begun = new AtomicInteger();
-    TestCluster three =
+    AtomicInteger startedEffects = new AtomicInteger();
+    TestCluster testCluster =
         started(
             (context, input) ->
                 context
@@ -229,25 +236,28 @@ class BranchesTest extends SchedulerScenarios {
                           context.sleep(Duration.ofSeconds(1));
                           int one =
                               context
-                                  .sideEffect("e", Integer.class, effect -> begun.incrementAndGet())
+                                  .sideEffect(
+                                      "e",
+                                      Integer.class,
+                                      effect -> startedEffects.incrementAndGet())
                                   .call();
                           context.sleep(Duration.ofSeconds(1));
                           return one;
                         })
                     .toString());
-    assertThat(begun).hasValue(0);
-    three.advance(1_500);
-    assertThat(begun).hasValue(3);
-    make(Trouble.LEADER_CRASHES, three);
-    assertThat(begun).hasValue(3);
-    three.advance(2_000);
-    assertThat(begun).hasValue(6);
+    assertThat(startedEffects).hasValue(0);
+    testCluster.advance(1_500);
+    assertThat(startedEffects).hasValue(3);
+    make(Trouble.LEADER_CRASHES, testCluster);
+    assertThat(startedEffects).hasValue(3);
+    testCluster.advance(2_000);
+    assertThat(startedEffects).hasValue(6);
   }
 
   @Test
   void aFailureAlsoEndsPendingBranches() {
     List<String> effects = new ArrayList<>();
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) ->
                 context
@@ -267,7 +277,7 @@ class BranchesTest extends SchedulerScenarios {
                           throw new IllegalStateException("part " + i);
                         })
                     .toString());
-    assertThat(three.describe(2, "w").failureMessage()).contains("part 0");
+    assertThat(testCluster.describe(2, "w").failureMessage()).contains("part 0");
     assertThat(effects).containsExactly("e0");
   }
 
@@ -279,8 +289,9 @@ class BranchesTest extends SchedulerScenarios {
                 + ""
                 + context.all(List.of(), 1),
         "[a, b][]");
-    TestCluster three = started((context, input) -> context.all(List.of(() -> "a"), 0).toString());
-    assertThat(three.describe(2, "w").failureMessage())
+    TestCluster testCluster =
+        started((context, input) -> context.all(List.of(() -> "a"), 0).toString());
+    assertThat(testCluster.describe(2, "w").failureMessage())
         .contains("at least 1 branch has to run at once, not 0");
   }
 }

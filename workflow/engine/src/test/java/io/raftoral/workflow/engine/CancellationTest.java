@@ -21,26 +21,26 @@ class CancellationTest {
   private static final WorkflowType<String, String> CHILD =
       WorkflowType.of("child", 1, String.class, String.class, (context, input) -> input);
 
-  private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
+  private final AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
 
   private TestCluster started(WorkflowCode<String, String> code) {
-    TestCluster three =
+    TestCluster cluster =
         TestCluster.of(3, WorkflowType.of("w", 1, String.class, String.class, code), CHILD);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    return three;
+    currentCluster.set(cluster);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.settle();
+    return cluster;
   }
 
-  private Effect<String> blocking(WorkflowContext context) {
+  private Effect<String> blockingEffect(WorkflowContext context) {
     return context.sideEffect(
         "e",
         String.class,
         effect -> {
-          cluster.get().world.block();
-          cluster.get().world.call(effect);
+          currentCluster.get().world.block();
+          currentCluster.get().world.call(effect);
           return "done";
         });
   }
@@ -49,62 +49,62 @@ class CancellationTest {
    * Cancels the run during an at-most-once effect. Its outcome becomes unknown, and {@code next}
    * receives the cancellation.
    */
-  private void cancelledBefore(WorkflowCode<String, String> next) {
-    TestCluster three =
+  private void assertCancelledBefore(WorkflowCode<String, String> next) {
+    TestCluster cluster =
         started(
             (context, input) -> {
               try {
-                return blocking(context).withDelivery(Delivery.AT_MOST_ONCE).call();
+                return blockingEffect(context).withDelivery(Delivery.AT_MOST_ONCE).call();
               } catch (OutcomeUnknownException interrupted) {
                 return next.run(context, input);
               }
             });
-    CompletableFuture<?> asked =
-        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
-    three.settle();
-    assertThat(asked).isCompleted();
+    CompletableFuture<?> cancellation =
+        cluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    cluster.settle();
+    assertThat(cancellation).isCompleted();
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.node(node).blocked).isEmpty();
-      assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
+      assertThat(cluster.node(node).blocked).isEmpty();
+      assertThat(cluster.describe(node, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
     }
   }
 
   @Test
   void everyReplicaAgreesThatARunWasCancelledWhereItWouldStartAChild() {
-    cancelledBefore((context, input) -> context.startChild(CHILD, "c", input).result());
+    assertCancelledBefore((context, input) -> context.startChild(CHILD, "c", input).result());
   }
 
   @Test
   void everyReplicaAgreesThatARunWasCancelledWhereItWouldFork() {
-    cancelledBefore((context, input) -> context.race(List.of(() -> "a", () -> "b")));
+    assertCancelledBefore((context, input) -> context.race(List.of(() -> "a", () -> "b")));
   }
 
   @Test
   void aRunIsCancelledWhenAllBranchesOfAnyAreCancelled() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) ->
                 context.any(
                     List.of(
                         () -> context.receive("a", String.class),
                         () -> context.receive("b", String.class))));
-    CompletableFuture<?> asked =
-        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
-    three.settle();
-    assertThat(asked).isCompleted();
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    CompletableFuture<?> cancellation =
+        cluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    cluster.settle();
+    assertThat(cancellation).isCompleted();
+    assertThat(cluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
   }
 
   @Test
   void aBranchThatHasLostARaceIsTheOnlyOneWhoseEffectIsInterrupted() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) ->
                 String.join(
                     " ",
                     context.<String>all(
                         List.of(
-                            () -> blocking(context).call(),
+                            () -> blockingEffect(context).call(),
                             () ->
                                 context.race(
                                     List.of(
@@ -113,22 +113,22 @@ class CancellationTest {
                                           return "first";
                                         },
                                         () -> context.receive("never", String.class)))))));
-    three.advance(2_000);
-    assertThat(three.world.interruptions()).isZero();
-    three.world.unblock();
-    three.settle();
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"done first\"");
+    cluster.advance(2_000);
+    assertThat(cluster.world.interruptions()).isZero();
+    cluster.world.unblock();
+    cluster.settle();
+    assertThat(cluster.describe(2, "w").result()).isEqualTo("\"done first\"");
   }
 
   @Test
   void cancellationDoesNotInterruptACompensatingSaga() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) -> {
               try {
                 context.saga(
                     saga -> {
-                      saga.compensateWith(() -> blocking(context).call());
+                      saga.compensateWith(() -> blockingEffect(context).call());
                       throw new IllegalStateException("the third step fails");
                     });
               } catch (IllegalStateException failed) {
@@ -136,31 +136,31 @@ class CancellationTest {
               }
               return "no";
             });
-    CompletableFuture<?> asked =
-        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
-    three.settle();
-    assertThat(asked).isCompleted();
-    assertThat(three.world.interruptions()).isZero();
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    three.world.unblock();
-    three.settle();
-    assertThat(three.describe(2, "w").journal())
+    CompletableFuture<?> cancellation =
+        cluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    cluster.settle();
+    assertThat(cancellation).isCompleted();
+    assertThat(cluster.world.interruptions()).isZero();
+    assertThat(cluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    cluster.world.unblock();
+    cluster.settle();
+    assertThat(cluster.describe(2, "w").journal())
         .extracting(checkpoint -> checkpoint.kind() + " " + checkpoint.value())
         .startsWith("effect \"done\"", "cancel not wanted");
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(cluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
   }
 
   @Test
   void aReplicaLearnsOfACancellationFromASnapshot() {
-    TestCluster three = started((context, input) -> context.receive("never", String.class));
-    var _ = three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
-    three.commit();
-    three.deliver(1);
+    TestCluster cluster = started((context, input) -> context.receive("never", String.class));
+    var _ = cluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    cluster.commit();
+    cluster.deliver(1);
     // The cancellation is not in the journal yet, so node 3 must learn of it from the snapshot.
-    three.sendSnapshot(1, 3);
-    three.crash(1);
-    three.elect(3);
-    three.settle();
-    assertThat(three.describe(3, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    cluster.sendSnapshot(1, 3);
+    cluster.crash(1);
+    cluster.elect(3);
+    cluster.settle();
+    assertThat(cluster.describe(3, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
   }
 }

@@ -178,22 +178,22 @@ class CaughtExceptionsTest {
     }
   }
 
-  private static TestCluster ran(String how) {
-    TestCluster three =
+  private static TestCluster runShop(String how) {
+    TestCluster cluster =
         TestCluster.of(3, Registration.of(Shop.class, true, LintPolicy.parse("warning")));
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.submit("Shop", "w", "\"" + how + "\"");
-    three.settle();
-    return three;
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.submit("Shop", "w", "\"" + how + "\"");
+    cluster.settle();
+    return cluster;
   }
 
   private static String result(String how) {
-    TestCluster three = ran(how);
-    String result = String.valueOf(three.describe(3, "w").result());
-    assertThat(three.describe(1, "w").result()).isEqualTo(result);
-    assertThat(three.node(2).blocked).isEmpty();
+    TestCluster cluster = runShop(how);
+    String result = String.valueOf(cluster.describe(3, "w").result());
+    assertThat(cluster.describe(1, "w").result()).isEqualTo(result);
+    assertThat(cluster.node(2).blocked).isEmpty();
     return result;
   }
 
@@ -216,12 +216,12 @@ class CaughtExceptionsTest {
 
   @Test
   void olderFormatsStoreAllFieldsOfAnExceptionOrNone() {
-    Result.Origin kept =
+    Result.Origin storedFailure =
         Result.Failure.of(new Rejected(1, 1).initCause(new Disconnected(503)))
             .keptIn(Format.FOURTH)
             .origin();
-    assertThat(kept.fields()).containsOnlyKeys("status", "body");
-    assertThat(Objects.requireNonNull(kept.cause()).origin().fields()).isEmpty();
+    assertThat(storedFailure.fields()).containsOnlyKeys("status", "body");
+    assertThat(Objects.requireNonNull(storedFailure.cause()).origin().fields()).isEmpty();
   }
 
   @Test
@@ -232,7 +232,7 @@ class CaughtExceptionsTest {
 
   @Test
   void anUncaughtExceptionReportsEffectAndWorkflowStackFrames() {
-    String trace = String.valueOf(ran("lost").describe(2, "w").failureTrace());
+    String trace = String.valueOf(runShop("lost").describe(2, "w").failureTrace());
     assertThat(trace)
         .startsWith("java.util.NoSuchElementException: lost")
         .containsSubsequence(

@@ -50,12 +50,12 @@ class ChangedCodeTest {
         });
   }
 
-  private static String waits(WorkflowContext context, int seconds) {
+  private static String sleep(WorkflowContext context, int seconds) {
     context.sleep(Duration.ofSeconds(seconds));
     return seconds + "s ";
   }
 
-  private static String assigns(WorkflowContext context, String value) {
+  private static String assignStatus(WorkflowContext context, String value) {
     context.replicated("status", String.class, "").set(value);
     return value + " ";
   }
@@ -79,13 +79,13 @@ class ChangedCodeTest {
             "sms"),
         change(
             "another value",
-            (context, input) -> assigns(context, "new"),
-            (context, input) -> assigns(context, "open"),
+            (context, input) -> assignStatus(context, "new"),
+            (context, input) -> assignStatus(context, "open"),
             "status"),
         change(
             "a sleep for a clock read",
             (context, input) -> context.now() + " ",
-            (context, input) -> waits(context, 2),
+            (context, input) -> sleep(context, 2),
             "change-2"),
         change(
             "a place that has changed before",
@@ -102,19 +102,19 @@ class ChangedCodeTest {
     return Arguments.of(name, before, after, id);
   }
 
-  private static void release(TestCluster three, WorkflowType<String, String> code) {
+  private static void deploy(TestCluster cluster, WorkflowType<String, String> code) {
     for (int node = 1; node <= 3; node++) {
-      three.crash(node);
-      three.node(node).registered = List.of(code);
-      three.restart(node);
+      cluster.crash(node);
+      cluster.node(node).registered = List.of(code);
+      cluster.restart(node);
     }
-    three.elect(2);
-    three.advance(5_000);
+    cluster.elect(2);
+    cluster.advance(5_000);
   }
 
-  private static void pay(TestCluster three, String id) {
+  private static void pay(TestCluster cluster, String id) {
     var _ =
-        three
+        cluster
             .engine(2)
             .requests()
             .execute(
@@ -124,7 +124,7 @@ class ChangedCodeTest {
                     "pay",
                     "\"\"".getBytes(java.nio.charset.StandardCharsets.UTF_8),
                     false));
-    three.advance(5_000);
+    cluster.advance(5_000);
   }
 
   @ParameterizedTest(name = "{0}")
@@ -134,92 +134,93 @@ class ChangedCodeTest {
       BiFunction<WorkflowContext, String, String> before,
       BiFunction<WorkflowContext, String, String> after,
       String expectedId) {
-    TestCluster three = TestCluster.of(3, order(before));
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.submit("order", "open", "\"\"");
-    three.submit("order", "reference", "\"\"");
-    three.advance(5_000);
+    TestCluster cluster = TestCluster.of(3, order(before));
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.submit("order", "open", "\"\"");
+    cluster.submit("order", "reference", "\"\"");
+    cluster.advance(5_000);
     for (int node = 1; node <= 3; node++) {
-      three.engine(node).makeDurable();
+      cluster.engine(node).makeDurable();
     }
 
-    release(three, order(after));
-    String problem = Objects.requireNonNull(three.describe(2, "open").problem());
+    deploy(cluster, order(after));
+    String problem = Objects.requireNonNull(cluster.describe(2, "open").problem());
     Matcher advice = ADVICE.matcher(problem);
     assertThat(advice.find()).as(problem).isTrue();
     String id = advice.group(1);
     assertThat(id).isEqualTo(expectedId);
 
-    release(
-        three,
+    deploy(
+        cluster,
         order(
             (context, input) ->
                 context.changed(id) ? after.apply(context, input) : before.apply(context, input)));
-    assertThat(three.describe(2, "open").problem()).isNull();
-    three.submit("order", "fresh", "\"\"");
-    three.advance(5_000);
-    pay(three, "open");
-    pay(three, "fresh");
+    assertThat(cluster.describe(2, "open").problem()).isNull();
+    cluster.submit("order", "fresh", "\"\"");
+    cluster.advance(5_000);
+    pay(cluster, "open");
+    pay(cluster, "fresh");
     for (int node = 1; node <= 3; node++) {
-      RunDescription open = three.describe(node, "open");
+      RunDescription open = cluster.describe(node, "open");
       assertThat(open.summary().status()).isEqualTo(RunStatus.COMPLETED);
-      assertThat(three.describe(node, "fresh").result()).isNotEqualTo(open.result());
-      assertThat(three.node(node).engine().status().blockedRuns()).isZero();
+      assertThat(cluster.describe(node, "fresh").result()).isNotEqualTo(open.result());
+      assertThat(cluster.node(node).engine().status().blockedRuns()).isZero();
     }
   }
 
   @Test
   void aDivergenceStaysWithTheRunAfterItsEndAndIsCounted() {
-    WorkflowType<String, String> right = order((context, input) -> assigns(context, "new"));
-    TestCluster three = TestCluster.unopened(3, config -> config, right);
-    three.node(3).registered =
+    WorkflowType<String, String> deterministicType =
+        order((context, input) -> assignStatus(context, "new"));
+    TestCluster cluster = TestCluster.unopened(3, config -> config, deterministicType);
+    cluster.node(3).registered =
         List.of(
             order(
                 (context, input) ->
-                    assigns(context, String.valueOf(System.identityHashCode(context)))));
-    three.open();
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.submit("order", "odd", "\"\"");
-    three.settle();
-    three.elect(2);
-    three.settle();
-    pay(three, "odd");
+                    assignStatus(context, String.valueOf(System.identityHashCode(context)))));
+    cluster.open();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.submit("order", "odd", "\"\"");
+    cluster.settle();
+    cluster.elect(2);
+    cluster.settle();
+    pay(cluster, "odd");
 
     for (int node = 1; node <= 3; node++) {
-      RunDescription run = three.describe(node, "odd");
+      RunDescription run = cluster.describe(node, "odd");
       assertThat(run.summary().status()).isEqualTo(RunStatus.COMPLETED);
       assertThat(run.divergences()).extracting(RunDivergence::node).containsExactly("n3");
       RunProblem problem = run.divergences().getFirst().problem();
       assertThat(problem.position()).isEqualTo(2);
       assertThat(problem.expected()).isEqualTo("assign status = \"new\"");
       assertThat(problem.line()).contains("ChangedCodeTest.java:");
-      assertThat(three.engine(node).views().list(RunFilter.ALL.withDiverged()).runs())
+      assertThat(cluster.engine(node).views().list(RunFilter.ALL.withDiverged()).runs())
           .extracting(RunSummary::workflowId)
           .containsExactly("odd");
-      assertThat(three.engine(node).status().divergences()).isEqualTo(node == 3 ? 1 : 0);
+      assertThat(cluster.engine(node).status().divergences()).isEqualTo(node == 3 ? 1 : 0);
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void theErrorForARemovedMarkerSuggestsRestoringIt() {
-    TestCluster three =
+    TestCluster cluster =
         TestCluster.of(
             3, order((context, input) -> context.changed("sms") ? effect(context, "sms") : ""));
-    three.elect(1);
-    three.settle();
-    three.submit("order", "open", "\"\"");
-    three.settle();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("order", "open", "\"\"");
+    cluster.settle();
     for (int node = 1; node <= 3; node++) {
-      three.engine(node).makeDurable();
+      cluster.engine(node).makeDurable();
     }
-    release(three, order((context, input) -> effect(context, "sms")));
+    deploy(cluster, order((context, input) -> effect(context, "sms")));
 
-    assertThat(three.describe(2, "open").problem())
+    assertThat(cluster.describe(2, "open").problem())
         .contains("the code no longer calls changed(\"sms\")", "Restore the call");
   }
 }

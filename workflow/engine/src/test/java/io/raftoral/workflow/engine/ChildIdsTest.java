@@ -16,7 +16,7 @@ class ChildIdsTest extends Scenarios {
     return context.startChild(CHILD, "c", input, ParentClosePolicy.TERMINATE);
   }
 
-  private static String second(WorkflowContext context, String input) {
+  private static String childResultOrErrorCode(WorkflowContext context, String input) {
     try {
       return child(context, input).result();
     } catch (RefusedException refused) {
@@ -24,32 +24,32 @@ class ChildIdsTest extends Scenarios {
     }
   }
 
-  private String result(WorkflowCode<String, String> code) {
-    TestCluster three = three(type(code), CHILD);
-    three.announceAll();
-    three.submit("w", "w", "\"in\"");
-    three.advance(1_500);
-    three.crash(1);
-    three.elect(2);
-    three.advance(10_000);
-    String result = three.describe(2, "w").result();
-    assertThat(three.describe(3, "w").result()).isEqualTo(result);
-    assertThat(three.node(2).blocked).isEmpty();
-    assertThat(three.node(3).blocked).isEmpty();
+  private String resultAfterFailover(WorkflowCode<String, String> code) {
+    TestCluster testCluster = three(type(code), CHILD);
+    testCluster.announceAll();
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.advance(1_500);
+    testCluster.crash(1);
+    testCluster.elect(2);
+    testCluster.advance(10_000);
+    String result = testCluster.describe(2, "w").result();
+    assertThat(testCluster.describe(3, "w").result()).isEqualTo(result);
+    assertThat(testCluster.node(2).blocked).isEmpty();
+    assertThat(testCluster.node(3).blocked).isEmpty();
     return String.valueOf(result);
   }
 
   @Test
   void aSecondChildOfTheSameIdWithAnotherInputIsRefused() {
     assertThat(
-            result(
+            resultAfterFailover(
                 (context, input) -> {
                   ChildWorkflow<String> first = child(context, "one");
-                  return second(context, "two")
+                  return childResultOrErrorCode(context, "two")
                       + " "
                       + first.result()
                       + " "
-                      + second(context, "three");
+                      + childResultOrErrorCode(context, "three");
                 }))
         .isEqualTo("\"ID_IN_USE one ID_IN_USE\"");
   }
@@ -57,18 +57,21 @@ class ChildIdsTest extends Scenarios {
   @Test
   void aNewLeaderAlsoRejectsAConflictingChildId() {
     assertThat(
-            result(
+            resultAfterFailover(
                 (context, input) -> {
                   ChildWorkflow<String> first = child(context, "one");
                   context.sleep(Duration.ofSeconds(5));
-                  return second(context, "two") + " " + first.result();
+                  return childResultOrErrorCode(context, "two") + " " + first.result();
                 }))
         .isEqualTo("\"ID_IN_USE one\"");
   }
 
   @Test
   void anIdenticalStartReturnsTheSameChild() {
-    assertThat(result((context, input) -> child(context, "one").result() + second(context, "one")))
+    assertThat(
+            resultAfterFailover(
+                (context, input) ->
+                    child(context, "one").result() + childResultOrErrorCode(context, "one")))
         .isEqualTo("\"oneone\"");
   }
 }

@@ -17,12 +17,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A parent sees how its child ended, on every replica and on every replay. */
+/**
+ * A parent sees how its child ended, on every replica and on every replay.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
+ */
 class ChildStatusTest extends QueueScenarios {
   private TestCluster open(int format) {
-    TestCluster three = open(format, type(ChildStatusTest::parent), CHILD);
-    putQueue(three, "q", QueueLimits.NONE);
-    return three;
+    TestCluster testCluster = open(format, type(ChildStatusTest::parent), CHILD);
+    putQueue(testCluster, "q", QueueLimits.NONE);
+    return testCluster;
   }
 
   /**
@@ -39,23 +43,24 @@ class ChildStatusTest extends QueueScenarios {
                     ParentClosePolicy.TERMINATE,
                     QueueEntry.in("q"))
                 .result();
-    String seen;
+    String childStatus;
     try {
-      seen = input.equals("branch") ? context.all(List.of(child)).getFirst() : child.call();
+      childStatus = input.equals("branch") ? context.all(List.of(child)).getFirst() : child.call();
     } catch (WorkflowFailedException ended) {
-      seen = ended.status().name();
+      childStatus = ended.status().name();
     } catch (Exception unexpected) {
       throw new IllegalStateException(unexpected);
     }
-    context.sideEffect(seen, Boolean.class, effect -> true).call();
+    context.sideEffect(childStatus, Boolean.class, effect -> true).call();
     context.receive("go", String.class);
-    return seen;
+    return childStatus;
   }
 
-  private void assertParentSaw(TestCluster three, String status) {
-    accepted(three, new Request.Signal("w", requestId(), "go", json("\"\""), false));
-    assertThat(three.describe(three.leader(), "w").result()).isEqualTo("\"" + status + "\"");
-    assertReplicasAgree(three);
+  private void assertParentSaw(TestCluster testCluster, String status) {
+    accepted(testCluster, new Request.Signal("w", requestId(), "go", json("\"\""), false));
+    assertThat(testCluster.describe(testCluster.leader(), "w").result())
+        .isEqualTo("\"" + status + "\"");
+    assertReplicasAgree(testCluster);
   }
 
   @ParameterizedTest
@@ -68,54 +73,54 @@ class ChildStatusTest extends QueueScenarios {
   void aParentSeesTheStatusOfAnExternallyEndedChild(
       String input, boolean terminate, String status) {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three = open(Format.NEWEST);
-      accepted(three, start("w", input, null));
-      end(three, "c", terminate);
-      make(trouble, three);
-      assertParentSaw(three, status);
+      TestCluster testCluster = open(Format.NEWEST);
+      accepted(testCluster, start("w", input, null));
+      end(testCluster, "c", terminate);
+      make(trouble, testCluster);
+      assertParentSaw(testCluster, status);
     }
   }
 
   @ParameterizedTest
   @EnumSource(names = {"NONE", "ALL_RESTART"})
   void aChildThatThrowsHasFailed(Trouble trouble) {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "fail", null));
-    make(trouble, three);
-    assertParentSaw(three, "FAILED");
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "fail", null));
+    make(trouble, testCluster);
+    assertParentSaw(testCluster, "FAILED");
   }
 
   @ParameterizedTest
   @CsvSource({"true, TERMINATED", "false, CANCELLED"})
   void aParentSeesTheStatusOfAChildThatEndsWhileQueued(boolean purge, String status) {
-    TestCluster three = open(Format.NEWEST);
-    changeQueue(three, "q", Kind.PAUSE);
-    accepted(three, start("w", "main", null));
+    TestCluster testCluster = open(Format.NEWEST);
+    changeQueue(testCluster, "q", Kind.PAUSE);
+    accepted(testCluster, start("w", "main", null));
     if (purge) {
-      changeQueue(three, "q", Kind.PURGE);
+      changeQueue(testCluster, "q", Kind.PURGE);
     } else {
-      end(three, "c", false);
+      end(testCluster, "c", false);
     }
-    assertParentSaw(three, status);
+    assertParentSaw(testCluster, status);
   }
 
   @Test
   void anEndThatWasRecordedInAMixedClusterReplaysAsFailed() {
-    TestCluster three = open(Format.THIRD);
-    accepted(three, start("w", "main", null));
-    end(three, "c", true);
-    upgrade(three);
-    make(Trouble.ALL_RESTART, three);
-    assertParentSaw(three, "FAILED");
+    TestCluster testCluster = open(Format.THIRD);
+    accepted(testCluster, start("w", "main", null));
+    end(testCluster, "c", true);
+    upgrade(testCluster);
+    make(Trouble.ALL_RESTART, testCluster);
+    assertParentSaw(testCluster, "FAILED");
   }
 
   @Test
   void aParentFromBeforeTheUpgradeSeesTheStatusOfAChildThatEndsAfterIt() {
-    TestCluster three = open(Format.THIRD);
-    accepted(three, start("w", "main", null));
-    upgrade(three);
-    end(three, "c", true);
-    make(Trouble.ALL_RESTART, three);
-    assertParentSaw(three, "TERMINATED");
+    TestCluster testCluster = open(Format.THIRD);
+    accepted(testCluster, start("w", "main", null));
+    upgrade(testCluster);
+    end(testCluster, "c", true);
+    make(Trouble.ALL_RESTART, testCluster);
+    assertParentSaw(testCluster, "TERMINATED");
   }
 }

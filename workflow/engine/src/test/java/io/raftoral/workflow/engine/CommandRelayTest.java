@@ -17,7 +17,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Commands that owners relay to an unresponsive leader. */
+/**
+ * Tests {@link CommandRelay}, through which a follower that owns workflows proposes commands, with
+ * an unresponsive leader. The relay abandons a late command and sends a placeholder instead.
+ */
 class CommandRelayTest {
   private final SteppedRuntime runtime = new SteppedRuntime();
 
@@ -59,49 +62,49 @@ class CommandRelayTest {
           });
     }
 
-    void applied(long index, byte[] command) {
+    void apply(long index, byte[] command) {
       relay.onApplied(List.of(new Committed.Commands(index, 1, List.of(command))));
       runtime.runUntilIdle();
     }
   }
 
-  private void pass(long ms) {
-    for (long left = ms; left > 0; left--) {
+  private void advance(long ms) {
+    for (long remainingMs = ms; remainingMs > 0; remainingMs--) {
       runtime.pass(1);
       runtime.runUntilIdle();
     }
   }
 
   @Test
-  void anotherOwnersAbandonedCommandDoesNotRejectThisOwners() {
-    Owner second = new Owner(2);
-    Owner third = new Owner(3);
+  void aCommandIsNotRejectedWhenAnotherOwnerAbandonsItsCommand() {
+    Owner node2 = new Owner(2);
+    Owner node3 = new Owner(3);
     byte[] command = {1, 2, 3};
-    second.propose(command);
-    third.propose(new byte[] {4});
-    pass(1_000);
-    assertThat(second.relayed.getFirst()).isEqualTo(command);
-    assertThat(second.relayed.getLast()).isNotEqualTo(command);
+    node2.propose(command);
+    node3.propose(new byte[] {4});
+    advance(1_000);
+    assertThat(node2.relayed.getFirst()).isEqualTo(command);
+    assertThat(node2.relayed.getLast()).isNotEqualTo(command);
 
     // The leader received node 2's command promptly, and node 3's bundle late.
-    second.applied(1, third.relayed.getLast());
-    assertThat(second.refusals).isEmpty();
-    second.applied(2, command);
-    second.applied(3, second.relayed.getLast());
-    assertThat(second.refusals).isEmpty();
-    third.applied(1, third.relayed.getLast());
-    assertThat(third.refusals).containsExactly(Reason.NOT_LEADER);
+    node2.apply(1, node3.relayed.getLast());
+    assertThat(node2.refusals).isEmpty();
+    node2.apply(2, command);
+    node2.apply(3, node2.relayed.getLast());
+    assertThat(node2.refusals).isEmpty();
+    node3.apply(1, node3.relayed.getLast());
+    assertThat(node3.refusals).containsExactly(Reason.NOT_LEADER);
   }
 
   @Test
   void thePlaceholderForALateCommandIsReadableByTheFirstRelease()
       throws InvalidProtocolBufferException {
-    Owner second = new Owner(2);
+    Owner node2 = new Owner(2);
     byte[] command = {1, 2, 3};
-    second.propose(command);
-    pass(1_000);
-    assertThat(second.relayed.getLast()).isNotEqualTo(command);
-    // Members of older releases apply it too, and stop on an unknown command version.
-    assertThat(WorkflowProto.Command.parseFrom(second.relayed.getLast()).getVersion()).isEqualTo(1);
+    node2.propose(command);
+    advance(1_000);
+    assertThat(node2.relayed.getLast()).isNotEqualTo(command);
+    // Members of older releases apply the placeholder too, and stop on an unknown command version.
+    assertThat(WorkflowProto.Command.parseFrom(node2.relayed.getLast()).getVersion()).isEqualTo(1);
   }
 }

@@ -13,14 +13,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Runs with a start delay. */
+/**
+ * Runs with a start delay.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
+ */
 class DelayedStartTest extends Scenarios {
   private static final long WEEK_MS = Duration.ofDays(7).toMillis();
 
   private final AtomicInteger reminders = new AtomicInteger();
 
-  private TestCluster reminding() {
-    TestCluster three =
+  private TestCluster reminderCluster() {
+    TestCluster testCluster =
         three(
             type(
                 (context, input) -> {
@@ -31,114 +35,120 @@ class DelayedStartTest extends Scenarios {
                   String more = context.poll("more", String.class).orElse("");
                   return input.equals("again") ? context.continueAsNew("in") : began + more;
                 }));
-    three.announceAll();
-    return three;
+    testCluster.announceAll();
+    return testCluster;
   }
 
   private static CompletableFuture<Answer> start(
-      TestCluster three, long delayMs, long timeoutMs, String input) {
+      TestCluster testCluster, long delayMs, long timeoutMs, String input) {
     Request.Start start =
         new Request.Start("w", 0, "w", json("\"" + input + "\""), timeoutMs, Map.of(), delayMs);
     CompletableFuture<Answer> started =
-        three
-            .engine(three.leader())
+        testCluster
+            .engine(testCluster.leader())
             .requests()
             .execute(new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0]));
-    three.settle();
+    testCluster.settle();
     return started;
   }
 
-  private static RunStatus status(TestCluster three) {
-    return three.describe(three.leader(), "w").summary().status();
+  private static RunStatus status(TestCluster testCluster) {
+    return testCluster.describe(testCluster.leader(), "w").summary().status();
   }
 
   @Test
   void theCodeStartsAfterTheDelayDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
       reminders.set(0);
-      TestCluster three = reminding();
-      Instant due = Instant.ofEpochMilli(three.runtime.nowMs() + WEEK_MS);
-      assertThat(start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "in")).isCompleted();
-      three.advance(WEEK_MS / 2);
-      make(trouble, three);
-      assertThat(start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "in"))
-          .as("once more")
+      TestCluster testCluster = reminderCluster();
+      Instant due = Instant.ofEpochMilli(testCluster.runtime.nowMs() + WEEK_MS);
+      assertThat(start(testCluster, WEEK_MS, Request.Start.NO_TIMEOUT, "in")).isCompleted();
+      testCluster.advance(WEEK_MS / 2);
+      make(trouble, testCluster);
+      assertThat(start(testCluster, WEEK_MS, Request.Start.NO_TIMEOUT, "in"))
+          .as("a repeated start")
           .isCompleted();
-      send(three, "more", "r1", "!", false);
-      three.advance(WEEK_MS / 2 - 1_000);
+      send(testCluster, "more", "r1", "!", false);
+      testCluster.advance(WEEK_MS / 2 - 1_000);
       assertThat(reminders).as("%s", trouble).hasValue(0);
-      assertThat(status(three)).isEqualTo(RunStatus.RUNNING);
+      assertThat(status(testCluster)).isEqualTo(RunStatus.RUNNING);
 
-      three.advance(2_000);
+      testCluster.advance(2_000);
       assertThat(reminders).as("%s", trouble).hasValue(1);
       String result =
-          String.valueOf(three.describe(three.leader(), "w").result()).replace("\"", "");
+          String.valueOf(testCluster.describe(testCluster.leader(), "w").result())
+              .replace("\"", "");
       assertThat(result).endsWith("!");
       assertThat(Instant.parse(result.replace("!", ""))).isBetween(due, due.plusSeconds(1));
-      assertThat(three.digests()).containsOnly(three.digests().getFirst());
+      assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
     }
   }
 
   @Test
   void aRunCancelledDuringItsDelayNeverStarts() {
-    TestCluster three = reminding();
-    var _ = start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "in");
+    TestCluster testCluster = reminderCluster();
+    var _ = start(testCluster, WEEK_MS, Request.Start.NO_TIMEOUT, "in");
     var cancelled =
-        three.engine(1).requests().execute(new Request.Cancel("w", "r1", "paid", false));
-    three.settle();
+        testCluster.engine(1).requests().execute(new Request.Cancel("w", "r1", "paid", false));
+    testCluster.settle();
     assertThat(cancelled).isCompleted();
-    assertThat(status(three)).isEqualTo(RunStatus.CANCELLED);
-    three.advance(2 * WEEK_MS);
+    assertThat(status(testCluster)).isEqualTo(RunStatus.CANCELLED);
+    testCluster.advance(2 * WEEK_MS);
     assertThat(reminders).hasValue(0);
   }
 
   @Test
   void theTimeoutCountsFromTheEndOfTheDelay() {
-    TestCluster three = reminding();
-    var _ = start(three, WEEK_MS, 60_000, "in");
-    three.advance(WEEK_MS + 10_000);
-    assertThat(status(three)).isEqualTo(RunStatus.COMPLETED);
+    TestCluster testCluster = reminderCluster();
+    var _ = start(testCluster, WEEK_MS, 60_000, "in");
+    testCluster.advance(WEEK_MS + 10_000);
+    assertThat(status(testCluster)).isEqualTo(RunStatus.COMPLETED);
   }
 
   @Test
   void aSuccessorRunIsNotDelayed() {
-    TestCluster three = reminding();
-    var _ = start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "again");
-    three.advance(WEEK_MS + 1_000);
-    assertThat(reminders).as("with the run that it continues as").hasValue(2);
-    assertThat(status(three)).isEqualTo(RunStatus.COMPLETED);
+    TestCluster testCluster = reminderCluster();
+    var _ = start(testCluster, WEEK_MS, Request.Start.NO_TIMEOUT, "again");
+    testCluster.advance(WEEK_MS + 1_000);
+    assertThat(reminders).as("reminders of the run and its successor").hasValue(2);
+    assertThat(status(testCluster)).isEqualTo(RunStatus.COMPLETED);
   }
 
   @Test
   void aRestartWaitsOnlyForWhatIsLeftOfTheDelay() {
     for (int position = 0; position <= 3; position++) {
       reminders.set(0);
-      TestCluster three = reminding();
-      var _ = start(three, WEEK_MS, Request.Start.NO_TIMEOUT, "in");
-      three.advance(WEEK_MS + 1_000);
+      TestCluster testCluster = reminderCluster();
+      var _ = start(testCluster, WEEK_MS, Request.Start.NO_TIMEOUT, "in");
+      testCluster.advance(WEEK_MS + 1_000);
       var restarted =
-          three.engine(1).requests().execute(new Request.Restart("w", position, 0, "r" + position));
-      three.settle();
+          testCluster
+              .engine(1)
+              .requests()
+              .execute(new Request.Restart("w", position, 0, "r" + position));
+      testCluster.settle();
       assertThat(restarted)
           .as("from position %s", position)
           .isCompletedWithValueMatching(any -> true);
-      three.advance(1_000);
-      assertThat(status(three)).as("from position %s", position).isEqualTo(RunStatus.COMPLETED);
-      assertThat(three.node(2).blocked).isEmpty();
+      testCluster.advance(1_000);
+      assertThat(status(testCluster))
+          .as("from position %s", position)
+          .isEqualTo(RunStatus.COMPLETED);
+      assertThat(testCluster.node(2).blocked).isEmpty();
       assertThat(reminders).hasValue(2);
     }
   }
 
   @Test
   void aDelayIsRejectedWhileAMemberRunsAnOlderRelease() {
-    TestCluster three = three(type((context, input) -> input));
-    CompletableFuture<Answer> refused = start(three, 1, Request.Start.NO_TIMEOUT, "in");
+    TestCluster testCluster = three(type((context, input) -> input));
+    CompletableFuture<Answer> refused = start(testCluster, 1, Request.Start.NO_TIMEOUT, "in");
     assertThat(refused).isCompletedExceptionally();
     assertThat(refused.exceptionNow())
         .hasMessageContaining("needs every member of the cluster to run a newer release");
-    three.announceAll();
-    assertThat(start(three, 1, Request.Start.NO_TIMEOUT, "in")).isCompleted();
-    assertThat(start(three, -1, Request.Start.NO_TIMEOUT, "in").exceptionNow())
+    testCluster.announceAll();
+    assertThat(start(testCluster, 1, Request.Start.NO_TIMEOUT, "in")).isCompleted();
+    assertThat(start(testCluster, -1, Request.Start.NO_TIMEOUT, "in").exceptionNow())
         .hasMessageContaining("the delay of a run must be 0 to");
   }
 }

@@ -24,7 +24,9 @@ final class DeployedCluster {
   /** Enough runs that every node owns some. */
   static final List<String> IDS = List.of("a", "b", "c", "d", "e", "f");
 
+  /** The underlying three-node cluster. */
   final TestCluster three;
+
   private final String typeName;
   private int requests;
 
@@ -49,10 +51,12 @@ final class DeployedCluster {
     three.advance(3_000);
   }
 
+  /** Returns the workflow type of an annotated class, without lint checks. */
   static WorkflowType<?, ?> build(Class<?> workflow, Object... dependencies) {
     return Registration.of(workflow, true, LintPolicy.NONE, dependencies);
   }
 
+  /** Encodes JSON that is written with single quotes instead of double quotes. */
   static byte[] json(String text) {
     return text.replace('\'', '"').getBytes(StandardCharsets.UTF_8);
   }

@@ -26,14 +26,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A divergence is detected on the node where it occurs and affects nothing else. */
+/**
+ * A divergence, which is a mismatch between the workflow code and the journal, is detected on the
+ * node where it occurs and affects nothing else.
+ */
 class DivergenceTest {
 
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
     return WorkflowType.of("w", 1, String.class, String.class, code);
   }
 
-  private static String recorded(io.raftoral.workflow.WorkflowContext context, String input) {
+  private static String originalCode(io.raftoral.workflow.WorkflowContext context, String input) {
     ReplicatedVar<String> step = context.replicated("step", String.class, "");
     step.set("one");
     step.set("two");
@@ -88,7 +91,7 @@ class DivergenceTest {
             "a late end",
             type(
                 (context, input) -> {
-                  recorded(context, input);
+                  originalCode(context, input);
                   context.replicated("step", String.class, "").set("three");
                   return input;
                 }),
@@ -99,7 +102,7 @@ class DivergenceTest {
             "another result",
             type(
                 (context, input) -> {
-                  recorded(context, input);
+                  originalCode(context, input);
                   return "other";
                 }),
             3,
@@ -109,7 +112,7 @@ class DivergenceTest {
             "an exception",
             type(
                 (context, input) -> {
-                  recorded(context, input);
+                  originalCode(context, input);
                   throw new IllegalStateException("only here");
                 }),
             3,
@@ -121,87 +124,87 @@ class DivergenceTest {
   @MethodSource("wrongWays")
   void aDivergingReplicaIsBlockedAndReportsWhere(
       String name,
-      WorkflowType<String, String> wrong,
+      WorkflowType<String, String> diverging,
       int position,
       String expected,
       String actual) {
-    TestCluster three =
-        TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::recorded));
-    three.node(2).registered = List.of(wrong);
-    three.open();
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
+    TestCluster cluster =
+        TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::originalCode));
+    cluster.node(2).registered = List.of(diverging);
+    cluster.open();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.settle();
 
-    assertThat(three.node(2).blocked).as(name).hasSize(1);
-    assertThat(three.node(2).blocked.getFirst())
+    assertThat(cluster.node(2).blocked).as(name).hasSize(1);
+    assertThat(cluster.node(2).blocked.getFirst())
         .contains("position " + position + ":", expected, actual)
         .containsPattern("DivergenceTest\\.java:\\d+|its end");
-    assertThat(three.node(1).blocked).isEmpty();
-    assertThat(three.node(3).blocked).isEmpty();
+    assertThat(cluster.node(1).blocked).isEmpty();
+    assertThat(cluster.node(3).blocked).isEmpty();
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+      assertThat(cluster.describe(node, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void aBlockedReplicaStaysBlockedWithoutAffectingOtherReplicasOrRuns() {
-    WorkflowCode<String, String> right =
+    WorkflowCode<String, String> original =
         (context, input) -> {
           context.replicated("a", String.class, "").set(input);
           context.sleep(java.time.Duration.ofSeconds(1));
           return input;
         };
-    WorkflowCode<String, String> wrong =
+    WorkflowCode<String, String> diverging =
         (context, input) -> {
           context.replicated("a", String.class, "").set(input.equals("bad") ? "else" : input);
           context.sleep(java.time.Duration.ofSeconds(1));
           return input;
         };
-    TestCluster three = TestCluster.unopened(3, UnaryOperator.identity(), type(right));
-    three.node(2).registered = List.of(type(wrong));
-    three.open();
-    three.elect(1);
-    three.settle();
-    three.submit("w", "good", "\"good\"");
-    three.submit("w", "bad", "\"bad\"");
-    three.settle();
+    TestCluster cluster = TestCluster.unopened(3, UnaryOperator.identity(), type(original));
+    cluster.node(2).registered = List.of(type(diverging));
+    cluster.open();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "good", "\"good\"");
+    cluster.submit("w", "bad", "\"bad\"");
+    cluster.settle();
 
-    assertThat(three.engine(2).status().blockedRuns()).isEqualTo(1);
-    assertThat(three.describe(2, "bad").problem()).contains("diverged at journal position 1");
-    assertThat(three.describe(2, "good").problem()).isNull();
-    assertThat(three.describe(1, "bad").problem()).isNull();
+    assertThat(cluster.engine(2).status().blockedRuns()).isEqualTo(1);
+    assertThat(cluster.describe(2, "bad").problem()).contains("diverged at journal position 1");
+    assertThat(cluster.describe(2, "good").problem()).isNull();
+    assertThat(cluster.describe(1, "bad").problem()).isNull();
 
     // The run waits while the node on which it is blocked leads. Other runs continue.
-    three.elect(2);
-    three.advance(2_000);
-    assertThat(three.describe(2, "good").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.describe(2, "bad").summary().status()).isEqualTo(RunStatus.RUNNING);
+    cluster.elect(2);
+    cluster.advance(2_000);
+    assertThat(cluster.describe(2, "good").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.describe(2, "bad").summary().status()).isEqualTo(RunStatus.RUNNING);
 
-    three.elect(3);
-    three.advance(2_000);
-    assertThat(three.describe(2, "bad").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.engine(2).status().blockedRuns()).isZero();
+    cluster.elect(3);
+    cluster.advance(2_000);
+    assertThat(cluster.describe(2, "bad").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.engine(2).status().blockedRuns()).isZero();
   }
 
-  private static TestCluster quarantined(AtomicBoolean wrong) {
+  private static TestCluster clusterWithDivergingNode(AtomicBoolean diverging) {
     WorkflowCode<String, String> code =
         (context, input) -> {
-          context.replicated("a", String.class, "").set(wrong.get() ? "else" : input);
+          context.replicated("a", String.class, "").set(diverging.get() ? "else" : input);
           context.sleep(Duration.ofSeconds(1));
           return input;
         };
-    TestCluster three =
+    TestCluster cluster =
         TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::sleeper));
-    three.node(2).registered = List.of(type(code));
-    three.open();
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    return three;
+    cluster.node(2).registered = List.of(type(code));
+    cluster.open();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.settle();
+    return cluster;
   }
 
   private static String sleeper(WorkflowContext context, String input) {
@@ -211,10 +214,10 @@ class DivergenceTest {
   }
 
   @Test
-  void aQuarantinedReplicaIsReportedWithPositionOperationsAndLine() {
-    TestCluster three = quarantined(new AtomicBoolean(true));
+  void aBlockedReplicaIsReportedWithPositionOperationsAndLine() {
+    TestCluster cluster = clusterWithDivergingNode(new AtomicBoolean(true));
 
-    RunReplica replica = three.engine(2).views().replica("w");
+    RunReplica replica = cluster.engine(2).views().replica("w");
     assertThat(replica.state()).isEqualTo(RunReplica.State.BLOCKED);
     RunProblem problem = Objects.requireNonNull(replica.problem());
     assertThat(problem.kind()).isEqualTo(RunProblem.Kind.DIVERGED);
@@ -222,22 +225,22 @@ class DivergenceTest {
     assertThat(problem.expected()).isEqualTo("assign a = \"in\"");
     assertThat(problem.actual()).isEqualTo("assign a = \"else\"");
     assertThat(problem.line()).contains("DivergenceTest.java:");
-    assertThat(three.engine(1).views().replica("w"))
+    assertThat(cluster.engine(1).views().replica("w"))
         .isEqualTo(new RunReplica("n1", RunReplica.State.ACTIVE, null, List.of(), 2));
-    assertThat(three.engine(3).views().replica("w"))
+    assertThat(cluster.engine(3).views().replica("w"))
         .isEqualTo(new RunReplica("n3", RunReplica.State.SHADOW, null, List.of(), 2));
-    assertThat(three.engine(3).views().replica("other").state())
+    assertThat(cluster.engine(3).views().replica("other").state())
         .isEqualTo(RunReplica.State.UNKNOWN);
   }
 
   @Test
   void aRunThatWaitsIsNotStuckBecauseOneReplicaIsBlocked() {
-    WorkflowCode<String, String> wrong =
+    WorkflowCode<String, String> diverging =
         (context, input) -> {
           context.replicated("a", String.class, "").set("else");
           return input;
         };
-    TestCluster three =
+    TestCluster cluster =
         TestCluster.unopened(
             3,
             UnaryOperator.identity(),
@@ -246,103 +249,104 @@ class DivergenceTest {
                   context.replicated("a", String.class, "").set(input);
                   return context.receive("go", String.class);
                 }));
-    three.node(2).registered = List.of(type(wrong));
-    three.open();
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    three.advance(120_000);
+    cluster.node(2).registered = List.of(type(diverging));
+    cluster.open();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.settle();
+    cluster.advance(120_000);
 
     RunSearch stuck = RunSearch.ALL.withFilter(RunFilter.ALL.withStuckFor(Duration.ofSeconds(30)));
-    assertThat(three.engine(2).status().blockedRuns()).isEqualTo(1);
-    assertThat(three.engine(2).views().answer(new Request.Search(stuck)))
+    assertThat(cluster.engine(2).status().blockedRuns()).isEqualTo(1);
+    assertThat(cluster.engine(2).views().answer(new Request.Search(stuck)))
         .isInstanceOfSatisfying(
             Answer.Matches.class, found -> assertThat(found.page().matches()).isEmpty());
   }
 
   @Test
-  void anOperatorCanRebuildAQuarantinedReplica() {
-    AtomicBoolean wrong = new AtomicBoolean(true);
-    TestCluster three = quarantined(wrong);
-    assertThat(three.engine(2).views().resolveBlocked("w", true).problem()).isNull();
-    three.settle();
+  void anOperatorCanRebuildABlockedReplica() {
+    AtomicBoolean diverging = new AtomicBoolean(true);
+    TestCluster cluster = clusterWithDivergingNode(diverging);
+    assertThat(cluster.engine(2).views().resolveBlocked("w", true).problem()).isNull();
+    cluster.settle();
     // Nothing has changed: it diverges again.
-    assertThat(three.engine(2).views().replica("w").state()).isEqualTo(RunReplica.State.BLOCKED);
+    assertThat(cluster.engine(2).views().replica("w").state()).isEqualTo(RunReplica.State.BLOCKED);
 
-    wrong.set(false);
-    three.engine(2).views().resolveBlocked("w", true);
-    three.settle();
-    assertThat(three.engine(2).views().replica("w").state()).isEqualTo(RunReplica.State.SHADOW);
-    assertThat(three.engine(2).status().blockedRuns()).isZero();
-    three.elect(2);
-    three.advance(2_000);
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    diverging.set(false);
+    cluster.engine(2).views().resolveBlocked("w", true);
+    cluster.settle();
+    assertThat(cluster.engine(2).views().replica("w").state()).isEqualTo(RunReplica.State.SHADOW);
+    assertThat(cluster.engine(2).status().blockedRuns()).isZero();
+    cluster.elect(2);
+    cluster.advance(2_000);
+    assertThat(cluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 
   @Test
-  void anOperatorSkipsAQuarantinedReplicaUntilItsNodeHasToRunIt() {
-    AtomicBoolean wrong = new AtomicBoolean(true);
-    TestCluster three = quarantined(wrong);
-    assertThat(three.engine(2).views().resolveBlocked("w", false).state())
+  void anOperatorSkipsABlockedReplicaUntilItsNodeHasToRunIt() {
+    AtomicBoolean diverging = new AtomicBoolean(true);
+    TestCluster cluster = clusterWithDivergingNode(diverging);
+    assertThat(cluster.engine(2).views().resolveBlocked("w", false).state())
         .isEqualTo(RunReplica.State.COLD);
-    assertThat(three.engine(2).status().blockedRuns()).isZero();
-    three.settle();
-    assertThat(three.node(2).blocked).hasSize(1);
+    assertThat(cluster.engine(2).status().blockedRuns()).isZero();
+    cluster.settle();
+    assertThat(cluster.node(2).blocked).hasSize(1);
 
-    wrong.set(false);
-    three.elect(2);
-    three.advance(2_000);
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    diverging.set(false);
+    cluster.elect(2);
+    cluster.advance(2_000);
+    assertThat(cluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 
   @Test
   void aColdStandbyTypeHasThreadsOnlyOnItsOwner() {
-    AtomicInteger begun = new AtomicInteger();
+    AtomicInteger executions = new AtomicInteger();
     WorkflowType<String, String> cold =
         type((context, input) -> {
-              begun.incrementAndGet();
+              executions.incrementAndGet();
               return sleeper(context, input);
             })
             .withStandby(Standby.COLD);
-    TestCluster three = TestCluster.of(3, cold);
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    assertThat(begun).hasValue(1);
-    assertThat(three.engine(3).views().replica("w").state()).isEqualTo(RunReplica.State.COLD);
+    TestCluster cluster = TestCluster.of(3, cold);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.settle();
+    assertThat(executions).hasValue(1);
+    assertThat(cluster.engine(3).views().replica("w").state()).isEqualTo(RunReplica.State.COLD);
 
-    three.elect(3);
-    three.settle();
-    assertThat(begun).hasValue(2);
-    assertThat(three.engine(1).views().replica("w").state()).isEqualTo(RunReplica.State.COLD);
-    assertThat(three.engine(3).views().replica("w").state()).isEqualTo(RunReplica.State.ACTIVE);
-    three.advance(2_000);
+    cluster.elect(3);
+    cluster.settle();
+    assertThat(executions).hasValue(2);
+    assertThat(cluster.engine(1).views().replica("w").state()).isEqualTo(RunReplica.State.COLD);
+    assertThat(cluster.engine(3).views().replica("w").state()).isEqualTo(RunReplica.State.ACTIVE);
+    cluster.advance(2_000);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.engine(node).views().replica("w").state()).isEqualTo(RunReplica.State.ENDED);
+      assertThat(cluster.engine(node).views().replica("w").state())
+          .isEqualTo(RunReplica.State.ENDED);
     }
-    assertThat(begun).hasValue(2);
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(executions).hasValue(2);
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void aRunWhoseTypeIsMissingOnANodeIsBlockedThereAndSaysSo() {
-    TestCluster three =
-        TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::recorded));
-    three.node(3).registered = List.of();
-    three.open();
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.runtime.runUntilIdle();
-    three.commit();
-    three.deliver(3);
+    TestCluster cluster =
+        TestCluster.unopened(3, UnaryOperator.identity(), type(DivergenceTest::originalCode));
+    cluster.node(3).registered = List.of();
+    cluster.open();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.runtime.runUntilIdle();
+    cluster.commit();
+    cluster.deliver(3);
 
-    assertThat(three.describe(3, "w").problem())
+    assertThat(cluster.describe(3, "w").problem())
         .contains("w version 1 is not registered on node n3");
-    three.settle();
-    assertThat(three.node(3).blocked).hasSize(1);
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    cluster.settle();
+    assertThat(cluster.node(3).blocked).hasSize(1);
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 }

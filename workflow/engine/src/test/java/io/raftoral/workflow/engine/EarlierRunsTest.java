@@ -34,33 +34,33 @@ class EarlierRunsTest {
           1,
           Integer.class,
           String.class,
-          (context, left) -> {
+          (context, remaining) -> {
             var step = context.replicated("left", Integer.class, -1);
-            for (int i = 0; i < 1_500 * left; i++) {
+            for (int i = 0; i < 1_500 * remaining; i++) {
               step.set(i);
             }
-            return left == 0
+            return remaining == 0
                 ? context.receive("go", String.class)
-                : context.continueAsNew(left - 1);
+                : context.continueAsNew(remaining - 1);
           });
 
-  private static TestCluster counted(int from) {
-    TestCluster three = TestCluster.of(3, COUNTDOWN);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.submit("countdown", "other", "0");
-    three.submit("countdown", "w", String.valueOf(from));
-    three.settle();
-    return three;
+  private static TestCluster runCountdown(int from) {
+    TestCluster cluster = TestCluster.of(3, COUNTDOWN);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.submit("countdown", "other", "0");
+    cluster.submit("countdown", "w", String.valueOf(from));
+    cluster.settle();
+    return cluster;
   }
 
-  private static List<RunSummary> runs(TestCluster three, int pageSize) {
+  private static List<RunSummary> runs(TestCluster cluster, int pageSize) {
     List<RunSummary> all = new ArrayList<>();
     RunFilter filter = RunFilter.ALL.withWorkflowId("w").withPageSize(pageSize);
     RunPage page;
     do {
-      page = three.engine(2).views().list(filter);
+      page = cluster.engine(2).views().list(filter);
       all.addAll(page.runs());
       filter = filter.after(page);
     } while (!page.nextPageToken().isEmpty());
@@ -69,9 +69,9 @@ class EarlierRunsTest {
 
   @Test
   void allRunsOfAnIdAreListedTheOldestFirstAndEachNamesItsSuccessor() {
-    TestCluster three = counted(2);
+    TestCluster cluster = runCountdown(2);
     for (int pageSize = 1; pageSize <= 3; pageSize++) {
-      List<RunSummary> runs = runs(three, pageSize);
+      List<RunSummary> runs = runs(cluster, pageSize);
       assertThat(runs)
           .extracting(RunSummary::status)
           .containsExactly(
@@ -84,96 +84,96 @@ class EarlierRunsTest {
 
   @Test
   void aRestartIsASuccessorToo() {
-    TestCluster three = counted(0);
-    long first = three.describe(1, "w").summary().run();
-    var _ = three.engine(1).requests().execute(new Request.Restart("w", 0, 0, "again"));
-    three.settle();
+    TestCluster cluster = runCountdown(0);
+    long first = cluster.describe(1, "w").summary().run();
+    var _ = cluster.engine(1).requests().execute(new Request.Restart("w", 0, 0, "again"));
+    cluster.settle();
 
-    RunDescription newest = three.describe(3, "w");
+    RunDescription newest = cluster.describe(3, "w");
     assertThat(newest.previous()).isEqualTo(first);
-    assertThat(runs(three, 10).getFirst().successor()).isEqualTo(newest.summary().run());
+    assertThat(runs(cluster, 10).getFirst().successor()).isEqualTo(newest.summary().run());
   }
 
   @Test
   void aListingCanBeLimitedToCurrentRuns() {
-    TestCluster three = counted(1);
+    TestCluster cluster = runCountdown(1);
     RunFilter newest = RunFilter.ALL.withNewest();
-    assertThat(search(three, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
-    assertThat(listed(three, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
-    assertThat(listed(three, RunFilter.ALL)).hasSize(3);
+    assertThat(search(cluster, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
+    assertThat(list(cluster, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
+    assertThat(list(cluster, RunFilter.ALL)).hasSize(3);
 
-    var _ = three.engine(1).requests().execute(new Request.Cancel("w", "end", "", true));
-    three.settle();
-    var _ = three.engine(1).requests().execute(new Request.Restart("w", 0, 0, "again"));
-    three.settle();
-    assertThat(search(three, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
-    assertThat(listed(three, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
+    var _ = cluster.engine(1).requests().execute(new Request.Cancel("w", "end", "", true));
+    cluster.settle();
+    var _ = cluster.engine(1).requests().execute(new Request.Restart("w", 0, 0, "again"));
+    cluster.settle();
+    assertThat(search(cluster, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
+    assertThat(list(cluster, newest)).containsExactlyInAnyOrder("other RUNNING", "w RUNNING");
     assertThat(
-            ((Answer.Statistics) three.engine(2).views().answer(new Request.AskStatistics(1)))
+            ((Answer.Statistics) cluster.engine(2).views().answer(new Request.AskStatistics(1)))
                 .statistics()
                 .workflows())
         .containsExactly(new RunStatistics.Count("countdown", RunStatus.RUNNING, 2));
   }
 
-  private static String shown(RunSummary run) {
+  private static String describe(RunSummary run) {
     return run.workflowId() + " " + run.status();
   }
 
-  private static List<String> listed(TestCluster three, RunFilter filter) {
-    return three.engine(2).views().list(filter).runs().stream()
-        .map(EarlierRunsTest::shown)
+  private static List<String> list(TestCluster cluster, RunFilter filter) {
+    return cluster.engine(2).views().list(filter).runs().stream()
+        .map(EarlierRunsTest::describe)
         .toList();
   }
 
-  private static List<String> search(TestCluster three, RunFilter filter) {
+  private static List<String> search(TestCluster cluster, RunFilter filter) {
     RunMatches page =
         ((Answer.Matches)
-                three
+                cluster
                     .engine(2)
                     .views()
                     .answer(new Request.Search(RunSearch.ALL.withFilter(filter))))
             .page();
     assertThat(page.total()).isEqualTo(page.matches().size());
-    return page.matches().stream().map(match -> shown(match.run())).toList();
+    return page.matches().stream().map(match -> describe(match.run())).toList();
   }
 
   @Test
   void anEarlierRunIsDescribedByItsNumberAndHasItsWholeJournal() {
-    TestCluster three = counted(1);
-    RunSummary earlier = runs(three, 10).getFirst();
+    TestCluster cluster = runCountdown(1);
+    RunSummary earlier = runs(cluster, 10).getFirst();
 
-    Answer answer = three.engine(3).views().answer(new Request.Describe("w", earlier.run()));
+    Answer answer = cluster.engine(3).views().answer(new Request.Describe("w", earlier.run()));
     RunDescription run = ((Answer.Described) answer).description();
     assertThat(run.summary()).isEqualTo(earlier);
     assertThat(run.variables()).containsEntry("left", "1499");
     List<HistoryEntry> journal = new ArrayList<>();
     String token = earlier.run() + ".";
     do {
-      HistoryPage page = Objects.requireNonNull(three.engine(3).views().history("w", token));
+      HistoryPage page = Objects.requireNonNull(cluster.engine(3).views().history("w", token));
       journal.addAll(page.entries());
       token = page.nextPageToken();
     } while (!token.isEmpty());
     assertThat(journal).hasSize(1_501);
     assertThat(journal.getLast().kind()).isEqualTo("continued-as-new");
 
-    assertThat(three.engine(3).views().answer(new Request.Describe("other", earlier.run())))
+    assertThat(cluster.engine(3).views().answer(new Request.Describe("other", earlier.run())))
         .isInstanceOfSatisfying(
             Answer.Refused.class,
             refused -> assertThat(refused.message()).contains("has no run " + earlier.run()));
-    assertThat(three.engine(3).views().history("other", earlier.run() + ".")).isNull();
-    assertThatThrownBy(() -> three.engine(3).views().history("w", "x"))
+    assertThat(cluster.engine(3).views().history("other", earlier.run() + ".")).isNull();
+    assertThatThrownBy(() -> cluster.engine(3).views().history("w", "x"))
         .isInstanceOf(RefusedException.class);
   }
 
   @Test
   void journalPaginationStaysOnOneRun() {
-    TestCluster three = counted(1);
-    long first = runs(three, 10).getFirst().run();
-    HistoryPage page = Objects.requireNonNull(three.engine(2).views().history("w", first + "."));
+    TestCluster cluster = runCountdown(1);
+    long first = runs(cluster, 10).getFirst().run();
+    HistoryPage page = Objects.requireNonNull(cluster.engine(2).views().history("w", first + "."));
     assertThat(page.nextPageToken()).startsWith(first + ".");
 
     HistoryPage next =
-        Objects.requireNonNull(three.engine(2).views().history("w", page.nextPageToken()));
+        Objects.requireNonNull(cluster.engine(2).views().history("w", page.nextPageToken()));
     assertThat(next.entries().getFirst().position())
         .isEqualTo(page.entries().getLast().position() + 1);
   }

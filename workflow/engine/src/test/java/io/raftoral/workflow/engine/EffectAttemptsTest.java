@@ -20,20 +20,20 @@ import org.junit.jupiter.api.Test;
 
 /** Effect attempts, their outcomes, and the context that each receives. */
 class EffectAttemptsTest {
-  private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
+  private final AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
 
-  private TestCluster running(WorkflowType<String, String> type) {
-    TestCluster three = led(type);
-    three.submit(type.name(), "w", "\"in\"");
-    return three;
+  private TestCluster startWorkflow(WorkflowType<String, String> type) {
+    TestCluster cluster = clusterWithLeader(type);
+    cluster.submit(type.name(), "w", "\"in\"");
+    return cluster;
   }
 
-  private TestCluster led(WorkflowType<String, String> type) {
-    TestCluster three = TestCluster.of(3, type);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    return three;
+  private TestCluster clusterWithLeader(WorkflowType<String, String> type) {
+    TestCluster cluster = TestCluster.of(3, type);
+    currentCluster.set(cluster);
+    cluster.elect(1);
+    cluster.settle();
+    return cluster;
   }
 
   private static WorkflowType<String, String> effect(
@@ -59,102 +59,102 @@ class EffectAttemptsTest {
         });
   }
 
-  private static RetryPolicy attempts(int most) {
-    return RetryPolicy.exponential(most, Duration.ofSeconds(1));
+  private static RetryPolicy attempts(int maxAttempts) {
+    return RetryPolicy.exponential(maxAttempts, Duration.ofSeconds(1));
   }
 
   @Test
   void attemptsAndBackoffAreDurableAndSurviveFailover() {
-    TestCluster three =
-        running(
+    TestCluster cluster =
+        startWorkflow(
             effect(
                 attempts(4),
                 Delivery.AT_LEAST_ONCE,
                 context -> {
-                  cluster.get().world.call(context);
+                  currentCluster.get().world.call(context);
                   if (context.attempt() < 4) {
                     throw new IOException("attempt " + context.attempt());
                   }
                   return "attempt " + context.attempt();
                 }));
-    three.settle();
-    assertThat(three.world.calls()).hasSize(1);
-    three.advance(999);
-    assertThat(three.world.calls()).hasSize(1);
-    three.advance(1);
-    assertThat(three.world.calls()).hasSize(2);
+    cluster.settle();
+    assertThat(cluster.world.calls()).hasSize(1);
+    cluster.advance(999);
+    assertThat(cluster.world.calls()).hasSize(1);
+    cluster.advance(1);
+    assertThat(cluster.world.calls()).hasSize(2);
 
     // The second wait is two seconds; half of it passes before the leader dies.
-    three.advance(1_000);
-    three.crash(1);
-    three.elect(2);
-    three.settle();
-    three.advance(999);
-    assertThat(three.world.calls()).hasSize(2);
-    three.advance(1);
-    assertThat(three.world.calls()).hasSize(3);
-    three.advance(4_000);
+    cluster.advance(1_000);
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.settle();
+    cluster.advance(999);
+    assertThat(cluster.world.calls()).hasSize(2);
+    cluster.advance(1);
+    assertThat(cluster.world.calls()).hasSize(3);
+    cluster.advance(4_000);
 
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"attempt 4\"");
-    assertThat(three.world.calls())
+    assertThat(cluster.describe(2, "w").result()).isEqualTo("\"attempt 4\"");
+    assertThat(cluster.world.calls())
         .extracting(call -> call.context().attempt())
         .containsExactly(1, 2, 3, 4);
-    assertThat(three.world.calls())
+    assertThat(cluster.world.calls())
         .extracting(call -> call.context().idempotencyKey())
         .doesNotHaveDuplicates();
   }
 
   @Test
   void aRetryWaitsForTheDelayThatTheServiceRequests() {
-    TestCluster three =
-        led(
+    TestCluster cluster =
+        clusterWithLeader(
             effect(
                 attempts(3),
                 Delivery.AT_LEAST_ONCE,
                 context -> {
-                  cluster.get().world.call(context);
+                  currentCluster.get().world.call(context);
                   if (context.attempt() < 3) {
-                    // The second time it asks for less than the policy's own wait of two seconds.
+                    // The second requested delay is shorter than the policy's two-second backoff.
                     throw new RetryLaterException(
                         Duration.ofMillis(context.attempt() == 1 ? 30_000 : 5),
                         new IOException("429"));
                   }
                   return "asked " + context.attempt() + " times";
                 }));
-    three.announceAll();
-    three.submit("effect", "w", "\"in\"");
-    three.advance(20_000);
-    three.crash(1);
-    three.elect(2);
-    three.settle();
-    three.advance(9_999);
-    assertThat(three.world.calls()).hasSize(1);
-    three.advance(1);
-    assertThat(three.world.calls()).hasSize(2);
-    three.advance(1_999);
-    assertThat(three.world.calls()).hasSize(2);
-    three.advance(1);
+    cluster.announceAll();
+    cluster.submit("effect", "w", "\"in\"");
+    cluster.advance(20_000);
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.settle();
+    cluster.advance(9_999);
+    assertThat(cluster.world.calls()).hasSize(1);
+    cluster.advance(1);
+    assertThat(cluster.world.calls()).hasSize(2);
+    cluster.advance(1_999);
+    assertThat(cluster.world.calls()).hasSize(2);
+    cluster.advance(1);
 
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"asked 3 times\"");
-    assertThat(three.describe(3, "w").result()).isEqualTo("\"asked 3 times\"");
+    assertThat(cluster.describe(2, "w").result()).isEqualTo("\"asked 3 times\"");
+    assertThat(cluster.describe(3, "w").result()).isEqualTo("\"asked 3 times\"");
   }
 
   @Test
   void nonRetryableExceptionsAndTheirSubclassesFailImmediately() {
-    TestCluster three =
-        running(
+    TestCluster cluster =
+        startWorkflow(
             effect(
                 attempts(5).notOn(List.of(IOException.class)),
                 Delivery.AT_LEAST_ONCE,
                 context -> {
-                  cluster.get().world.call(context);
+                  currentCluster.get().world.call(context);
                   throw new ConnectException("no");
                 }));
-    three.advance(60_000);
+    cluster.advance(60_000);
 
-    assertThat(three.world.calls()).hasSize(1);
+    assertThat(cluster.world.calls()).hasSize(1);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").result()).isEqualTo("\"java.net.ConnectException\"");
+      assertThat(cluster.describe(node, "w").result()).isEqualTo("\"java.net.ConnectException\"");
     }
   }
 
@@ -162,72 +162,72 @@ class EffectAttemptsTest {
   void anEffectThatMayRunAtMostOnceIsTriedAgainOnlyIfItProvablyDidNotHappen() {
     io.raftoral.workflow.EffectBody<String> body =
         context -> {
-          cluster.get().world.call(context);
+          currentCluster.get().world.call(context);
           if (context.attempt() < 3) {
             throw new ConnectException("refused");
           }
           throw new IOException("broken pipe");
         };
-    TestCluster three =
-        running(
+    TestCluster cluster =
+        startWorkflow(
             effect(
                 attempts(9).notExecutedOn(List.of(ConnectException.class)),
                 Delivery.AT_MOST_ONCE,
                 body));
-    three.advance(60_000);
-    assertThat(three.world.calls()).hasSize(3);
-    assertThat(three.describe(3, "w").result()).isEqualTo("\"java.io.IOException\"");
+    cluster.advance(60_000);
+    assertThat(cluster.world.calls()).hasSize(3);
+    assertThat(cluster.describe(3, "w").result()).isEqualTo("\"java.io.IOException\"");
 
-    three = running(effect(attempts(9), Delivery.AT_MOST_ONCE, body));
-    three.advance(60_000);
-    assertThat(three.world.calls()).hasSize(1);
+    cluster = startWorkflow(effect(attempts(9), Delivery.AT_MOST_ONCE, body));
+    cluster.advance(60_000);
+    assertThat(cluster.world.calls()).hasSize(1);
   }
 
   @Test
   void aTimeoutIsAFailureThatIsRetriedUnlessTheEffectMayRunAtMostOnce() {
     io.raftoral.workflow.EffectBody<String> body =
         context -> {
-          cluster.get().world.call(context);
+          currentCluster.get().world.call(context);
           return "late";
         };
-    TestCluster three = TestCluster.of(3, effect(attempts(2), Delivery.AT_LEAST_ONCE, body));
-    cluster.set(three);
-    three.world.block();
-    three.elect(1);
-    three.settle();
-    three.submit("effect", "w", "\"in\"");
-    three.advance(60_000);
-    assertThat(three.world.calls()).hasSize(2);
-    assertThat(three.describe(2, "w").result())
+    TestCluster cluster = TestCluster.of(3, effect(attempts(2), Delivery.AT_LEAST_ONCE, body));
+    currentCluster.set(cluster);
+    cluster.world.block();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("effect", "w", "\"in\"");
+    cluster.advance(60_000);
+    assertThat(cluster.world.calls()).hasSize(2);
+    assertThat(cluster.describe(2, "w").result())
         .isEqualTo("\"" + TimeoutException.class.getName() + "\"");
 
-    three = TestCluster.of(3, effect(attempts(2), Delivery.AT_MOST_ONCE, body));
-    cluster.set(three);
-    three.world.block();
-    three.elect(1);
-    three.settle();
-    three.submit("effect", "w", "\"in\"");
-    three.advance(60_000);
-    assertThat(three.world.calls()).hasSize(1);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"unknown\"");
+    cluster = TestCluster.of(3, effect(attempts(2), Delivery.AT_MOST_ONCE, body));
+    currentCluster.set(cluster);
+    cluster.world.block();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("effect", "w", "\"in\"");
+    cluster.advance(60_000);
+    assertThat(cluster.world.calls()).hasSize(1);
+    assertThat(cluster.describe(2, "w").result()).isEqualTo("\"unknown\"");
   }
 
   @Test
   void theEffectContextIdentifiesTheCaller() {
-    TestCluster three =
-        running(
+    TestCluster cluster =
+        startWorkflow(
             effect(
                 RetryPolicy.NONE,
                 Delivery.AT_LEAST_ONCE,
                 context -> {
-                  cluster.get().world.call(context);
+                  currentCluster.get().world.call(context);
                   return "ok";
                 }));
-    three.settle();
-    long run = three.describe(1, "w").summary().run();
+    cluster.settle();
+    long run = cluster.describe(1, "w").summary().run();
 
-    assertThat(three.world.calls()).hasSize(1);
-    assertThat(three.world.calls().getFirst().context())
+    assertThat(cluster.world.calls()).hasSize(1);
+    assertThat(cluster.world.calls().getFirst().context())
         .isEqualTo(
             new EffectContext(
                 "w",
@@ -242,8 +242,8 @@ class EffectAttemptsTest {
 
   @Test
   void anEffectKnowsWhetherAnotherExecutionMayHaveBegunBefore() {
-    TestCluster three =
-        running(
+    TestCluster cluster =
+        startWorkflow(
             WorkflowType.of(
                 "steps",
                 1,
@@ -257,9 +257,9 @@ class EffectAttemptsTest {
                             String.class,
                             effect -> {
                               if (name.equals("c")) {
-                                cluster.get().world.blockAtFirst();
+                                currentCluster.get().world.blockAtFirst();
                               }
-                              cluster.get().world.call(effect);
+                              currentCluster.get().world.call(effect);
                               if (name.equals("d") && effect.attempt() == 1) {
                                 throw new IOException("again");
                               }
@@ -270,15 +270,15 @@ class EffectAttemptsTest {
                   }
                   return "";
                 }));
-    three.settle();
-    three.crash(1);
-    three.world.unblock();
-    three.elect(2);
-    three.advance(10_000);
-    assertThat(three.world.calls())
+    cluster.settle();
+    cluster.crash(1);
+    cluster.world.unblock();
+    cluster.elect(2);
+    cluster.advance(10_000);
+    assertThat(cluster.world.calls())
         .extracting(
             call -> call.context().effect() + (call.context().mayHaveBegun() ? " perhaps" : ""))
-        .as("nobody knows of the first one of a run, nor of what was under way when its node died")
+        .as("a run's first effect, an effect in flight at a crash and a retry may have begun")
         .containsExactly("a perhaps", "b", "c", "c perhaps", "d", "d perhaps");
   }
 }

@@ -38,26 +38,32 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Queued side effects never exceed their concurrency limit, even under node failures. */
+/**
+ * Queued side effects never exceed their concurrency limit, even under node failures. The effects
+ * call a fake bank, and each call needs a permit of the queue "bank".
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
+ */
 class EffectLimitsTest extends Scenarios {
   private static final String BANK = "bank";
 
   /** Every call that the bank has received. */
   private final List<EffectContext> calls = new ArrayList<>();
 
-  private final Set<EffectContext> open = new HashSet<>();
-  private final Set<String> answered = new HashSet<>();
-  private int most;
-  private int request;
+  private final Set<EffectContext> callsInFlight = new HashSet<>();
+  private final Set<String> answeredWorkflowIds = new HashSet<>();
+  private int maxConcurrentCalls;
+  private int nextRequestId;
 
   /** Whether calls end when they are interrupted. */
   private boolean interruptible;
 
-  private TestCluster cluster(boolean shared, int limit, UnaryOperator<Effect<String>> options) {
+  private TestCluster cluster(
+      boolean everyNodeOwns, int limit, UnaryOperator<Effect<String>> options) {
     calls.clear();
-    open.clear();
-    answered.clear();
-    most = 0;
+    callsInFlight.clear();
+    answeredWorkflowIds.clear();
+    maxConcurrentCalls = 0;
     interruptible = false;
     WorkflowType<String, String> type =
         type(
@@ -65,9 +71,9 @@ class EffectLimitsTest extends Scenarios {
                 options
                     .apply(context.sideEffect("charge", String.class, this::charge).withLimit(BANK))
                     .call());
-    TestCluster three = announced(shared, type);
-    put(three, limit);
-    return three;
+    TestCluster testCluster = announced(everyNodeOwns, type);
+    setConcurrencyLimit(testCluster, limit);
+    return testCluster;
   }
 
   /**
@@ -76,9 +82,9 @@ class EffectLimitsTest extends Scenarios {
    */
   private String charge(EffectContext effect) throws InterruptedException {
     calls.add(effect);
-    open.add(effect);
-    most = Math.max(most, open.size());
-    while (!answered.contains(effect.workflowId())) {
+    callsInFlight.add(effect);
+    maxConcurrentCalls = Math.max(maxConcurrentCalls, callsInFlight.size());
+    while (!answeredWorkflowIds.contains(effect.workflowId())) {
       var _ = Thread.interrupted();
       try {
         cluster.get().runtime.block();
@@ -88,257 +94,258 @@ class EffectLimitsTest extends Scenarios {
         }
       }
     }
-    open.remove(effect);
+    callsInFlight.remove(effect);
     return effect.node();
   }
 
-  private void answer(TestCluster three, String id) {
-    answered.add(id);
-    three.runtime.wakeAll();
-    three.advance(100);
+  private void answer(TestCluster testCluster, String id) {
+    answeredWorkflowIds.add(id);
+    testCluster.runtime.wakeAll();
+    testCluster.advance(100);
   }
 
-  private void answerAll(TestCluster three, int runs) {
-    for (int left = 3 * runs; left > 0 && !open.isEmpty(); left--) {
-      answer(three, open.iterator().next().workflowId());
+  private void answerAll(TestCluster testCluster, int runs) {
+    for (int remaining = 3 * runs; remaining > 0 && !callsInFlight.isEmpty(); remaining--) {
+      answer(testCluster, callsInFlight.iterator().next().workflowId());
     }
   }
 
-  private void put(TestCluster three, int limit) {
-    putLimits(three, QueueLimits.atMost(limit));
+  private void setConcurrencyLimit(TestCluster testCluster, int limit) {
+    putLimits(testCluster, QueueLimits.atMost(limit));
   }
 
-  private void putLimits(TestCluster three, QueueLimits limits) {
+  private void putLimits(TestCluster testCluster, QueueLimits limits) {
     CompletableFuture<Answer> put =
-        three
-            .engine(three.leader())
+        testCluster
+            .engine(testCluster.leader())
             .requests()
-            .execute(new Request.PutQueue(BANK, limits, false, "r" + request++));
-    three.settle();
+            .execute(new Request.PutQueue(BANK, limits, false, "r" + nextRequestId++));
+    testCluster.settle();
     assertThat(put).isCompletedWithValueMatching(any -> true);
   }
 
-  private static QueueDescription bank(TestCluster three) {
+  private static QueueDescription bankQueue(TestCluster testCluster) {
     return ((Answer.Queues)
-            three.engine(three.leader()).views().answer(new Request.AskQueues(BANK)))
+            testCluster.engine(testCluster.leader()).views().answer(new Request.AskQueues(BANK)))
         .queues()
         .getFirst();
   }
 
-  private static void idle(TestCluster three) {
-    assertThat(bank(three))
+  private static void assertQueueIdle(TestCluster testCluster) {
+    assertThat(bankQueue(testCluster))
         .extracting(QueueDescription::waiting, QueueDescription::running)
         .containsExactly(0L, 0L);
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 
-  private void start(TestCluster three, int runs) {
+  private void start(TestCluster testCluster, int runs) {
     for (int run = 1; run <= runs; run++) {
       Request.Start start = new Request.Start("w", 0, "w" + run, json("\"in\""));
       boolean started = false;
       for (int node = 1; node <= 3 && !started; node++) {
-        CompletableFuture<Answer> answer = three.engine(node).requests().execute(start);
-        three.advance(20);
+        CompletableFuture<Answer> answer = testCluster.engine(node).requests().execute(start);
+        testCluster.advance(20);
         started = answer.isDone() && !answer.isCompletedExceptionally();
       }
       assertThat(started).as("w%s is started by its owner", run).isTrue();
     }
-    three.advance(200);
+    testCluster.advance(200);
   }
 
   @Test
   void theConcurrencyLimitHoldsAcrossNodes() {
-    for (boolean shared : new boolean[] {false, true}) {
-      TestCluster three = cluster(shared, 2, effect -> effect);
-      start(three, 9);
-      assertThat(open).as("shared: %s", shared).hasSize(2);
-      assertThat(bank(three).waiting()).isEqualTo(7);
-      assertThat(bank(three).places())
+    for (boolean everyNodeOwns : new boolean[] {false, true}) {
+      TestCluster testCluster = cluster(everyNodeOwns, 2, effect -> effect);
+      start(testCluster, 9);
+      assertThat(callsInFlight).as("shared: %s", everyNodeOwns).hasSize(2);
+      assertThat(bankQueue(testCluster).waiting()).isEqualTo(7);
+      assertThat(bankQueue(testCluster).places())
           .hasSize(2)
           .allSatisfy(place -> assertThat(place.effect()).isEqualTo("charge"));
-      answerAll(three, 9);
+      answerAll(testCluster, 9);
       assertThat(calls).hasSize(9);
-      assertThat(most).isEqualTo(2);
-      if (shared) {
+      assertThat(maxConcurrentCalls).isEqualTo(2);
+      if (everyNodeOwns) {
         assertThat(calls.stream().map(EffectContext::node).distinct().count())
             .as("nodes")
             .isGreaterThan(1);
       }
-      idle(three);
+      assertQueueIdle(testCluster);
     }
   }
 
   @Test
   void allQueuedEffectsEventuallyRunDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three = cluster(trouble == Trouble.LEADER_CRASHES, 1, effect -> effect);
-      start(three, 3);
-      make(trouble, three);
+      TestCluster testCluster = cluster(trouble == Trouble.LEADER_CRASHES, 1, effect -> effect);
+      start(testCluster, 3);
+      make(trouble, testCluster);
       // A dead process's permit is released after a minute.
-      for (int half = 0; half < 3; half++) {
-        answerAll(three, 3);
-        three.advance(25_000);
+      for (int round = 0; round < 3; round++) {
+        answerAll(testCluster, 3);
+        testCluster.advance(25_000);
       }
-      answerAll(three, 3);
+      answerAll(testCluster, 3);
       for (int run = 1; run <= 3; run++) {
-        assertThat(three.describe(three.leader(), "w" + run).summary().status())
+        assertThat(testCluster.describe(testCluster.leader(), "w" + run).summary().status())
             .as("w%s after %s", run, trouble)
             .isEqualTo(RunStatus.COMPLETED);
       }
-      idle(three);
+      assertQueueIdle(testCluster);
     }
   }
 
   @Test
   void aPermitIsHeldUntilTheEffectBodyReturns() {
-    TestCluster three = cluster(false, 1, effect -> effect.withTimeout(Duration.ofSeconds(5)));
-    start(three, 2);
-    three.advance(60_000);
-    assertThat(three.describe(1, "w1").summary().status())
-        .as("it was interrupted, and did not listen")
+    TestCluster testCluster =
+        cluster(false, 1, effect -> effect.withTimeout(Duration.ofSeconds(5)));
+    start(testCluster, 2);
+    testCluster.advance(60_000);
+    assertThat(testCluster.describe(1, "w1").summary().status())
+        .as("the effect timed out and ignored the interrupt")
         .isEqualTo(RunStatus.FAILED);
-    assertThat(calls).as("the bank still works for the first one").hasSize(1);
-    assertThat(three.describe(1, "w2").activities())
+    assertThat(calls).as("the first call still holds the permit").hasSize(1);
+    assertThat(testCluster.describe(1, "w2").activities())
         .singleElement()
         .satisfies(activity -> assertThat(activity.brief()).isEqualTo("waits in queue bank"));
 
-    answer(three, "w1");
-    assertThat(calls).as("the time of the second one has only begun").hasSize(2);
-    answer(three, "w2");
-    assertThat(three.describe(1, "w2").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    idle(three);
+    answer(testCluster, "w1");
+    assertThat(calls).as("the second call did not time out while it was queued").hasSize(2);
+    answer(testCluster, "w2");
+    assertThat(testCluster.describe(1, "w2").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void aDeadNodesPermitIsReleasedAfterAMinute() {
-    TestCluster three = cluster(false, 1, effect -> effect);
-    start(three, 1);
-    three.crash(1);
-    open.clear();
-    three.elect(2);
-    three.advance(50_000);
-    assertThat(calls).as("the bank may still be at it").hasSize(1);
-    three.advance(15_000);
+    TestCluster testCluster = cluster(false, 1, effect -> effect);
+    start(testCluster, 1);
+    testCluster.crash(1);
+    callsInFlight.clear();
+    testCluster.elect(2);
+    testCluster.advance(50_000);
+    assertThat(calls).as("the bank may still be processing the dead node's call").hasSize(1);
+    testCluster.advance(15_000);
     assertThat(calls).hasSize(2);
-    answer(three, "w1");
-    assertThat(three.describe(2, "w1").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    idle(three);
+    answer(testCluster, "w1");
+    assertThat(testCluster.describe(2, "w1").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void permitsGrantedToADeadNodeAreSoonReleased() {
     for (long waitedMs : new long[] {1_000, 100_000}) {
-      TestCluster three = cluster(true, 2, effect -> effect);
-      start(three, 18);
-      three.advance(waitedMs);
-      int dead = open.stream().noneMatch(call -> call.node().equals("n2")) ? 2 : 3;
-      three.crash(dead);
-      open.removeIf(call -> call.node().equals("n" + dead));
-      int kept = 2 - open.size();
-      assertThat(kept).isLessThan(2);
+      TestCluster testCluster = cluster(true, 2, effect -> effect);
+      start(testCluster, 18);
+      testCluster.advance(waitedMs);
+      int deadNode = callsInFlight.stream().noneMatch(call -> call.node().equals("n2")) ? 2 : 3;
+      testCluster.crash(deadNode);
+      callsInFlight.removeIf(call -> call.node().equals("n" + deadNode));
+      int lostPermits = 2 - callsInFlight.size();
+      assertThat(lostPermits).isLessThan(2);
 
       for (int round = 0; round < 6; round++) {
-        three.advance(3_000);
-        answerAll(three, 18);
+        testCluster.advance(3_000);
+        answerAll(testCluster, 18);
       }
 
-      assertThat(answered).as("after %s ms", waitedMs).hasSize(18 - kept);
-      assertThat(most).isEqualTo(2);
+      assertThat(answeredWorkflowIds).as("after %s ms", waitedMs).hasSize(18 - lostPermits);
+      assertThat(maxConcurrentCalls).isEqualTo(2);
     }
   }
 
   @Test
   void permitsGrantedToADeadLeaderAreSoonReleased() {
-    TestCluster three = cluster(false, 2, effect -> effect);
+    TestCluster testCluster = cluster(false, 2, effect -> effect);
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
-    start(three, 5);
-    three.crash(1);
-    three.elect(2);
-    three.advance(1_000);
+    start(testCluster, 5);
+    testCluster.crash(1);
+    testCluster.elect(2);
+    testCluster.advance(1_000);
     var _ =
-        three
+        testCluster
             .engine(2)
             .requests()
             .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume"));
-    three.advance(3_000);
+    testCluster.advance(3_000);
 
-    assertThat(open).hasSize(2);
-    answerAll(three, 5);
-    idle(three);
+    assertThat(callsInFlight).hasSize(2);
+    answerAll(testCluster, 5);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void aProcessDoesNotUseAPermitGrantedLongAfterItsLastHeartbeat() {
-    TestCluster three = cluster(true, 1, effect -> effect);
+    TestCluster testCluster = cluster(true, 1, effect -> effect);
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
-    start(three, 9);
-    three.advance(1_000);
+    start(testCluster, 9);
+    testCluster.advance(1_000);
     // Node 1's lease renewals succeed, but its commands are rejected.
-    three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-    three.append(
+    testCluster.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+    testCluster.append(
         1,
         CommandCodec.encode(
             new Command.ChangeQueue(
-                three.runtime.nowMs(),
+                testCluster.runtime.nowMs(),
                 new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))),
         new IgnoringListener());
-    three.advance(1_000);
-    assertThat(bank(three).running()).isOne();
+    testCluster.advance(1_000);
+    assertThat(bankQueue(testCluster).running()).isOne();
     assertThat(calls).isEmpty();
 
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.advance(200);
+    testCluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    testCluster.advance(200);
     assertThat(calls).hasSize(1);
-    answerAll(three, 9);
-    assertThat(most).isOne();
-    idle(three);
+    answerAll(testCluster, 9);
+    assertThat(maxConcurrentCalls).isOne();
+    assertQueueIdle(testCluster);
   }
 
   @Test
-  void aBatchedRevocationDoesNotRepeatAllRequestsAfterEachBatch() {
+  void aProcessWhosePermitsAreRevokedInBatchesDoesNotResendAllRequestsPerBatch() {
     int runs = 1_200;
-    TestCluster three = cluster(false, 1, effect -> effect);
+    TestCluster testCluster = cluster(false, 1, effect -> effect);
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
-    IntStream.range(0, runs).forEach(run -> three.submit("w", "w" + run, "\"in\""));
-    three.advance(1_000);
-    long nowMs = three.runtime.nowMs();
-    Command lose = new Command.RevokePermits(nowMs + 2_000, List.of(new Holder(1, 1)));
-    int before = three.node(1).group.proposals();
+    IntStream.range(0, runs).forEach(run -> testCluster.submit("w", "w" + run, "\"in\""));
+    testCluster.advance(1_000);
+    long nowMs = testCluster.runtime.nowMs();
+    Command revocation = new Command.RevokePermits(nowMs + 2_000, List.of(new Holder(1, 1)));
+    int before = testCluster.node(1).group.proposals();
 
-    // The process was paused meanwhile.
+    // Append these commands at once, as if node 1's process were paused while they were committed.
     for (Command command :
         List.of(
             new Command.ChangeQueue(
                 nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r")),
-            lose,
-            lose,
-            lose)) {
-      three.append(1, CommandCodec.encode(command), new IgnoringListener());
+            revocation,
+            revocation,
+            revocation)) {
+      testCluster.append(1, CommandCodec.encode(command), new IgnoringListener());
     }
-    three.settle();
+    testCluster.settle();
 
-    assertThat(three.node(1).group.proposals() - before)
-        .as("twice at most, each time with what goes back")
+    assertThat(testCluster.node(1).group.proposals() - before)
+        .as("proposals: at most two repeated requests per run, plus permit releases")
         .isBetween(runs, 5 * runs + 10);
-    assertThat(open).hasSize(1);
-    assertThat(bank(three).waiting()).isEqualTo(runs - 1);
+    assertThat(callsInFlight).hasSize(1);
+    assertThat(bankQueue(testCluster).waiting()).isEqualTo(runs - 1);
   }
 
   @Test
-  void anEffectStartsAfterAHeartbeatThatFollowsAnEmptyRevocation() {
-    TestCluster three =
+  void anEffectStartsAtTheNextHeartbeatIfARevocationTookNoPermit() {
+    TestCluster testCluster =
         announced(
             false,
             type(
@@ -349,103 +356,103 @@ class EffectLimitsTest extends Scenarios {
                         .withLimit(input)
                         .call()));
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(
                 new Request.PutQueue(
                     "quick", QueueLimits.NONE.withKeptFor(Duration.ofSeconds(5)), false, "q"));
-    put(three, 1);
+    setConcurrencyLimit(testCluster, 1);
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
-    three.submit("w", "w1", "\"bank\"");
-    three.submit("w", "w2", "\"quick\"");
-    three.advance(10);
+    testCluster.submit("w", "w1", "\"bank\"");
+    testCluster.submit("w", "w2", "\"quick\"");
+    testCluster.advance(10);
     // The other queue allows 7.5 s without a heartbeat, which expire between the grant and its
     // confirmation.
-    three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-    three.advance(7_000);
-    three.append(
+    testCluster.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+    testCluster.advance(7_000);
+    testCluster.append(
         1,
         CommandCodec.encode(
             new Command.ChangeQueue(
-                three.runtime.nowMs(),
+                testCluster.runtime.nowMs(),
                 new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r"))),
         new IgnoringListener());
-    three.advance(1_000);
-    three.append(
+    testCluster.advance(1_000);
+    testCluster.append(
         1,
         CommandCodec.encode(
-            new Command.RevokePermits(three.runtime.nowMs(), List.of(new Holder(1, 1)))),
+            new Command.RevokePermits(testCluster.runtime.nowMs(), List.of(new Holder(1, 1)))),
         new IgnoringListener());
-    three.settle();
+    testCluster.settle();
     assertThat(calls).isEmpty();
 
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.advance(200);
+    testCluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    testCluster.advance(200);
 
     assertThat(calls).hasSize(1);
   }
 
   @Test
   void aDeadNodesPermitIsHeldForTheQueuesPermitTimeout() {
-    TestCluster three = cluster(false, 1, effect -> effect);
-    putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(8)));
-    start(three, 1);
-    three.advance(30_000);
-    three.crash(1);
-    open.clear();
-    three.elect(2);
-    three.advance(8_000);
-    assertThat(calls).as("the bank may still be at it").hasSize(1);
-    three.advance(5_000);
+    TestCluster testCluster = cluster(false, 1, effect -> effect);
+    putLimits(testCluster, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(8)));
+    start(testCluster, 1);
+    testCluster.advance(30_000);
+    testCluster.crash(1);
+    callsInFlight.clear();
+    testCluster.elect(2);
+    testCluster.advance(8_000);
+    assertThat(calls).as("the bank may still be processing the dead node's call").hasSize(1);
+    testCluster.advance(5_000);
     assertThat(calls).hasSize(2);
-    answer(three, "w1");
-    idle(three);
+    answer(testCluster, "w1");
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void permitReleaseIsDelayedAfterAnInterrupt() {
     for (boolean deposed : new boolean[] {false, true}) {
-      TestCluster three =
+      TestCluster testCluster =
           cluster(false, 1, effect -> effect.withTimeout(Duration.ofSeconds(deposed ? 1_000 : 5)));
-      putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(30)));
+      putLimits(testCluster, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(30)));
       interruptible = true;
-      start(three, 2);
+      start(testCluster, 2);
       assertThat(calls).hasSize(1);
       if (deposed) {
-        three.elect(2);
+        testCluster.elect(2);
       }
-      three.advance(25_000);
+      testCluster.advance(25_000);
       assertThat(calls).as("deposed: %s", deposed).hasSize(1);
-      three.advance(6_000);
+      testCluster.advance(6_000);
       assertThat(calls).as("deposed: %s", deposed).hasSize(2);
     }
   }
 
   @Test
   void aLiveProcessKeepsItsPermitThroughALongLeaderlessPeriod() {
-    TestCluster three = cluster(false, 1, effect -> effect);
-    putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(8)));
-    start(three, 1);
-    three.elect(2);
-    three.advance(1_000);
-    three.crash(2);
-    three.advance(20_000);
-    three.elect(3);
-    three.advance(30_000);
-    assertThat(calls).as("the bank is still at it, and the next one waits").hasSize(1);
-    answer(three, "w1");
-    three.advance(1_000);
+    TestCluster testCluster = cluster(false, 1, effect -> effect);
+    putLimits(testCluster, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(8)));
+    start(testCluster, 1);
+    testCluster.elect(2);
+    testCluster.advance(1_000);
+    testCluster.crash(2);
+    testCluster.advance(20_000);
+    testCluster.elect(3);
+    testCluster.advance(30_000);
+    assertThat(calls).as("the first call is still in flight, so the retry waits").hasSize(1);
+    answer(testCluster, "w1");
+    testCluster.advance(1_000);
     assertThat(calls).hasSize(2);
   }
 
   @Test
   void aPermitReceivedInASnapshotIncludesItsTimeout() {
-    TestCluster three =
+    TestCluster testCluster =
         announced(
             true,
             type(
@@ -461,45 +468,48 @@ class EffectLimitsTest extends Scenarios {
                       .call();
                 }));
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(
                 new Request.PutQueue(
                     "patient", QueueLimits.NONE.withKeptFor(Duration.ofHours(1)), false, "p"));
-    putLimits(three, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
-    start(three, 9);
-    three.advance(8_000);
-    String id = ownedBy(three, 3);
+    putLimits(testCluster, QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
+    start(testCluster, 9);
+    testCluster.advance(8_000);
+    String id = ownedBy(testCluster, 3);
     var _ =
-        three.engine(3).requests().execute(new Request.Signal(id, "s", "go", json("\"x\""), false));
-    while (bank(three).running() == 0) {
-      three.deliver(3);
-      three.runtime.runUntilIdle();
-      three.runLater();
-      three.commit();
-      three.deliver(1);
+        testCluster
+            .engine(3)
+            .requests()
+            .execute(new Request.Signal(id, "s", "go", json("\"x\""), false));
+    while (bankQueue(testCluster).running() == 0) {
+      testCluster.deliver(3);
+      testCluster.runtime.runUntilIdle();
+      testCluster.runLater();
+      testCluster.commit();
+      testCluster.deliver(1);
     }
-    three.sendSnapshot(1, 3);
-    three.advance(1_000);
-    assertThat(open).hasSize(1);
+    testCluster.sendSnapshot(1, 3);
+    testCluster.advance(1_000);
+    assertThat(callsInFlight).hasSize(1);
 
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
-            .execute(new Request.Signal(ownedBy(three, 1), "s", "go", json("\"x\""), false));
-    three.advance(30_000);
-    assertThat(bank(three).waiting()).isEqualTo(1);
-    assertThat(most).isEqualTo(1);
+            .execute(new Request.Signal(ownedBy(testCluster, 1), "s", "go", json("\"x\""), false));
+    testCluster.advance(30_000);
+    assertThat(bankQueue(testCluster).waiting()).isEqualTo(1);
+    assertThat(maxConcurrentCalls).isEqualTo(1);
   }
 
-  private static String ownedBy(TestCluster three, int node) {
+  private static String ownedBy(TestCluster testCluster, int node) {
     return IntStream.rangeClosed(1, 9)
         .mapToObj(run -> "w" + run)
         .filter(
             id ->
-                Objects.requireNonNull(three.engine(1).views().history(id, ""))
+                Objects.requireNonNull(testCluster.engine(1).views().history(id, ""))
                     .entries()
                     .getFirst()
                     .value()
@@ -510,39 +520,40 @@ class EffectLimitsTest extends Scenarios {
 
   @Test
   void aProcessReleasesPermitsThatItNeverRequested() {
-    TestCluster three = cluster(false, 1, effect -> effect);
-    start(three, 2);
+    TestCluster testCluster = cluster(false, 1, effect -> effect);
+    start(testCluster, 2);
     // Process generations are reused here, as in a cluster that is restored from a backup.
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.engine(node).makeDurable()).isPositive();
+      assertThat(testCluster.engine(node).makeDurable()).isPositive();
     }
-    three.crashAll();
-    open.clear();
+    testCluster.crashAll();
+    callsInFlight.clear();
     for (int node = 1; node <= 3; node++) {
-      three.restart(node);
+      testCluster.restart(node);
     }
-    three.elect(1);
-    three.advance(5_000);
+    testCluster.elect(1);
+    testCluster.advance(5_000);
     assertThat(calls).hasSize(2);
-    answerAll(three, 2);
-    three.advance(1_000);
-    answerAll(three, 2);
-    assertThat(three.describe(1, "w2").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    idle(three);
+    answerAll(testCluster, 2);
+    testCluster.advance(1_000);
+    answerAll(testCluster, 2);
+    assertThat(testCluster.describe(1, "w2").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void anEffectCancelledWhileQueuedDoesNotRun() {
-    TestCluster three = cluster(false, 1, effect -> effect);
-    start(three, 3);
-    var _ = three.engine(1).requests().execute(new Request.Cancel("w2", "c", "enough", false));
-    var _ = three.engine(1).requests().execute(new Request.Cancel("w3", "t", "enough", true));
-    three.advance(100);
-    assertThat(three.describe(1, "w2").summary().status()).isEqualTo(RunStatus.CANCELLED);
-    assertThat(three.describe(1, "w3").summary().status()).isEqualTo(RunStatus.TERMINATED);
-    answer(three, "w1");
+    TestCluster testCluster = cluster(false, 1, effect -> effect);
+    start(testCluster, 3);
+    var _ =
+        testCluster.engine(1).requests().execute(new Request.Cancel("w2", "c", "enough", false));
+    var _ = testCluster.engine(1).requests().execute(new Request.Cancel("w3", "t", "enough", true));
+    testCluster.advance(100);
+    assertThat(testCluster.describe(1, "w2").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(testCluster.describe(1, "w3").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    answer(testCluster, "w1");
     assertThat(calls).hasSize(1);
-    idle(three);
+    assertQueueIdle(testCluster);
   }
 
   @Test
@@ -553,16 +564,17 @@ class EffectLimitsTest extends Scenarios {
           verified.add(effect.workflowId());
           return new Verified.Happened<>("charged");
         };
-    TestCluster three =
+    TestCluster testCluster =
         cluster(
             false, 1, effect -> effect.withDelivery(Delivery.AT_MOST_ONCE).withVerify(verifier));
-    start(three, 1);
-    three.crash(1);
-    three.elect(2);
-    three.advance(1_000);
+    start(testCluster, 1);
+    testCluster.crash(1);
+    testCluster.elect(2);
+    testCluster.advance(1_000);
 
-    var _ = three.engine(2).requests().execute(new Request.Cancel("w1", "c", "enough", false));
-    three.advance(1_000);
+    var _ =
+        testCluster.engine(2).requests().execute(new Request.Cancel("w1", "c", "enough", false));
+    testCluster.advance(1_000);
 
     assertThat(verified).containsExactly("w1");
     assertThat(calls).hasSize(1);
@@ -570,31 +582,31 @@ class EffectLimitsTest extends Scenarios {
 
   @Test
   void aRequestRetriedWhileTheQueueDrainsLeaksNoPermit() {
-    TestCluster three = cluster(false, 1, effect -> effect);
-    start(three, 2);
+    TestCluster testCluster = cluster(false, 1, effect -> effect);
+    start(testCluster, 2);
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
-    Command again =
+    Command retriedRequest =
         new Command.RequestPermit(
-            three.runtime.nowMs(),
+            testCluster.runtime.nowMs(),
             new Holder(1, 1),
             2,
             QueueEntry.in(BANK),
             new Command.RunRef(1, 1),
             "charge",
             List.of());
-    three.append(1, CommandCodec.encode(again), new IgnoringListener());
-    three.settle();
+    testCluster.append(1, CommandCodec.encode(retriedRequest), new IgnoringListener());
+    testCluster.settle();
 
-    answer(three, "w1");
-    three.advance(2_000);
-    answer(three, "w2");
+    answer(testCluster, "w1");
+    testCluster.advance(2_000);
+    answer(testCluster, "w2");
 
     assertThat(calls).hasSize(2);
-    idle(three);
+    assertQueueIdle(testCluster);
   }
 
   /** Runs two keyed effects, with {@code inBetween} between them. */
@@ -610,38 +622,38 @@ class EffectLimitsTest extends Scenarios {
               inBetween.run();
               return effect.call();
             });
-    TestCluster three = announced(false, type);
-    putLimits(three, QueueLimits.NONE.withRunningPerKey(1));
-    return three;
+    TestCluster testCluster = announced(false, type);
+    putLimits(testCluster, QueueLimits.NONE.withRunningPerKey(1));
+    return testCluster;
   }
 
   @Test
   void aPermitReleaseIsBatchedWithTheNextRequest() {
-    TestCluster three = twoInARow(() -> {});
-    int before = three.node(1).group.proposals();
+    TestCluster testCluster = twoInARow(() -> {});
+    int before = testCluster.node(1).group.proposals();
 
-    three.submit("w", "w1", "\"in\"");
-    three.settle();
+    testCluster.submit("w", "w1", "\"in\"");
+    testCluster.settle();
 
-    assertThat(three.describe(1, "w1").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.node(1).group.proposals() - before)
-        .as("a start, two questions, two outcomes, one place that goes back alone")
+    assertThat(testCluster.describe(1, "w1").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(testCluster.node(1).group.proposals() - before)
+        .as("a start, two permit requests, two outcomes and one unbatched permit release")
         .isEqualTo(6);
-    idle(three);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void aPermitIsReleasedEvenIfALongComputationFollowsTheEffect() {
-    TestCluster three = twoInARow(this::computes);
-    three.submit("w", "w1", "\"in\"");
-    three.advance(10);
+    TestCluster testCluster = twoInARow(this::simulateLongComputation);
+    testCluster.submit("w", "w1", "\"in\"");
+    testCluster.advance(10);
 
-    assertThat(three.describe(1, "w1").summary().status()).isEqualTo(RunStatus.RUNNING);
-    assertThat(bank(three).begun()).isOne();
-    idle(three);
+    assertThat(testCluster.describe(1, "w1").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(bankQueue(testCluster).begun()).isOne();
+    assertQueueIdle(testCluster);
   }
 
-  private void computes() {
+  private void simulateLongComputation() {
     try {
       cluster.get().runtime.block();
     } catch (InterruptedException interrupted) {
@@ -652,23 +664,23 @@ class EffectLimitsTest extends Scenarios {
   @Test
   void aPermitIsReleasedEvenIfTheRequestCarryingTheReleaseIsRejected() {
     AtomicBoolean first = new AtomicBoolean(true);
-    TestCluster three =
+    TestCluster testCluster =
         twoInARow(
             () -> {
               if (first.getAndSet(false)) {
                 cluster.get().node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
               }
             });
-    three.submit("w", "w1", "\"in\"");
-    three.settle();
-    three.advance(200);
-    assertThat(bank(three).running()).isOne();
+    testCluster.submit("w", "w1", "\"in\"");
+    testCluster.settle();
+    testCluster.advance(200);
+    assertThat(bankQueue(testCluster).running()).isOne();
 
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.advance(1_000);
+    testCluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    testCluster.advance(1_000);
 
-    assertThat(three.describe(1, "w1").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    idle(three);
+    assertThat(testCluster.describe(1, "w1").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertQueueIdle(testCluster);
   }
 
   private static final class IgnoringListener implements ProposalListener {
@@ -679,265 +691,275 @@ class EffectLimitsTest extends Scenarios {
     public void refused(ProposalResult.Reason reason, long leader) {}
   }
 
-  private static long asleep(TestCluster three) {
-    return three.engine(three.leader()).status().asleepRuns();
+  private static long sleepingRunCount(TestCluster testCluster) {
+    return testCluster.engine(testCluster.leader()).status().asleepRuns();
   }
 
   @Test
   void aLongPermitWaitSuspendsTheRunWithoutLosingItsPositionOrTimingOut() {
-    for (boolean shared : new boolean[] {false, true}) {
-      TestCluster three =
+    for (boolean everyNodeOwns : new boolean[] {false, true}) {
+      TestCluster testCluster =
           cluster(
-              shared,
+              everyNodeOwns,
               1,
               effect ->
                   effect
                       .withTimeout(Duration.ofMinutes(1))
                       .withTotalTimeout(Duration.ofMinutes(1)));
-      start(three, 4);
-      three.advance(150_000);
-      assertThat(asleep(three)).as("shared: %s", shared).isEqualTo(3);
-      String waits =
-          three
-              .describe(three.leader(), calls.getFirst().workflowId().equals("w2") ? "w3" : "w2")
+      start(testCluster, 4);
+      testCluster.advance(150_000);
+      assertThat(sleepingRunCount(testCluster)).as("shared: %s", everyNodeOwns).isEqualTo(3);
+      String activity =
+          testCluster
+              .describe(
+                  testCluster.leader(), calls.getFirst().workflowId().equals("w2") ? "w3" : "w2")
               .activities()
               .getFirst()
               .brief();
-      assertThat(waits).isEqualTo("waits in queue bank");
-      assertThat(bank(three).waits()).hasSize(3);
-      List<String> order = bank(three).waits().stream().map(QueueWait::workflowId).toList();
-      answerAll(three, 4);
+      assertThat(activity).isEqualTo("waits in queue bank");
+      assertThat(bankQueue(testCluster).waits()).hasSize(3);
+      List<String> order =
+          bankQueue(testCluster).waits().stream().map(QueueWait::workflowId).toList();
+      answerAll(testCluster, 4);
       assertThat(calls.stream().skip(1).map(EffectContext::workflowId))
-          .as("in the order in which they have asked")
+          .as("calls start in the order of their permit requests")
           .isEqualTo(order);
       for (String id : order) {
-        assertThat(three.describe(three.leader(), id).summary().status())
+        assertThat(testCluster.describe(testCluster.leader(), id).summary().status())
             .isEqualTo(RunStatus.COMPLETED);
       }
-      idle(three);
+      assertQueueIdle(testCluster);
     }
   }
 
   @Test
   void aRunEndedWhileSuspendedLeavesTheQueue() {
-    TestCluster three = cluster(false, 1, effect -> effect);
-    start(three, 4);
-    three.advance(100_000);
-    assertThat(asleep(three)).isEqualTo(3);
-    var _ = three.engine(1).requests().execute(new Request.Cancel("w2", "c", "enough", false));
-    var _ = three.engine(1).requests().execute(new Request.Cancel("w3", "t", "enough", true));
-    three.advance(1_000);
-    assertThat(three.describe(1, "w2").summary().status()).isEqualTo(RunStatus.CANCELLED);
-    assertThat(three.describe(1, "w3").summary().status()).isEqualTo(RunStatus.TERMINATED);
-    assertThat(bank(three).waits()).extracting(QueueWait::workflowId).containsExactly("w4");
-    answerAll(three, 2);
+    TestCluster testCluster = cluster(false, 1, effect -> effect);
+    start(testCluster, 4);
+    testCluster.advance(100_000);
+    assertThat(sleepingRunCount(testCluster)).isEqualTo(3);
+    var _ =
+        testCluster.engine(1).requests().execute(new Request.Cancel("w2", "c", "enough", false));
+    var _ = testCluster.engine(1).requests().execute(new Request.Cancel("w3", "t", "enough", true));
+    testCluster.advance(1_000);
+    assertThat(testCluster.describe(1, "w2").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(testCluster.describe(1, "w3").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    assertThat(bankQueue(testCluster).waits())
+        .extracting(QueueWait::workflowId)
+        .containsExactly("w4");
+    answerAll(testCluster, 2);
     assertThat(calls).extracting(EffectContext::workflowId).containsExactly("w1", "w4");
-    idle(three);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void aSuspendedRunRequestsItsPermitAgainAfterAPurge() {
-    TestCluster three = cluster(false, 1, effect -> effect);
-    start(three, 3);
-    three.advance(100_000);
+    TestCluster testCluster = cluster(false, 1, effect -> effect);
+    start(testCluster, 3);
+    testCluster.advance(100_000);
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PURGE, "purge"));
-    three.advance(100_000);
-    assertThat(asleep(three)).isEqualTo(2);
-    answerAll(three, 3);
+    testCluster.advance(100_000);
+    assertThat(sleepingRunCount(testCluster)).isEqualTo(2);
+    answerAll(testCluster, 3);
     assertThat(calls).hasSize(3);
-    idle(three);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void suspendedRunsGetTheirPermitsAfterTheirOwnerDies() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three = cluster(trouble == Trouble.LEADER_CRASHES, 1, effect -> effect);
-      start(three, 3);
-      three.advance(100_000);
-      assertThat(asleep(three)).isEqualTo(2);
-      make(trouble, three);
-      for (int half = 0; half < 4; half++) {
-        three.advance(50_000);
-        answerAll(three, 3);
+      TestCluster testCluster = cluster(trouble == Trouble.LEADER_CRASHES, 1, effect -> effect);
+      start(testCluster, 3);
+      testCluster.advance(100_000);
+      assertThat(sleepingRunCount(testCluster)).isEqualTo(2);
+      make(trouble, testCluster);
+      for (int round = 0; round < 4; round++) {
+        testCluster.advance(50_000);
+        answerAll(testCluster, 3);
       }
       for (int run = 1; run <= 3; run++) {
-        assertThat(three.describe(three.leader(), "w" + run).summary().status())
+        assertThat(testCluster.describe(testCluster.leader(), "w" + run).summary().status())
             .as("w%s after %s", run, trouble)
             .isEqualTo(RunStatus.COMPLETED);
       }
-      idle(three);
+      assertQueueIdle(testCluster);
     }
   }
 
-  private void change(TestCluster three, Request.ChangeQueue.Kind kind) {
+  private void changeQueue(TestCluster testCluster, Request.ChangeQueue.Kind kind) {
     var _ =
-        three
-            .engine(three.leader())
+        testCluster
+            .engine(testCluster.leader())
             .requests()
-            .execute(new Request.ChangeQueue(BANK, kind, "r" + request++));
-    three.settle();
+            .execute(new Request.ChangeQueue(BANK, kind, "r" + nextRequestId++));
+    testCluster.settle();
   }
 
-  private static List<String> waiting(TestCluster three) {
-    return bank(three).waits().stream().map(QueueWait::workflowId).toList();
+  private static List<String> waitingWorkflowIds(TestCluster testCluster) {
+    return bankQueue(testCluster).waits().stream().map(QueueWait::workflowId).toList();
   }
 
   /** Returns a cluster with suspended runs whose effects wait in a paused queue. */
-  private TestCluster sleeping(boolean shared, int runs) {
-    TestCluster three = cluster(shared, 1, effect -> effect);
-    change(three, Request.ChangeQueue.Kind.PAUSE);
-    start(three, runs);
-    three.advance(100_000);
-    assertThat(asleep(three)).isEqualTo(runs);
-    return three;
+  private TestCluster clusterWithSleepingRuns(boolean everyNodeOwns, int runs) {
+    TestCluster testCluster = cluster(everyNodeOwns, 1, effect -> effect);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
+    start(testCluster, runs);
+    testCluster.advance(100_000);
+    assertThat(sleepingRunCount(testCluster)).isEqualTo(runs);
+    return testCluster;
   }
 
   @Test
   void aSuspendedRunKeepsItsQueuePositionAndStaysSuspendedDespiteNodeFailures() {
-    for (boolean shared : new boolean[] {false, true}) {
+    for (boolean everyNodeOwns : new boolean[] {false, true}) {
       for (Trouble trouble : Trouble.values()) {
-        TestCluster three = sleeping(shared, 9);
-        List<QueueWait> before = bank(three).waits();
-        List<String> order = waiting(three);
-        make(trouble, three);
-        for (int look = 0; look < 20; look++) {
-          three.advance(5_000);
-          assertThat(asleep(three)).as("after %s, shared: %s", trouble, shared).isEqualTo(9);
+        TestCluster testCluster = clusterWithSleepingRuns(everyNodeOwns, 9);
+        List<QueueWait> before = bankQueue(testCluster).waits();
+        List<String> order = waitingWorkflowIds(testCluster);
+        make(trouble, testCluster);
+        for (int round = 0; round < 20; round++) {
+          testCluster.advance(5_000);
+          assertThat(sleepingRunCount(testCluster))
+              .as("after %s, shared: %s", trouble, everyNodeOwns)
+              .isEqualTo(9);
         }
-        assertThat(bank(three).waits()).isEqualTo(before);
+        assertThat(bankQueue(testCluster).waits()).isEqualTo(before);
 
-        change(three, Request.ChangeQueue.Kind.RESUME);
-        three.advance(100);
-        answerAll(three, 9);
+        changeQueue(testCluster, Request.ChangeQueue.Kind.RESUME);
+        testCluster.advance(100);
+        answerAll(testCluster, 9);
 
         assertThat(calls).extracting(EffectContext::workflowId).isEqualTo(order);
-        assertThat(most).isOne();
-        idle(three);
+        assertThat(maxConcurrentCalls).isOne();
+        assertQueueIdle(testCluster);
       }
     }
   }
 
   @Test
   void suspendedEffectsNeedNoHeartbeats() {
-    TestCluster three = sleeping(false, 3);
-    int before = three.node(1).group.proposals();
+    TestCluster testCluster = clusterWithSleepingRuns(false, 3);
+    int before = testCluster.node(1).group.proposals();
 
-    three.advance(600_000);
+    testCluster.advance(600_000);
 
-    assertThat(three.node(1).group.proposals() - before)
-        .as("commands that keep a process's places")
-        .isZero();
+    assertThat(testCluster.node(1).group.proposals() - before).as("permit heartbeats").isZero();
   }
 
   @Test
   void aRunWokenEarlyKeepsItsQueuePosition() {
-    TestCluster three = sleeping(false, 3);
-    List<QueueWait> before = bank(three).waits();
+    TestCluster testCluster = clusterWithSleepingRuns(false, 3);
+    List<QueueWait> before = bankQueue(testCluster).waits();
     for (int round = 0; round < 2; round++) {
       var _ =
-          three
+          testCluster
               .engine(1)
               .requests()
               .execute(new Request.Signal("w1", "s" + round, "hello", json("\"x\""), false));
-      three.advance(100);
-      assertThat(asleep(three)).isEqualTo(2);
-      assertThat(bank(three).waits()).isEqualTo(before);
-      assertThat(three.describe(1, "w1").activities().getFirst().since())
+      testCluster.advance(100);
+      assertThat(sleepingRunCount(testCluster)).isEqualTo(2);
+      assertThat(bankQueue(testCluster).waits()).isEqualTo(before);
+      assertThat(testCluster.describe(1, "w1").activities().getFirst().since())
           .isBeforeOrEqualTo(before.getFirst().since());
-      three.advance(100_000);
-      assertThat(asleep(three)).isEqualTo(3);
+      testCluster.advance(100_000);
+      assertThat(sleepingRunCount(testCluster)).isEqualTo(3);
     }
 
-    change(three, Request.ChangeQueue.Kind.RESUME);
-    three.advance(100);
-    answerAll(three, 3);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.RESUME);
+    testCluster.advance(100);
+    answerAll(testCluster, 3);
 
     assertThat(calls).extracting(EffectContext::workflowId).containsExactly("w1", "w2", "w3");
-    idle(three);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void aSuspendedRunGetsItsPermitWhileTheQueueDrains() {
-    TestCluster three = sleeping(false, 3);
-    change(three, Request.ChangeQueue.Kind.RESUME);
-    change(three, Request.ChangeQueue.Kind.DRAIN);
-    three.advance(100);
-    answerAll(three, 3);
+    TestCluster testCluster = clusterWithSleepingRuns(false, 3);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.RESUME);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.DRAIN);
+    testCluster.advance(100);
+    answerAll(testCluster, 3);
 
     assertThat(calls).hasSize(3);
-    idle(three);
+    assertQueueIdle(testCluster);
   }
 
   /**
    * Resumes the queue while the leader's own proposals are rejected, so the first run wakes but
    * cannot claim its permit.
    */
-  private void resumeWhileProposalsFail(TestCluster three) {
-    three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+  private void resumeWhileProposalsFail(TestCluster testCluster) {
+    testCluster.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
     appendDirectly(
-        three,
+        testCluster,
         new Command.ChangeQueue(
-            three.runtime.nowMs(),
+            testCluster.runtime.nowMs(),
             new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "r")));
   }
 
-  private static void appendDirectly(TestCluster three, Command command) {
-    three.append(1, CommandCodec.encode(command), new IgnoringListener());
-    three.settle();
+  private static void appendDirectly(TestCluster testCluster, Command command) {
+    testCluster.append(1, CommandCodec.encode(command), new IgnoringListener());
+    testCluster.settle();
   }
 
-  private static List<String> holding(TestCluster three) {
-    return bank(three).places().stream().map(QueuePlace::workflowId).toList();
+  private static List<String> permitHolders(TestCluster testCluster) {
+    return bankQueue(testCluster).places().stream().map(QueuePlace::workflowId).toList();
   }
 
   @Test
   void aPermitIsReservedForTenSecondsForTheRunItWoke() {
-    TestCluster three = sleeping(false, 2);
-    resumeWhileProposalsFail(three);
-    three.advance(9_000);
-    appendDirectly(three, new Command.RevokePermits(three.runtime.nowMs(), List.of(Holder.NOBODY)));
-    assertThat(holding(three)).containsExactly("w1");
-    three.advance(2_000);
-    appendDirectly(three, new Command.RevokePermits(three.runtime.nowMs(), List.of(Holder.NOBODY)));
-    assertThat(holding(three)).containsExactly("w2");
+    TestCluster testCluster = clusterWithSleepingRuns(false, 2);
+    resumeWhileProposalsFail(testCluster);
+    testCluster.advance(9_000);
+    appendDirectly(
+        testCluster,
+        new Command.RevokePermits(testCluster.runtime.nowMs(), List.of(Holder.NOBODY)));
+    assertThat(permitHolders(testCluster)).containsExactly("w1");
+    testCluster.advance(2_000);
+    appendDirectly(
+        testCluster,
+        new Command.RevokePermits(testCluster.runtime.nowMs(), List.of(Holder.NOBODY)));
+    assertThat(permitHolders(testCluster)).containsExactly("w2");
 
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.advance(200);
-    answerAll(three, 2);
+    testCluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    testCluster.advance(200);
+    answerAll(testCluster, 2);
 
     assertThat(calls).extracting(EffectContext::workflowId).containsExactly("w2", "w1");
-    assertThat(most).isOne();
-    idle(three);
+    assertThat(maxConcurrentCalls).isOne();
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void aPermitIsReservedForTheNextOwnerOfTheRunItWoke() {
-    TestCluster three = sleeping(false, 2);
-    resumeWhileProposalsFail(three);
-    three.crash(1);
-    three.elect(2);
-    three.advance(200);
-    answerAll(three, 2);
+    TestCluster testCluster = clusterWithSleepingRuns(false, 2);
+    resumeWhileProposalsFail(testCluster);
+    testCluster.crash(1);
+    testCluster.elect(2);
+    testCluster.advance(200);
+    answerAll(testCluster, 2);
 
     assertThat(calls).extracting(EffectContext::workflowId).containsExactly("w1", "w2");
   }
 
   @Test
   void aPermitIsReleasedIfItsRunEndsBeforeClaimingIt() {
-    TestCluster three = sleeping(false, 2);
-    resumeWhileProposalsFail(three);
-    appendDirectly(three, new Command.Cancel(three.runtime.nowMs(), "w1", "t", "enough", true));
+    TestCluster testCluster = clusterWithSleepingRuns(false, 2);
+    resumeWhileProposalsFail(testCluster);
+    appendDirectly(
+        testCluster, new Command.Cancel(testCluster.runtime.nowMs(), "w1", "t", "enough", true));
 
-    assertThat(holding(three)).containsExactly("w2");
+    assertThat(permitHolders(testCluster)).containsExactly("w2");
   }
 
   @Test
   void aRunCancelledWhileSuspendedLeavesTheQueueEvenIfItContinues() {
-    TestCluster three =
+    TestCluster testCluster =
         announced(
             false,
             type(
@@ -951,55 +973,56 @@ class EffectLimitsTest extends Scenarios {
                     return context.receive("never", String.class);
                   }
                 }));
-    put(three, 1);
-    change(three, Request.ChangeQueue.Kind.PAUSE);
-    start(three, 2);
-    three.advance(100_000);
+    setConcurrencyLimit(testCluster, 1);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
+    start(testCluster, 2);
+    testCluster.advance(100_000);
 
-    var _ = three.engine(1).requests().execute(new Request.Cancel("w1", "c", "enough", false));
-    three.advance(100);
+    var _ =
+        testCluster.engine(1).requests().execute(new Request.Cancel("w1", "c", "enough", false));
+    testCluster.advance(100);
 
-    assertThat(three.describe(1, "w1").summary().status()).isEqualTo(RunStatus.RUNNING);
-    assertThat(waiting(three)).containsExactly("w2");
+    assertThat(testCluster.describe(1, "w1").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(waitingWorkflowIds(testCluster)).containsExactly("w2");
   }
 
   @Test
   void aRunThatReplaysTooSlowlyToClaimItsPermitStaysAwake() {
     AtomicBoolean slow = new AtomicBoolean();
-    TestCluster three =
+    TestCluster testCluster =
         cluster(
             false,
             1,
             effect -> {
               while (slow.get()) {
-                computes();
+                simulateLongComputation();
               }
               return effect;
             });
-    change(three, Request.ChangeQueue.Kind.PAUSE);
-    start(three, 1);
-    three.advance(100_000);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
+    start(testCluster, 1);
+    testCluster.advance(100_000);
     slow.set(true);
-    change(three, Request.ChangeQueue.Kind.RESUME);
-    three.advance(15_000);
-    assertThat(holding(three)).isEmpty();
-    change(three, Request.ChangeQueue.Kind.PAUSE);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.RESUME);
+    testCluster.advance(15_000);
+    assertThat(permitHolders(testCluster)).isEmpty();
+    changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
     slow.set(false);
-    three.runtime.wakeAll();
-    three.advance(100_000);
+    testCluster.runtime.wakeAll();
+    testCluster.advance(100_000);
 
     slow.set(true);
-    change(three, Request.ChangeQueue.Kind.RESUME);
-    three.advance(100);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.RESUME);
+    testCluster.advance(100);
 
     assertThat(calls).hasSize(1);
-    answer(three, "w1");
-    idle(three);
+    answer(testCluster, "w1");
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void aRunIsNotSuspendedWhileOverAHundredBranchesWaitForPermits() {
-    TestCluster three =
+    TestCluster testCluster =
         announced(
             false,
             type(
@@ -1016,86 +1039,86 @@ class EffectLimitsTest extends Scenarios {
                               context.workflowId().equals("w1") ? 100 : 101, charge))
                       .getFirst();
                 }));
-    put(three, 1);
-    change(three, Request.ChangeQueue.Kind.PAUSE);
-    start(three, 2);
-    three.advance(100_000);
-    assertThat(asleep(three)).isOne();
+    setConcurrencyLimit(testCluster, 1);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
+    start(testCluster, 2);
+    testCluster.advance(100_000);
+    assertThat(sleepingRunCount(testCluster)).isOne();
 
-    change(three, Request.ChangeQueue.Kind.RESUME);
-    three.advance(5_000);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.RESUME);
+    testCluster.advance(5_000);
 
-    assertThat(bank(three).begun()).isEqualTo(201);
-    idle(three);
+    assertThat(bankQueue(testCluster).begun()).isEqualTo(201);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void aQueuePositionIsReleasedIfNewCodeUsesAnotherQueue() {
     for (boolean paused : new boolean[] {false, true}) {
       AtomicReference<String> queue = new AtomicReference<>(BANK);
-      TestCluster three = cluster(false, 1, effect -> effect.withLimit(queue.get()));
-      change(three, Request.ChangeQueue.Kind.PAUSE);
-      start(three, 1);
-      three.advance(100_000);
+      TestCluster testCluster = cluster(false, 1, effect -> effect.withLimit(queue.get()));
+      changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
+      start(testCluster, 1);
+      testCluster.advance(100_000);
       queue.set("another");
       var _ =
-          three
+          testCluster
               .engine(1)
               .requests()
               .execute(new Request.PutQueue("another", QueueLimits.NONE, false, "another"));
       if (paused) {
         var _ =
-            three
+            testCluster
                 .engine(1)
                 .requests()
                 .execute(
                     new Request.ChangeQueue("another", Request.ChangeQueue.Kind.PAUSE, "pause"));
         var _ =
-            three
+            testCluster
                 .engine(1)
                 .requests()
                 .execute(new Request.Signal("w1", "s", "hello", json("\"x\""), false));
-        three.advance(100_000);
+        testCluster.advance(100_000);
       } else {
-        change(three, Request.ChangeQueue.Kind.RESUME);
-        three.advance(13_000);
-        assertThat(open).hasSize(1);
+        changeQueue(testCluster, Request.ChangeQueue.Kind.RESUME);
+        testCluster.advance(13_000);
+        assertThat(callsInFlight).hasSize(1);
       }
-      idle(three);
+      assertQueueIdle(testCluster);
     }
   }
 
   @Test
   void aPermitOfADeletedQueueIsInvalidInTheRecreatedQueue() {
-    TestCluster three = sleeping(false, 1);
-    resumeWhileProposalsFail(three);
-    long nowMs = three.runtime.nowMs();
+    TestCluster testCluster = clusterWithSleepingRuns(false, 1);
+    resumeWhileProposalsFail(testCluster);
+    long nowMs = testCluster.runtime.nowMs();
     appendDirectly(
-        three,
+        testCluster,
         new Command.ChangeQueue(
             nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DELETE, "delete")));
     appendDirectly(
-        three,
+        testCluster,
         new Command.PutQueue(
             nowMs, new Request.PutQueue(BANK, QueueLimits.atMost(1), false, "again")));
     appendDirectly(
-        three,
+        testCluster,
         new Command.ChangeQueue(
             nowMs, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause")));
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.advance(200);
-    assertThat(waiting(three)).containsExactly("w1");
+    testCluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    testCluster.advance(200);
+    assertThat(waitingWorkflowIds(testCluster)).containsExactly("w1");
     assertThat(calls).isEmpty();
 
-    change(three, Request.ChangeQueue.Kind.RESUME);
-    three.advance(200);
-    answerAll(three, 1);
-    idle(three);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.RESUME);
+    testCluster.advance(200);
+    answerAll(testCluster, 1);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void eachBranchOfASuspendedRunKeepsItsQueuePosition() {
-    TestCluster three =
+    TestCluster testCluster =
         announced(
             false,
             type(
@@ -1108,43 +1131,43 @@ class EffectLimitsTest extends Scenarios {
                               .call();
                   return context.all(List.of(charge, charge, charge)).getFirst();
                 }));
-    put(three, 1);
-    change(three, Request.ChangeQueue.Kind.PAUSE);
-    start(three, 2);
-    three.advance(100_000);
-    assertThat(asleep(three)).isEqualTo(2);
-    make(Trouble.ALL_RESTART, three);
+    setConcurrencyLimit(testCluster, 1);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.PAUSE);
+    start(testCluster, 2);
+    testCluster.advance(100_000);
+    assertThat(sleepingRunCount(testCluster)).isEqualTo(2);
+    make(Trouble.ALL_RESTART, testCluster);
 
-    change(three, Request.ChangeQueue.Kind.RESUME);
-    three.advance(100);
-    answerAll(three, 6);
+    changeQueue(testCluster, Request.ChangeQueue.Kind.RESUME);
+    testCluster.advance(100);
+    answerAll(testCluster, 6);
 
     assertThat(calls)
         .extracting(EffectContext::workflowId)
         .containsExactly("w1", "w1", "w1", "w2", "w2", "w2");
-    idle(three);
+    assertQueueIdle(testCluster);
   }
 
   @Test
   void anEffectWaitsForAQueueThatIsNotThereYet() {
-    TestCluster three = cluster(false, 1, effect -> effect.withLimit("later"));
-    start(three, 1);
-    three.advance(10_000);
+    TestCluster testCluster = cluster(false, 1, effect -> effect.withLimit("later"));
+    start(testCluster, 1);
+    testCluster.advance(10_000);
     assertThat(calls).isEmpty();
-    long putMs = three.runtime.nowMs();
+    long putMs = testCluster.runtime.nowMs();
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.PutQueue("later", QueueLimits.NONE, false, "later"));
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.ChangeQueue("later", Request.ChangeQueue.Kind.PAUSE, "pause"));
-    three.advance(2_000);
+    testCluster.advance(2_000);
     QueueDescription paused =
-        ((Answer.Queues) three.engine(1).views().answer(new Request.AskQueues("later")))
+        ((Answer.Queues) testCluster.engine(1).views().answer(new Request.AskQueues("later")))
             .queues()
             .getFirst();
     assertThat(paused.waits())
@@ -1154,18 +1177,18 @@ class EffectLimitsTest extends Scenarios {
               assertThat(wait.workflowId()).isEqualTo("w1");
               assertThat(wait.effect()).isEqualTo("charge");
               assertThat(wait.since())
-                  .as("since it has asked, however old its run is")
+                  .as("the wait counts from the permit request, not from the run's start")
                   .isAfterOrEqualTo(Instant.ofEpochMilli(putMs));
             });
     assertThat(paused.oldest()).isEqualTo(paused.waits().getFirst().since());
     var _ =
-        three
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.ChangeQueue("later", Request.ChangeQueue.Kind.RESUME, "resume"));
-    three.advance(100);
+    testCluster.advance(100);
     assertThat(calls).hasSize(1);
-    answer(three, "w1");
-    idle(three);
+    answer(testCluster, "w1");
+    assertQueueIdle(testCluster);
   }
 }

@@ -21,12 +21,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An effect whose body has returned is never retried, even if its result cannot be stored. */
 class EffectReturnedTest {
-  private static final RetryPolicy OFTEN = RetryPolicy.exponential(5, Duration.ofSeconds(1));
+  private static final RetryPolicy FIVE_ATTEMPTS =
+      RetryPolicy.exponential(5, Duration.ofSeconds(1));
 
   /** Returned by an effect that takes too long. */
   private static final String LATE = "late";
 
-  private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
+  private final AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
 
   /** Throws an exception when it is serialized. */
   record Receipt(String number) {
@@ -44,7 +45,7 @@ class EffectReturnedTest {
     }
   }
 
-  private <T> TestCluster running(int format, T value, UnaryOperator<Effect<T>> options) {
+  private <T> TestCluster runWithFailover(int format, T value, UnaryOperator<Effect<T>> options) {
     WorkflowType<String, String> type =
         WorkflowType.of(
             "t",
@@ -61,7 +62,7 @@ class EffectReturnedTest {
                             "charge",
                             outcome,
                             call -> {
-                              cluster.get().world.call(call);
+                              currentCluster.get().world.call(call);
                               return value;
                             }))
                     .call()
@@ -73,80 +74,80 @@ class EffectReturnedTest {
                         : "");
               }
             });
-    TestCluster three = TestCluster.unopened(3, config -> config, type);
+    TestCluster cluster = TestCluster.unopened(3, config -> config, type);
     for (int node = 1; node <= 3; node++) {
-      three.node(node).format = format;
+      cluster.node(node).format = format;
     }
-    cluster.set(three.open());
-    three.elect(1);
-    three.settle();
-    three.announceAll();
+    currentCluster.set(cluster.open());
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
     if (value.equals(LATE)) {
-      three.world.block();
+      cluster.world.block();
     }
-    three.submit("t", "w", "\"\"");
-    three.advance(1_500);
+    cluster.submit("t", "w", "\"\"");
+    cluster.advance(1_500);
     // The next leader must not retry the effect either.
-    three.crash(1);
-    three.elect(2);
-    three.advance(600_000);
-    return three;
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.advance(600_000);
+    return cluster;
   }
 
-  private static void assertOnce(TestCluster three, Class<?> thrown) {
-    assertThat(three.world.calls()).hasSize(1);
+  private static void assertExecutedOnce(TestCluster cluster, Class<?> thrown) {
+    assertThat(cluster.world.calls()).hasSize(1);
     for (int node = 2; node <= 3; node++) {
-      assertThat(three.describe(node, "w").result())
+      assertThat(cluster.describe(node, "w").result())
           .isEqualTo("\"" + thrown.getSimpleName() + ", carried out\"");
-      assertThat(three.node(node).blocked).isEmpty();
+      assertThat(cluster.node(node).blocked).isEmpty();
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.NEWEST})
   void anOversizedResultIsNotRetried(int format) {
-    assertOnce(
-        running(format, "x".repeat(2 << 20), effect -> effect.withRetry(OFTEN)),
+    assertExecutedOnce(
+        runWithFailover(format, "x".repeat(2 << 20), effect -> effect.withRetry(FIVE_ATTEMPTS)),
         LimitExceededException.class);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.NEWEST})
   void aNonSerializableResultIsNotRetried(int format) {
-    assertOnce(
-        running(format, new Receipt("7"), effect -> effect.withRetry(OFTEN)),
+    assertExecutedOnce(
+        runWithFailover(format, new Receipt("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
         PayloadException.class);
-    assertOnce(
-        running(format, new Broken("7"), effect -> effect.withRetry(OFTEN)),
+    assertExecutedOnce(
+        runWithFailover(format, new Broken("7"), effect -> effect.withRetry(FIVE_ATTEMPTS)),
         SideEffectFailedException.class);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.NEWEST})
   void aSerializationFailureNeverCountsAsNotExecuted(int format) {
-    RetryPolicy any = OFTEN.notExecutedOn(List.of(RuntimeException.class));
-    assertOnce(
-        running(
+    RetryPolicy retryAnyException = FIVE_ATTEMPTS.notExecutedOn(List.of(RuntimeException.class));
+    assertExecutedOnce(
+        runWithFailover(
             format,
             new Receipt("7"),
-            effect -> effect.withRetry(any).withDelivery(Delivery.AT_MOST_ONCE)),
+            effect -> effect.withRetry(retryAnyException).withDelivery(Delivery.AT_MOST_ONCE)),
         PayloadException.class);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.NEWEST})
   void aVerifiedResultThatCannotBeStoredIsNotRetried(int format) {
-    RetryPolicy any = OFTEN.notExecutedOn(List.of(RuntimeException.class));
-    TestCluster three =
-        running(
+    RetryPolicy retryAnyException = FIVE_ATTEMPTS.notExecutedOn(List.of(RuntimeException.class));
+    TestCluster cluster =
+        runWithFailover(
             format,
             LATE,
             effect ->
                 effect
-                    .withRetry(any)
+                    .withRetry(retryAnyException)
                     .withDelivery(Delivery.AT_MOST_ONCE)
                     .withTimeout(Duration.ofSeconds(1))
                     .withVerify(call -> Verified.happened("x".repeat(2 << 20))));
-    assertOnce(three, LimitExceededException.class);
+    assertExecutedOnce(cluster, LimitExceededException.class);
   }
 }

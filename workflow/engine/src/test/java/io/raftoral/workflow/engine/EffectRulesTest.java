@@ -4,85 +4,90 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** The "Output commit" and "At most once" rules: when an effect may run, and how often. */
+/**
+ * Tests two rules of {@code docs/spec/README.md}. "Output commit": an effect starts only after the
+ * run's earlier outcomes are applied. "At most once": an at-most-once effect first commits an
+ * intent record, which prevents a second execution.
+ */
 class EffectRulesTest {
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   private TestCluster started(String operations) {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"" + operations + "\"");
-    return three;
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"" + operations + "\"");
+    return cluster;
   }
 
-  private static void assertInvariants(TestCluster three) {
+  private static void assertInvariants(TestCluster cluster) {
     for (int node = 1; node <= 3; node++) {
-      ProgramWorkflow.check(three, node, "w");
+      ProgramWorkflow.check(cluster, node, "w");
     }
   }
 
   @Test
   void anEffectStartsOnlyAfterAllEarlierStepsAreApplied() {
-    TestCluster three = started("cal");
-    three.runtime.runUntilIdle();
-    three.commit();
-    three.deliver(1);
-    three.runtime.runUntilIdle();
-    assertThat(three.uncommitted()).isPositive();
-    assertThat(three.world.calls()).isEmpty();
+    TestCluster cluster = started("cal");
+    cluster.runtime.runUntilIdle();
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.runtime.runUntilIdle();
+    assertThat(cluster.uncommitted()).isPositive();
+    assertThat(cluster.world.calls()).isEmpty();
 
-    three.settle();
-    assertThat(three.world.calls()).hasSize(1);
-    assertInvariants(three);
+    cluster.settle();
+    assertThat(cluster.world.calls()).hasSize(1);
+    assertInvariants(cluster);
   }
 
   @Test
   void anAtMostOnceEffectWaitsForItsIntentToBeApplied() {
-    TestCluster three = started("m");
-    three.runtime.runUntilIdle();
-    three.commit();
-    three.deliver(1);
-    three.runtime.runUntilIdle();
-    assertThat(three.uncommitted()).isEqualTo(1);
-    assertThat(three.world.calls()).isEmpty();
+    TestCluster cluster = started("m");
+    cluster.runtime.runUntilIdle();
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.runtime.runUntilIdle();
+    assertThat(cluster.uncommitted()).isEqualTo(1);
+    assertThat(cluster.world.calls()).isEmpty();
 
-    three.settle();
-    assertThat(three.world.calls()).hasSize(1);
+    cluster.settle();
+    assertThat(cluster.world.calls()).hasSize(1);
   }
 
   @Test
   void aNewLeaderThatFindsAnIntentRecordsAnUnknownOutcome() {
-    TestCluster three = started("ma");
-    three.world.block();
-    three.settle();
-    assertThat(three.world.calls("amo")).hasSize(1);
+    TestCluster cluster = started("ma");
+    cluster.world.block();
+    cluster.settle();
+    assertThat(cluster.world.calls("amo")).hasSize(1);
 
-    three.crash(1);
-    three.elect(2);
-    three.world.unblock();
-    three.settle();
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.world.unblock();
+    cluster.settle();
 
-    assertThat(three.world.calls("amo")).hasSize(1);
-    assertThat(ProgramWorkflow.result(three, 2, "w")).contains(ProgramWorkflow.UNKNOWN);
-    ProgramWorkflow.check(three, 3, "w");
+    assertThat(cluster.world.calls("amo")).hasSize(1);
+    assertThat(ProgramWorkflow.result(cluster, 2, "w")).contains(ProgramWorkflow.UNKNOWN);
+    ProgramWorkflow.check(cluster, 3, "w");
   }
 
   @Test
   void aThreadRebuiltInTheSameTermRecordsAnOpenIntentAsUnknown() {
-    TestCluster three = started("ma");
-    three.world.block();
-    three.settle();
-    three.node(1).group.lease(Long.MIN_VALUE);
-    three.advance(200);
-    assertThat(three.engine(1).status().effectsInFlight()).isZero();
+    TestCluster cluster = started("ma");
+    cluster.world.block();
+    cluster.settle();
+    cluster.node(1).group.lease(Long.MIN_VALUE);
+    cluster.advance(200);
+    assertThat(cluster.engine(1).status().effectsInFlight()).isZero();
 
-    three.node(1).group.lease(null);
-    three.world.unblock();
-    three.advance(1_000);
+    cluster.node(1).group.lease(null);
+    cluster.world.unblock();
+    cluster.advance(1_000);
 
-    assertThat(three.world.calls("amo")).hasSize(1);
-    assertThat(ProgramWorkflow.result(three, 1, "w")).contains(ProgramWorkflow.UNKNOWN);
-    assertInvariants(three);
+    assertThat(cluster.world.calls("amo")).hasSize(1);
+    assertThat(ProgramWorkflow.result(cluster, 1, "w")).contains(ProgramWorkflow.UNKNOWN);
+    assertInvariants(cluster);
   }
 }

@@ -35,8 +35,8 @@ class EncryptionFormatTest {
 
   @Test
   void theOutcomeOfAnAbandonedEffectIsEncrypted() {
-    AtomicReference<TestCluster> cluster = new AtomicReference<>();
-    WorkflowType<String, String> deaf =
+    AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
+    WorkflowType<String, String> uninterruptibleType =
         WorkflowType.of(
             "w",
             1,
@@ -49,22 +49,23 @@ class EncryptionFormatTest {
                         String.class,
                         _ -> {
                           while (true) {
-                            cluster.get().runtime.park();
+                            currentCluster.get().runtime.park();
                           }
                         })
                     .withRecordedInput(name)
                     .withTimeout(Duration.ofSeconds(1))
                     .call());
-    TestCluster three = TestCluster.of(3, config -> config.withEnvelopes(ENVELOPES), deaf);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.submit("w", "a", "\"Ada Lovelace\"");
-    three.advance(1_500);
-    assertThat(three.engine(1).status().leftEffects()).isEqualTo(1);
+    TestCluster cluster =
+        TestCluster.of(3, config -> config.withEnvelopes(ENVELOPES), uninterruptibleType);
+    currentCluster.set(cluster);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.submit("w", "a", "\"Ada Lovelace\"");
+    cluster.advance(1_500);
+    assertThat(cluster.engine(1).status().leftEffects()).isEqualTo(1);
     assertThat(
-            Objects.requireNonNull(three.engine(2).views().history("a", ""))
+            Objects.requireNonNull(cluster.engine(2).views().history("a", ""))
                 .entries()
                 .getFirst()
                 .toString())
@@ -74,18 +75,18 @@ class EncryptionFormatTest {
 
   @Test
   void noRunStartsUntilAllMembersSupportEncryption() {
-    TestCluster three = TestCluster.of(3, config -> config.withEnvelopes(ENVELOPES), TYPE);
-    three.elect(1);
-    three.settle();
-    CompletableFuture<Answer> early = three.start("w", "a", "\"Ada\"");
+    TestCluster cluster = TestCluster.of(3, config -> config.withEnvelopes(ENVELOPES), TYPE);
+    cluster.elect(1);
+    cluster.settle();
+    CompletableFuture<Answer> early = cluster.start("w", "a", "\"Ada\"");
     assertThat(early.exceptionNow())
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("storing values encrypted");
-    three.announceAll();
-    CompletableFuture<Answer> started = three.start("w", "a", "\"Ada\"");
-    three.settle();
+    cluster.announceAll();
+    CompletableFuture<Answer> started = cluster.start("w", "a", "\"Ada\"");
+    cluster.settle();
     assertThat(started).isCompleted();
-    assertThat(three.describe(1, "a").toString()).contains("encrypted(k1:").doesNotContain("Ada");
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(cluster.describe(1, "a").toString()).contains("encrypted(k1:").doesNotContain("Ada");
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 }

@@ -35,19 +35,20 @@ class ExactSearchTest {
               })
           .withSearchable("day", "error");
 
-  private final TestCluster one = TestCluster.of(1, ORDER);
+  private final TestCluster cluster = TestCluster.of(1, ORDER);
 
-  private void fail(int from, int to, IntFunction<String> error) {
-    one.elect(1);
-    one.settle();
+  private void startFailingOrders(int from, int to, IntFunction<String> error) {
+    cluster.elect(1);
+    cluster.settle();
     for (int day = from; day < to; day++) {
-      one.submit("order", "" + day, "{\"day\":" + day + ",\"error\":\"" + error.apply(day) + "\"}");
-      one.settle();
+      cluster.submit(
+          "order", "" + day, "{\"day\":" + day + ",\"error\":\"" + error.apply(day) + "\"}");
+      cluster.settle();
     }
   }
 
   private RunMatches search(RunSearch search) {
-    return ((Answer.Matches) one.engine(1).views().answer(new Request.Search(search))).page();
+    return ((Answer.Matches) cluster.engine(1).views().answer(new Request.Search(search))).page();
   }
 
   private void assertFinds(String failure, String... ids) {
@@ -70,7 +71,7 @@ class ExactSearchTest {
             "x".repeat(300) + " declined",
             "x".repeat(300) + " expired",
             "ticket #12");
-    fail(0, errors.size(), errors::get);
+    startFailingOrders(0, errors.size(), errors::get);
 
     assertFinds("http 402", "0");
     assertFinds("02");
@@ -87,14 +88,14 @@ class ExactSearchTest {
   }
 
   @Test
-  void aYearHasAllItsDaysAndTruncatedCountsSaySo() {
-    fail(0, 365, _ -> "declined");
+  void groupingReturnsAll365GroupsAndReportsTruncationOfLargerResults() {
+    startFailingOrders(0, 365, _ -> "declined");
     RunMatches year = search(RunSearch.ALL.withGroupBy("day"));
     assertThat(year.groups()).hasSize(365);
     assertThat(year.groupsTruncated()).isFalse();
     assertThat(year.failuresTruncated()).isFalse();
 
-    fail(365, 1_001, day -> "x".repeat(day % 60));
+    startFailingOrders(365, 1_001, day -> "x".repeat(day % 60));
     RunMatches more = search(RunSearch.ALL.withGroupBy("day"));
     assertThat(more.groupsTruncated()).isTrue();
     assertThat(more.failuresTruncated()).isTrue();
@@ -104,7 +105,7 @@ class ExactSearchTest {
   }
 
   @Test
-  void theResponseOfANodeThatIgnoresNumbersIsRefused() {
+  void aFailureSearchWithNumbersRejectsTheResponseOfAnOlderNode() {
     SearchConditions.check(RunSearch.ALL.withFailure("HTTP #"), SearchConditions.THIRD);
     assertThatThrownBy(
             () ->
@@ -124,7 +125,7 @@ class ExactSearchTest {
   @Test
   void longStringsThatDifferOnlyAtTheirEndsAreDifferent() {
     String start = "x".repeat(200);
-    fail(0, 3, day -> start + "y".repeat(day));
+    startFailingOrders(0, 3, day -> start + "y".repeat(day));
 
     assertThat(idsWhere(Comparison.EQUAL, '"' + start + '"')).containsExactly("0");
     assertThat(idsWhere(Comparison.GREATER, '"' + start + '"')).containsExactly("2", "1");
@@ -136,18 +137,20 @@ class ExactSearchTest {
     assertThat(search(RunSearch.ALL.withGroupBy("error")).groups())
         .hasSize(3)
         .allSatisfy(group -> assertThat(idsWhere(Comparison.EQUAL, group.value())).hasSize(1));
-    assertThat(ids(RunSearch.ALL.withText("a"))).as("matches in digests").isEmpty();
+    assertThat(ids(RunSearch.ALL.withText("a")))
+        .as("a text search does not match the digests of long values")
+        .isEmpty();
   }
 
   @Test
   void textIsMatchedWithoutJsonEscapes() {
-    fail(0, 2, List.of("corp\\\\nina", "corp\\nina")::get);
+    startFailingOrders(0, 2, List.of("corp\\\\nina", "corp\\nina")::get);
     assertThat(ids(RunSearch.ALL.withText("corp\\nina"))).containsExactly("0");
   }
 
   @Test
   void aSearchForDueRunsAppliesItsOtherConditions() {
-    fail(0, 2, _ -> "later");
+    startFailingOrders(0, 2, _ -> "later");
     RunSearch due = RunSearch.ALL.withDueBefore(Instant.parse("2200-01-01T00:00:00Z"));
 
     RunMatches truncated = search(due.withFilter(RunFilter.ALL.withPageSize(1)));

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A request that names an expected run does not affect a run that has replaced it. */
 class ExpectedRunTest {
-  private static final byte[] NOTHING = "null".getBytes(StandardCharsets.UTF_8);
+  private static final byte[] JSON_NULL = "null".getBytes(StandardCharsets.UTF_8);
 
   private final AtomicInteger charges = new AtomicInteger();
 
@@ -46,22 +46,22 @@ class ExpectedRunTest {
   private int requests;
 
   private TestCluster started() {
-    TestCluster three = TestCluster.of(3, order);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.submit("order", "w", "\"\"");
-    three.settle();
-    return three;
+    TestCluster cluster = TestCluster.of(3, order);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.submit("order", "w", "\"\"");
+    cluster.settle();
+    return cluster;
   }
 
-  private static long run(TestCluster three) {
-    return three.describe(2, "w").summary().run();
+  private static long currentRun(TestCluster cluster) {
+    return cluster.describe(2, "w").summary().run();
   }
 
-  private static CompletableFuture<Answer> ask(TestCluster three, Request.Command request) {
-    CompletableFuture<Answer> answer = three.engine(three.leader()).requests().execute(request);
-    three.settle();
+  private static CompletableFuture<Answer> execute(TestCluster cluster, Request.Command request) {
+    CompletableFuture<Answer> answer = cluster.engine(cluster.leader()).requests().execute(request);
+    cluster.settle();
     return answer;
   }
 
@@ -75,11 +75,11 @@ class ExpectedRunTest {
         run);
   }
 
-  private Request.Restart restart(long position, long run) {
+  private Request.Restart restartRequest(long position, long run) {
     return new Request.Restart("w", position, 0, "restart " + ++requests, run);
   }
 
-  private Request.Cancel end(long run) {
+  private Request.Cancel terminateRequest(long run) {
     return new Request.Cancel("w", "end " + ++requests, "not wanted", true, run);
   }
 
@@ -95,117 +95,122 @@ class ExpectedRunTest {
 
   @Test
   void twoRestartsOfTheSameFailedRunTakeEffectOnce() {
-    TestCluster three = started();
-    assertThat(ask(three, signalRequest("fail", Request.Command.ANY_RUN))).isCompleted();
-    long failed = run(three);
+    TestCluster cluster = started();
+    assertThat(execute(cluster, signalRequest("fail", Request.Command.ANY_RUN))).isCompleted();
+    long failedRun = currentRun(cluster);
 
-    assertThat(ask(three, restart(0, failed))).isCompleted();
-    assertReplaced(ask(three, restart(0, failed)));
+    assertThat(execute(cluster, restartRequest(0, failedRun))).isCompleted();
+    assertReplaced(execute(cluster, restartRequest(0, failedRun)));
 
     assertThat(charges).hasValue(2);
-    assertThat(run(three)).isEqualTo(failed + 1);
+    assertThat(currentRun(cluster)).isEqualTo(failedRun + 1);
   }
 
   @Test
   void theApplierResolvesRacingRequests() {
-    TestCluster three = started();
-    assertThat(ask(three, signalRequest("fail", Request.Command.ANY_RUN))).isCompleted();
-    long failed = run(three);
+    TestCluster cluster = started();
+    assertThat(execute(cluster, signalRequest("fail", Request.Command.ANY_RUN))).isCompleted();
+    long failedRun = currentRun(cluster);
 
-    CompletableFuture<Answer> restarted = three.engine(1).requests().execute(restart(0, failed));
-    CompletableFuture<Answer> again = three.engine(1).requests().execute(restart(0, failed));
-    CompletableFuture<Answer> ended = three.engine(1).requests().execute(end(failed));
+    CompletableFuture<Answer> restarted =
+        cluster.engine(1).requests().execute(restartRequest(0, failedRun));
+    CompletableFuture<Answer> again =
+        cluster.engine(1).requests().execute(restartRequest(0, failedRun));
+    CompletableFuture<Answer> ended =
+        cluster.engine(1).requests().execute(terminateRequest(failedRun));
     CompletableFuture<Answer> response =
-        three.engine(1).requests().execute(signalRequest("fail", failed));
-    assertThat(three.uncommitted()).as("commands that nobody has applied").isEqualTo(4);
-    three.settle();
+        cluster.engine(1).requests().execute(signalRequest("fail", failedRun));
+    assertThat(cluster.uncommitted()).as("uncommitted commands").isEqualTo(4);
+    cluster.settle();
 
     assertThat(restarted).isCompleted();
     assertThat(again).isCompletedExceptionally();
     assertReplaced(ended);
     assertReplaced(response);
     assertThat(charges).hasValue(2);
-    assertThat(run(three)).isEqualTo(failed + 1);
-    assertThat(three.digests().stream().distinct()).hasSize(1);
+    assertThat(currentRun(cluster)).isEqualTo(failedRun + 1);
+    assertThat(cluster.digests().stream().distinct()).hasSize(1);
   }
 
   @Test
   void aContinuationStillMatchesTheExpectedRun() {
-    TestCluster three = started();
-    long first = run(three);
+    TestCluster cluster = started();
+    long firstRun = currentRun(cluster);
     for (int i = 0; i < 3; i++) {
-      assertThat(ask(three, signalRequest("continue", first))).isCompleted();
+      assertThat(execute(cluster, signalRequest("continue", firstRun))).isCompleted();
     }
-    assertThat(run(three)).isGreaterThan(first + 2);
-    assertThatThrownBy(ask(three, restart(1, first))::join)
-        .hasMessageContaining("position 1 belongs to run " + first);
-    assertThat(ask(three, restart(0, first))).isCompleted();
-    assertReplaced(ask(three, signalRequest("continue", first)));
+    assertThat(currentRun(cluster)).isGreaterThan(firstRun + 2);
+    assertThatThrownBy(execute(cluster, restartRequest(1, firstRun))::join)
+        .hasMessageContaining("position 1 belongs to run " + firstRun);
+    assertThat(execute(cluster, restartRequest(0, firstRun))).isCompleted();
+    assertReplaced(execute(cluster, signalRequest("continue", firstRun)));
 
-    long restarted = run(three);
-    assertThat(ask(three, signalRequest("continue", restarted))).isCompleted();
-    assertReplaced(ask(three, end(first)));
-    assertThat(ask(three, end(restarted))).isCompleted();
-    assertThat(three.describe(3, "w").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    long restarted = currentRun(cluster);
+    assertThat(execute(cluster, signalRequest("continue", restarted))).isCompleted();
+    assertReplaced(execute(cluster, terminateRequest(firstRun)));
+    assertThat(execute(cluster, terminateRequest(restarted))).isCompleted();
+    assertThat(cluster.describe(3, "w").summary().status()).isEqualTo(RunStatus.TERMINATED);
   }
 
   @Test
   void aNewStartReplacesAFinishedRun() {
-    TestCluster three = started();
-    long first = run(three);
-    assertThat(ask(three, signalRequest("end", first))).isCompleted();
+    TestCluster cluster = started();
+    long firstRun = currentRun(cluster);
+    assertThat(execute(cluster, signalRequest("end", firstRun))).isCompleted();
     Request.Start start =
         new Request.Start("order", 0, "w", "\"\"".getBytes(StandardCharsets.UTF_8));
-    assertThat(ask(three, new Request.StartAgain(start, "again", IdReuse.IF_ENDED, "", NOTHING)))
+    assertThat(
+            execute(
+                cluster, new Request.StartAgain(start, "again", IdReuse.IF_ENDED, "", JSON_NULL)))
         .isCompleted();
 
-    assertReplaced(ask(three, signalRequest("fail", first)));
-    assertReplaced(ask(three, restart(0, first)));
-    assertThat(ask(three, signalRequest("fail", run(three)))).isCompleted();
+    assertReplaced(execute(cluster, signalRequest("fail", firstRun)));
+    assertReplaced(execute(cluster, restartRequest(0, firstRun)));
+    assertThat(execute(cluster, signalRequest("fail", currentRun(cluster)))).isCompleted();
   }
 
   @Test
   void aRetriedRequestSucceedsEvenIfItReplacedItsTargetRun() {
-    TestCluster three = started();
-    Request.Restart restart = restart(0, run(three));
-    assertThat(ask(three, restart)).isCompleted();
-    assertThat(ask(three, restart)).isCompleted();
+    TestCluster cluster = started();
+    Request.Restart restart = restartRequest(0, currentRun(cluster));
+    assertThat(execute(cluster, restart)).isCompleted();
+    assertThat(execute(cluster, restart)).isCompleted();
     assertThat(charges).hasValue(2);
   }
 
   @Test
   void theExpectedRunIsStillCheckedAfterAClusterRestart() {
-    TestCluster three = started();
-    long first = run(three);
-    assertThat(ask(three, signalRequest("continue", first))).isCompleted();
-    three.crashAll();
+    TestCluster cluster = started();
+    long firstRun = currentRun(cluster);
+    assertThat(execute(cluster, signalRequest("continue", firstRun))).isCompleted();
+    cluster.crashAll();
     for (int node = 1; node <= 3; node++) {
-      three.restart(node);
+      cluster.restart(node);
     }
-    three.elect(2);
-    three.settle();
-    assertThat(ask(three, signalRequest("continue", first))).isCompleted();
-    assertReplaced(ask(three, end(run(three) + 1)));
+    cluster.elect(2);
+    cluster.settle();
+    assertThat(execute(cluster, signalRequest("continue", firstRun))).isCompleted();
+    assertReplaced(execute(cluster, terminateRequest(currentRun(cluster) + 1)));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.SECOND})
   void anExpectedRunIsRejectedWhileAMemberLacksSupport(int format) {
-    TestCluster three = TestCluster.unopened(3, config -> config, order);
-    three.node(3).format = format;
-    three.open();
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.submit("order", "w", "\"\"");
-    three.settle();
+    TestCluster cluster = TestCluster.unopened(3, config -> config, order);
+    cluster.node(3).format = format;
+    cluster.open();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.submit("order", "w", "\"\"");
+    cluster.settle();
 
-    assertThatThrownBy(ask(three, end(run(three)))::join)
+    assertThatThrownBy(execute(cluster, terminateRequest(currentRun(cluster)))::join)
         .cause()
         .isInstanceOfSatisfying(
             RefusedException.class, refused -> assertThat(refused.retryable()).isFalse())
         .hasMessageContaining(
             "for a specific run (1) needs every member of the cluster to run a newer release, which is missing on n3");
-    assertThat(ask(three, end(Request.Command.ANY_RUN))).isCompleted();
+    assertThat(execute(cluster, terminateRequest(Request.Command.ANY_RUN))).isCompleted();
   }
 }

@@ -27,6 +27,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/**
+ * Tests how the leader passes finished runs to each {@link HistoryExporter}. An exporter's
+ * watermark is the replicated position up to which it has exported. Retention keeps all later runs.
+ */
 class ExportTest {
   private static final long RETENTION_MS = 2_000;
   private static final WorkflowType<Integer, Integer> ORDER = order("charge");
@@ -165,7 +169,7 @@ class ExportTest {
     cluster.settle();
     assertThat(change(Request.ChangeExporter.Kind.DETACH, "", 0)).isCompleted();
     finish("newer");
-    // The exporter reads after the first command is applied, and its watermark follows the second.
+    // The exporter reads after the attach command, and commits its watermark after the termination.
     var _ =
         cluster
             .engine(1)

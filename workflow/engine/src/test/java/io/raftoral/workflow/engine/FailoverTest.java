@@ -12,8 +12,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * delivery guarantees.
  */
 class FailoverTest {
-  private static final String EVERYTHING = "acalnmauctal";
+  private static final String ALL_OPERATIONS = "acalnmauctal";
 
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   /** Whether the leader's uncommitted entries survive its crash. */
@@ -27,43 +28,43 @@ class FailoverTest {
   void theLeaderMayDieAtEveryEntryOfTheLog(boolean leaderHasApplied) {
     int entries = entriesWithoutFailure();
     for (Uncommitted uncommitted : Uncommitted.values()) {
-      for (int at = 1; at <= entries; at++) {
-        TestCluster three = program.on(3);
-        three.elect(1);
-        three.settle();
-        three.submit("program", "w", "\"" + EVERYTHING + "\"");
-        commitOneByOne(three, at, leaderHasApplied);
+      for (int crashEntry = 1; crashEntry <= entries; crashEntry++) {
+        TestCluster cluster = program.on(3);
+        cluster.elect(1);
+        cluster.settle();
+        cluster.submit("program", "w", "\"" + ALL_OPERATIONS + "\"");
+        commitOneByOne(cluster, crashEntry, leaderHasApplied);
 
-        three.crash(1);
-        three.elect(2, uncommitted == Uncommitted.KEPT ? three.uncommitted() : 0);
-        three.settle();
-        if (three.engine(2).views().describe("w") == null) {
+        cluster.crash(1);
+        cluster.elect(2, uncommitted == Uncommitted.KEPT ? cluster.uncommitted() : 0);
+        cluster.settle();
+        if (cluster.engine(2).views().describe("w") == null) {
           // The start itself was lost: it was not reported, and is safe to repeat.
-          three.submit("program", "w", "\"" + EVERYTHING + "\"");
+          cluster.submit("program", "w", "\"" + ALL_OPERATIONS + "\"");
         }
-        three.advance(5_000);
-        three.restart(1);
-        three.settle();
+        cluster.advance(5_000);
+        cluster.restart(1);
+        cluster.settle();
 
         for (int node = 1; node <= 3; node++) {
-          ProgramWorkflow.check(three, node, "w");
+          ProgramWorkflow.check(cluster, node, "w");
         }
-        assertThat(three.digests())
-            .as("killed at entry %s", at)
-            .containsOnly(three.digests().getFirst());
-        assertThat(three.describe(3, "w").summary().checkpoints())
-            .isEqualTo(ProgramWorkflow.positions(EVERYTHING));
+        assertThat(cluster.digests())
+            .as("killed at entry %s", crashEntry)
+            .containsOnly(cluster.digests().getFirst());
+        assertThat(cluster.describe(3, "w").summary().checkpoints())
+            .isEqualTo(ProgramWorkflow.positions(ALL_OPERATIONS));
       }
     }
   }
 
   private int entriesWithoutFailure() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"" + EVERYTHING + "\"");
-    int entries = commitOneByOne(three, Integer.MAX_VALUE, true);
-    ProgramWorkflow.check(three, 1, "w");
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"" + ALL_OPERATIONS + "\"");
+    int entries = commitOneByOne(cluster, Integer.MAX_VALUE, true);
+    ProgramWorkflow.check(cluster, 1, "w");
     return entries;
   }
 
@@ -96,187 +97,187 @@ class FailoverTest {
 
   @Test
   void aPassiveReplicaRunsNothingAndHasTheSameState() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"" + EVERYTHING + "\"");
-    three.advance(5_000);
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"" + ALL_OPERATIONS + "\"");
+    cluster.advance(5_000);
 
-    assertThat(three.world.calls())
+    assertThat(cluster.world.calls())
         .isNotEmpty()
         .allMatch(call -> call.context().node().equals("n1"));
-    assertThat(three.digests()).hasSize(3).containsOnly(three.digests().getFirst());
-    assertThat(three.engine(2).status().active()).isFalse();
+    assertThat(cluster.digests()).hasSize(3).containsOnly(cluster.digests().getFirst());
+    assertThat(cluster.engine(2).status().active()).isFalse();
   }
 
   @Test
   void aZombieLeadersUncommittedStateIsDiscardedAndRebuilt() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"cacaca\"");
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"cacaca\"");
     // Node 1 runs the workflow to its end, but none of its steps is committed.
-    three.runtime.runUntilIdle();
-    three.elect(2);
+    cluster.runtime.runUntilIdle();
+    cluster.elect(2);
     // Node 2 begins where the journal ends; node 1 still believes that it leads.
-    three.commit();
-    three.deliver(2);
-    three.runtime.runUntilIdle();
-    assertThat(three.engine(1).status().active()).isTrue();
-    three.settle();
-    assertThat(three.engine(2).views().describe("w")).isNull();
+    cluster.commit();
+    cluster.deliver(2);
+    cluster.runtime.runUntilIdle();
+    assertThat(cluster.engine(1).status().active()).isTrue();
+    cluster.settle();
+    assertThat(cluster.engine(2).views().describe("w")).isNull();
 
-    three.submit("program", "w", "\"cacaca\"");
-    three.settle();
+    cluster.submit("program", "w", "\"cacaca\"");
+    cluster.settle();
     for (int node = 1; node <= 3; node++) {
-      ProgramWorkflow.check(three, node, "w");
+      ProgramWorkflow.check(cluster, node, "w");
     }
   }
 
   @Test
   void aDeposedLeaderDiscardsAllUncommittedThreadState() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"ccacta\"");
-    three.runtime.runUntilIdle();
-    three.commit();
-    three.deliver(1);
-    three.deliver(2);
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"ccacta\"");
+    cluster.runtime.runUntilIdle();
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.deliver(2);
     // Node 1 has computed values, which are lost with its term; then it leads again, in another
     // one.
-    three.runtime.runUntilIdle();
-    assertThat(three.uncommitted()).isPositive();
-    three.elect(2);
-    three.tellRole(1);
-    three.elect(1);
-    three.settle();
-    three.advance(2_000);
+    cluster.runtime.runUntilIdle();
+    assertThat(cluster.uncommitted()).isPositive();
+    cluster.elect(2);
+    cluster.tellRole(1);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.advance(2_000);
 
     for (int node = 1; node <= 3; node++) {
-      ProgramWorkflow.check(three, node, "w");
+      ProgramWorkflow.check(cluster, node, "w");
     }
   }
 
   @Test
   void fencingRejectsAStaleCommandInANewEntryOfTheSameLeader() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.submit("program", "w", "\"caca\"");
-    three.node(1).group.mode(TestGroup.Mode.HOLD);
-    three.settle();
-    assertThat(three.node(1).group.held()).hasSize(1);
-    TestGroup.Held old = three.node(1).group.held().getFirst();
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    cluster.submit("program", "w", "\"caca\"");
+    cluster.node(1).group.mode(TestGroup.Mode.HOLD);
+    cluster.settle();
+    assertThat(cluster.node(1).group.held()).hasSize(1);
+    TestGroup.Held staleProposal = cluster.node(1).group.held().getFirst();
 
     // The command waits in a queue while node 1 is deposed, elected again, and computes everything
     // once more.
-    three.elect(2);
-    three.tellRole(1);
-    three.elect(1);
-    three.node(1).group.mode(TestGroup.Mode.HOLD);
-    three.release(old);
-    three.commit();
-    three.deliver(1);
-    assertThat(three.describe(1, "w").journal()).isEmpty();
+    cluster.elect(2);
+    cluster.tellRole(1);
+    cluster.elect(1);
+    cluster.node(1).group.mode(TestGroup.Mode.HOLD);
+    cluster.release(staleProposal);
+    cluster.commit();
+    cluster.deliver(1);
+    assertThat(cluster.describe(1, "w").journal()).isEmpty();
 
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.node(1).group.held().forEach(three::release);
-    three.settle();
-    ProgramWorkflow.check(three, 1, "w");
-    ProgramWorkflow.check(three, 3, "w");
+    cluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    cluster.node(1).group.held().forEach(cluster::release);
+    cluster.settle();
+    ProgramWorkflow.check(cluster, 1, "w");
+    ProgramWorkflow.check(cluster, 3, "w");
   }
 
   @Test
   void aLeaderActivatesOnlyAfterApplyingAnEntryOfItsTerm() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"lc\"");
-    three.commit();
-    three.deliver(1);
-    three.deliver(2);
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"lc\"");
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.deliver(2);
 
-    three.elect(2);
-    three.runtime.runUntilIdle();
-    assertThat(three.world.calls()).isEmpty();
-    assertThat(three.engine(2).status().active()).isFalse();
+    cluster.elect(2);
+    cluster.runtime.runUntilIdle();
+    assertThat(cluster.world.calls()).isEmpty();
+    assertThat(cluster.engine(2).status().active()).isFalse();
 
-    three.commit();
-    three.deliver(2);
-    three.runtime.runUntilIdle();
-    assertThat(three.world.calls()).hasSize(1);
-    assertThat(three.node(2).activations).containsExactly(2L);
+    cluster.commit();
+    cluster.deliver(2);
+    cluster.runtime.runUntilIdle();
+    assertThat(cluster.world.calls()).hasSize(1);
+    assertThat(cluster.node(2).activations).containsExactly(2L);
   }
 
   @Test
   void twoRoleChangesInOneBatchCauseOneActivation() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"ctctc\"");
-    three.settle();
-    three.elect(2);
-    three.elect(1);
-    three.elect(3);
-    three.elect(1);
-    three.settle();
-    three.advance(5_000);
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"ctctc\"");
+    cluster.settle();
+    cluster.elect(2);
+    cluster.elect(1);
+    cluster.elect(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.advance(5_000);
 
-    assertThat(three.engine(1).status().active()).isTrue();
-    assertThat(three.engine(2).status().active()).isFalse();
+    assertThat(cluster.engine(1).status().active()).isTrue();
+    assertThat(cluster.engine(2).status().active()).isFalse();
     for (int node = 1; node <= 3; node++) {
-      ProgramWorkflow.check(three, node, "w");
+      ProgramWorkflow.check(cluster, node, "w");
     }
   }
 
   @Test
   void anEffectInFlightOnADeposedLeaderIsInterruptedAndItsLateOutcomeIsNotRecorded() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"cala\"");
-    three.world.block();
-    three.settle();
-    assertThat(three.world.calls("alo")).hasSize(1);
-    assertThat(three.engine(1).status().effectsInFlight()).isEqualTo(1);
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"cala\"");
+    cluster.world.block();
+    cluster.settle();
+    assertThat(cluster.world.calls("alo")).hasSize(1);
+    assertThat(cluster.engine(1).status().effectsInFlight()).isEqualTo(1);
 
-    three.elect(2);
-    three.settle();
-    assertThat(three.engine(1).status().effectsInFlight()).isZero();
-    assertThat(three.world.interruptions()).isEqualTo(1);
-    assertThat(three.world.calls("alo")).hasSize(2);
-    assertThat(three.world.calls("alo").get(0).context().idempotencyKey())
-        .isEqualTo(three.world.calls("alo").get(1).context().idempotencyKey());
-    assertThat(three.world.calls("alo").get(0).context().fencingToken())
-        .isLessThan(three.world.calls("alo").get(1).context().fencingToken());
+    cluster.elect(2);
+    cluster.settle();
+    assertThat(cluster.engine(1).status().effectsInFlight()).isZero();
+    assertThat(cluster.world.interruptions()).isEqualTo(1);
+    assertThat(cluster.world.calls("alo")).hasSize(2);
+    assertThat(cluster.world.calls("alo").get(0).context().idempotencyKey())
+        .isEqualTo(cluster.world.calls("alo").get(1).context().idempotencyKey());
+    assertThat(cluster.world.calls("alo").get(0).context().fencingToken())
+        .isLessThan(cluster.world.calls("alo").get(1).context().fencingToken());
 
-    three.world.unblock();
-    three.settle();
+    cluster.world.unblock();
+    cluster.settle();
     for (int node = 1; node <= 3; node++) {
-      ProgramWorkflow.check(three, node, "w");
+      ProgramWorkflow.check(cluster, node, "w");
     }
   }
 
   @Test
   void aResultIsReturnedOnlyAfterItIsCommitted() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    var started = three.start("program", "w", "\"c\"");
-    var end = three.engine(1).waits().awaitEnd("w");
-    three.runtime.runUntilIdle();
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    var started = cluster.start("program", "w", "\"c\"");
+    var end = cluster.engine(1).waits().awaitEnd("w");
+    cluster.runtime.runUntilIdle();
     assertThat(started).isNotDone();
 
-    three.commit();
-    three.deliver(1);
-    three.runtime.runUntilIdle();
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.runtime.runUntilIdle();
     assertThat(started).isCompleted();
     assertThat(end).isNotDone();
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
 
-    three.settle();
+    cluster.settle();
     assertThat(end).isCompletedWithValueMatching(ended -> ended.status() == RunStatus.COMPLETED);
   }
 }

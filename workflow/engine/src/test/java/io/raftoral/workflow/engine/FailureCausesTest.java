@@ -18,137 +18,142 @@ import org.junit.jupiter.api.Test;
 
 /** Failures keep their causes and stack traces wherever they are reported. */
 class FailureCausesTest extends Scenarios {
-  private static final String ROOT = "Connection refused: bank:443";
+  private static final String ROOT_MESSAGE = "Connection refused: bank:443";
 
   private static String pay() throws IOException {
     try {
-      throw new ConnectException(ROOT);
+      throw new ConnectException(ROOT_MESSAGE);
     } catch (ConnectException refused) {
       throw new IOException("payment failed", refused);
     }
   }
 
-  private TestCluster ran(WorkflowCode<String, String> code) {
-    TestCluster three = three(type(code), CHILD);
-    three.announceAll();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    return three;
+  private TestCluster runWorkflow(WorkflowCode<String, String> code) {
+    TestCluster testCluster = three(type(code), CHILD);
+    testCluster.announceAll();
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    return testCluster;
   }
 
   /** Returns the exception that a client would receive. */
-  private static WorkflowFailedException thrown(TestCluster three, int node) {
+  private static WorkflowFailedException clientException(TestCluster testCluster, int node) {
     Result.Failure failure =
-        (Result.Failure) three.engine(node).waits().awaitEnd("w").join().outcome();
+        (Result.Failure) testCluster.engine(node).waits().awaitEnd("w").join().outcome();
     return failure.explain(new WorkflowFailedException("w", failure.type(), failure.message()));
   }
 
-  private static String history(TestCluster three, int node) {
-    return Objects.requireNonNull(three.engine(node).views().history("w", "")).entries().toString();
+  private static String history(TestCluster testCluster, int node) {
+    return Objects.requireNonNull(testCluster.engine(node).views().history("w", ""))
+        .entries()
+        .toString();
   }
 
   @Test
   void anEffectsRootCauseAppearsInTheExceptionDescriptionAndHistoryOnEveryNode() {
-    TestCluster three =
-        ran(
+    TestCluster testCluster =
+        runWorkflow(
             (context, input) ->
                 context.<String>sideEffect("charge", String.class, call -> pay()).call());
     for (int node = 1; node <= 3; node++) {
-      assertThat(thrown(three, node))
-          .hasRootCauseMessage(ROOT)
+      assertThat(clientException(testCluster, node))
+          .hasRootCauseMessage(ROOT_MESSAGE)
           .hasStackTraceContaining("FailureCausesTest.pay(");
-      assertThat(three.describe(node, "w").failureTrace())
+      assertThat(testCluster.describe(node, "w").failureTrace())
           .contains(
               "payment failed",
-              "Caused by: java.net.ConnectException: " + ROOT,
+              "Caused by: java.net.ConnectException: " + ROOT_MESSAGE,
               "FailureCausesTest.pay(")
           .doesNotContain("engine.replica.", "engine.operation.", "java.base", "ScopedValue");
-      assertThat(history(three, node)).contains(ROOT, "FailureCausesTest.pay(");
+      assertThat(history(testCluster, node)).contains(ROOT_MESSAGE, "FailureCausesTest.pay(");
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 
   @Test
   void theWorkflowSeesTheSameCausesOnEveryNode() {
-    TestCluster three =
-        ran(
+    TestCluster testCluster =
+        runWorkflow(
             (context, input) -> {
               try {
                 return context.<String>sideEffect("charge", String.class, call -> pay()).call();
               } catch (SideEffectFailedException failed) {
-                RecordedException told =
+                RecordedException cause =
                     (RecordedException) Objects.requireNonNull(failed.getCause());
-                Throwable root = Objects.requireNonNull(told.getCause());
+                Throwable root = Objects.requireNonNull(cause.getCause());
                 context
                     .replicated("seen", String.class, "")
-                    .set(told + "|" + root + "|" + root.getStackTrace()[0]);
+                    .set(cause + "|" + root + "|" + root.getStackTrace()[0]);
                 return "";
               }
             });
-    String seen = Objects.requireNonNull(three.variables(3, "w").get("seen"));
+    String seen = Objects.requireNonNull(testCluster.variables(3, "w").get("seen"));
     assertThat(seen)
         .contains(
-            "java.io.IOException: payment failed|java.net.ConnectException: " + ROOT + "|", "pay(");
-    assertThat(three.node(2).blocked).isEmpty();
+            "java.io.IOException: payment failed|java.net.ConnectException: " + ROOT_MESSAGE + "|",
+            "pay(");
+    assertThat(testCluster.node(2).blocked).isEmpty();
   }
 
   @Test
   void failedCompensationsAreAttachedToTheOriginalFailure() {
-    TestCluster three =
-        ran(
+    TestCluster testCluster =
+        runWorkflow(
             (context, input) ->
                 context.saga(
                     saga -> {
                       saga.compensateWith(
                           () -> context.sideEffect("refund", String.class, call -> pay()).call());
-                      IllegalStateException why = new IllegalStateException("sold out");
+                      IllegalStateException originalFailure = new IllegalStateException("sold out");
                       saga.compensateWith(
                           () -> {
-                            throw why;
+                            throw originalFailure;
                           });
-                      throw why;
+                      throw originalFailure;
                     }));
-    assertThat(three.describe(2, "w").failureMessage()).isEqualTo("sold out");
-    assertThat(three.describe(2, "w").failureTrace())
-        .contains("Suppressed: ", "refund failed", ROOT);
-    assertThat(thrown(three, 2)).hasStackTraceContaining(ROOT);
+    assertThat(testCluster.describe(2, "w").failureMessage()).isEqualTo("sold out");
+    assertThat(testCluster.describe(2, "w").failureTrace())
+        .contains("Suppressed: ", "refund failed", ROOT_MESSAGE);
+    assertThat(clientException(testCluster, 2)).hasStackTraceContaining(ROOT_MESSAGE);
   }
 
   @Test
   void aQueryThatFailsSaysWhy() {
-    TestCluster three =
+    TestCluster testCluster =
         three(type((context, input) -> "").withQuery("bill", String.class, (run, none) -> pay()));
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    assertThatThrownBy(() -> three.engine(2).views().query("w", "bill", json("null")))
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    assertThatThrownBy(() -> testCluster.engine(2).views().query("w", "bill", json("null")))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("payment failed")
-        .hasMessageContaining(ROOT);
+        .hasMessageContaining(ROOT_MESSAGE);
   }
 
   @Test
   void aChildsFailureIncludesItsStackTrace() {
-    TestCluster three = ran((context, input) -> context.startChild(CHILD, "c", "fail").result());
-    assertThat(three.describe(3, "w").failureTrace()).contains("the child fails", "Scenarios.");
+    TestCluster testCluster =
+        runWorkflow((context, input) -> context.startChild(CHILD, "c", "fail").result());
+    assertThat(testCluster.describe(3, "w").failureTrace())
+        .contains("the child fails", "Scenarios.");
   }
 
   @Test
   void truncatingLongCauseChainsAndMessagesKeepsTheRootCause() {
-    String endless = "x".repeat(100_000);
-    TestCluster three =
-        ran(
+    String longMessage = "x".repeat(100_000);
+    TestCluster testCluster =
+        runWorkflow(
             (context, input) -> {
-              Exception failed = new IOException(ROOT);
+              Exception failed = new IOException(ROOT_MESSAGE);
               for (int i = 0; i < 200; i++) {
-                failed = new IllegalStateException(endless, failed);
+                failed = new IllegalStateException(longMessage, failed);
                 for (int j = 0; j < 50; j++) {
-                  failed.addSuppressed(new IOException(endless));
+                  failed.addSuppressed(new IOException(longMessage));
                 }
               }
               throw failed;
             });
-    assertThat(three.describe(2, "w").failureTrace())
-        .contains("Caused by: java.io.IOException: " + ROOT)
+    assertThat(testCluster.describe(2, "w").failureTrace())
+        .contains("Caused by: java.io.IOException: " + ROOT_MESSAGE)
         .hasSizeLessThan(50_000);
   }
 
@@ -157,14 +162,15 @@ class FailureCausesTest extends Scenarios {
     Exception first = new IllegalStateException("first");
     first.initCause(new IllegalStateException("second", first));
     assertThat(
-            ran((context, input) -> {
-                  throw first;
-                })
+            runWorkflow(
+                    (context, input) -> {
+                      throw first;
+                    })
                 .describe(1, "w")
                 .failureTrace())
         .contains("first", "second");
-    TestCluster three =
-        ran(
+    TestCluster testCluster =
+        runWorkflow(
             (context, input) -> {
               throw new IllegalStateException("odd") {
                 @Override
@@ -173,19 +179,20 @@ class FailureCausesTest extends Scenarios {
                 }
               };
             });
-    assertThat(three.describe(1, "w").failureMessage()).isEqualTo("odd");
+    assertThat(testCluster.describe(1, "w").failureMessage()).isEqualTo("odd");
   }
 
   @Test
   void runsOfTheFirstFormatKeepOnlyTypeAndMessage() {
-    TestCluster three = TestCluster.unopened(3, config -> config, type((context, input) -> pay()));
-    List.of(1, 2, 3).forEach(node -> three.node(node).format = Format.FIRST);
-    three.open();
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    assertThat(three.describe(2, "w").failureTrace())
+    TestCluster testCluster =
+        TestCluster.unopened(3, config -> config, type((context, input) -> pay()));
+    List.of(1, 2, 3).forEach(node -> testCluster.node(node).format = Format.FIRST);
+    testCluster.open();
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    assertThat(testCluster.describe(2, "w").failureTrace())
         .isEqualTo("java.io.IOException: payment failed");
   }
 }

@@ -27,7 +27,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A group never writes a format that one of its members cannot read. */
+/**
+ * A cluster never writes its log or state in a {@link Format} that one of its members cannot read.
+ */
 class FormatTest {
   private static final WorkflowType<String, String> TYPE =
       WorkflowType.of(
@@ -43,7 +45,7 @@ class FormatTest {
             return context.receive("go", String.class);
           });
 
-  /** Returns the keys of an effect before and one after a signal. */
+  /** Returns the operation keys of two effects, one before a signal and one after it. */
   private static final WorkflowType<String, List<String>> KEYS =
       WorkflowType.of(
           "keys",
@@ -92,82 +94,82 @@ class FormatTest {
 
   @Test
   void theFormatIsRaisedOnceEveryMemberAnnouncesTheNewRelease() {
-    TestCluster three = cluster(2, 3);
-    three.announceAll();
-    upgrade(three, 2);
-    assertThat(format(three, 1)).isEqualTo(Format.FIRST);
+    TestCluster cluster = cluster(2, 3);
+    cluster.announceAll();
+    upgrade(cluster, 2);
+    assertThat(format(cluster, 1)).isEqualTo(Format.FIRST);
 
-    upgrade(three, 3);
-    assertThat(List.of(format(three, 1), format(three, 2), format(three, 3)))
+    upgrade(cluster, 3);
+    assertThat(List.of(format(cluster, 1), format(cluster, 2), format(cluster, 3)))
         .containsOnly(Format.NEWEST);
-    assertThat(three.digests().stream().distinct()).hasSize(1);
+    assertThat(cluster.digests().stream().distinct()).hasSize(1);
   }
 
   @Test
   void aMemberThatHasNeverBeenUpCountsAsOld() {
-    TestCluster three = cluster();
-    three.announce(1);
-    three.announce(2);
-    assertThat(format(three, 1)).isEqualTo(Format.FIRST);
-    assertThat(three.engine(1).views().mayRaiseFormat()).isTrue();
+    TestCluster cluster = cluster();
+    cluster.announce(1);
+    cluster.announce(2);
+    assertThat(format(cluster, 1)).isEqualTo(Format.FIRST);
+    assertThat(cluster.engine(1).views().mayRaiseFormat()).isTrue();
   }
 
   @Test
   void aNewClusterNeedNotWaitForAMemberThatHasNeverBeenUp() {
-    TestCluster three = cluster();
-    three.announce(1);
-    three.announce(2);
-    assertThat(three.engine(1).raiseFormatIfNew()).isTrue();
-    three.settle();
-    assertThat(List.of(format(three, 1), format(three, 2))).containsOnly(Format.NEWEST);
+    TestCluster cluster = cluster();
+    cluster.announce(1);
+    cluster.announce(2);
+    assertThat(cluster.engine(1).raiseFormatIfNew()).isTrue();
+    cluster.settle();
+    assertThat(List.of(format(cluster, 1), format(cluster, 2))).containsOnly(Format.NEWEST);
   }
 
   @Test
   void anAnnouncedOldMemberKeepsANewClusterOnTheOldFormat() {
-    TestCluster three = cluster(2);
-    three.announce(1);
-    three.announce(2);
-    assertThat(three.engine(1).raiseFormatIfNew()).isTrue();
-    three.settle();
-    assertThat(format(three, 1)).isEqualTo(Format.FIRST);
+    TestCluster cluster = cluster(2);
+    cluster.announce(1);
+    cluster.announce(2);
+    assertThat(cluster.engine(1).raiseFormatIfNew()).isTrue();
+    cluster.settle();
+    assertThat(format(cluster, 1)).isEqualTo(Format.FIRST);
   }
 
   @Test
   void aClusterWithWorkflowsWaitsForMembersThatHaveNeverBeenUp() {
-    TestCluster three = cluster();
-    three.announce(1);
-    three.announce(2);
-    three.submit("w", "o-1", "\"once\"");
-    three.settle();
-    assertThat(three.engine(1).raiseFormatIfNew()).isFalse();
-    assertThat(format(three, 1)).isEqualTo(Format.FIRST);
+    TestCluster cluster = cluster();
+    cluster.announce(1);
+    cluster.announce(2);
+    cluster.submit("w", "o-1", "\"once\"");
+    cluster.settle();
+    assertThat(cluster.engine(1).raiseFormatIfNew()).isFalse();
+    assertThat(format(cluster, 1)).isEqualTo(Format.FIRST);
   }
 
   @Test
   void anOldMemberThatBlocksAFormatUpgradeIsReported() {
-    TestCluster three = cluster(3);
-    three.announceAll();
-    assertThat(three.engine(1).views().mayRaiseFormat()).isFalse();
+    TestCluster cluster = cluster(3);
+    cluster.announceAll();
+    assertThat(cluster.engine(1).views().mayRaiseFormat()).isFalse();
   }
 
   @Test
   void runsKeepTheFormatInWhichTheyBeganAndTheirSuccessorsTakeTheNewest() {
-    TestCluster three = cluster(3);
-    three.announceAll();
-    three.submit("w", "before", "\"again\"");
-    three.settle();
-    upgrade(three, 3);
-    three.submit("w", "after", "\"once\"");
-    three.settle();
-    assertThat(formatOf(three, "before")).isEqualTo(Format.FIRST);
-    assertThat(formatOf(three, "after")).isEqualTo(Format.NEWEST);
+    TestCluster cluster = cluster(3);
+    cluster.announceAll();
+    cluster.submit("w", "before", "\"again\"");
+    cluster.settle();
+    upgrade(cluster, 3);
+    cluster.submit("w", "after", "\"once\"");
+    cluster.settle();
+    assertThat(formatOf(cluster, "before")).isEqualTo(Format.FIRST);
+    assertThat(formatOf(cluster, "after")).isEqualTo(Format.NEWEST);
 
     byte[] value = "\"x\"".getBytes(StandardCharsets.UTF_8);
     var _ =
-        three.engine(1).requests().execute(new Request.Signal("before", "r", "go", value, false));
-    three.settle();
-    assertThat(formatOf(three, "before"))
-        .as("of the run that continues it")
+        cluster.engine(1).requests().execute(new Request.Signal("before", "r", "go", value, false));
+    cluster.settle();
+    assertThat(formatOf(cluster, "before"))
+        .as("the format of the successor run")
         .isEqualTo(Format.NEWEST);
   }
 
@@ -181,29 +183,29 @@ class FormatTest {
 
   @Test
   void effectKeysIncludeTheClusterIdOnlyInRunsStartedWithIt() {
-    TestCluster three = cluster(3);
-    three.announceAll();
-    three.submit("keys", "before", "\"\"");
-    three.settle();
-    upgrade(three, 3);
-    three.submit("keys", "after", "\"\"");
-    three.settle();
+    TestCluster cluster = cluster(3);
+    cluster.announceAll();
+    cluster.submit("keys", "before", "\"\"");
+    cluster.settle();
+    upgrade(cluster, 3);
+    cluster.submit("keys", "after", "\"\"");
+    cluster.settle();
 
-    // The first effects are in the journal; the second ones run on a node that has learned the id
-    // from a snapshot.
-    three.crash(3);
-    three.restart(3);
-    three.sendSnapshot(1, 3);
-    three.elect(3);
-    three.settle();
+    // The first effects are in the journal; the second ones run on a node that has learned the
+    // cluster ID from a snapshot.
+    cluster.crash(3);
+    cluster.restart(3);
+    cluster.sendSnapshot(1, 3);
+    cluster.elect(3);
+    cluster.settle();
 
-    assertThat(keys(three, 3, "before")).matches("\\[\"test/before/1/1\",\"test/before/1/3\"]");
-    assertThat(keys(three, 3, "after"))
+    assertThat(keys(cluster, 3, "before")).matches("\\[\"test/before/1/1\",\"test/before/1/3\"]");
+    assertThat(keys(cluster, 3, "after"))
         .matches("\\[\"(test-[0-9a-f]{16})/after/2/1\",\"\\1/after/2/3\"]");
   }
 
   private static CompletableFuture<Answer> start(
-      TestCluster cluster, String id, Map<String, String> headers, boolean surely) {
+      TestCluster cluster, String id, Map<String, String> headers, boolean headersRequired) {
     Request.Start start =
         new Request.Start(
             "w",
@@ -213,7 +215,9 @@ class FormatTest {
             Request.Start.NO_TIMEOUT,
             headers);
     Request.Command request =
-        surely ? new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0]) : start;
+        headersRequired
+            ? new Request.StartAgain(start, "r", IdReuse.NEVER, "", new byte[0])
+            : start;
     CompletableFuture<Answer> started = cluster.engine(1).requests().execute(request);
     cluster.settle();
     return started;
@@ -222,57 +226,57 @@ class FormatTest {
   @Test
   void optionalHeadersAreOmittedUntilAllMembersSupportHeaders() {
     Map<String, String> headers = Map.of("trace", "7");
-    TestCluster three = cluster(3);
-    three.announceAll();
-    assertThat(start(three, "before", headers, false)).isCompleted();
-    assertThat(three.describe(2, "before").headers()).isEmpty();
-    assertThatThrownBy(start(three, "sure", headers, true)::join)
+    TestCluster cluster = cluster(3);
+    cluster.announceAll();
+    assertThat(start(cluster, "before", headers, false)).isCompleted();
+    assertThat(cluster.describe(2, "before").headers()).isEmpty();
+    assertThatThrownBy(start(cluster, "sure", headers, true)::join)
         .hasMessageContaining("with headers")
         .hasMessageContaining("missing on n3");
 
-    upgrade(three, 3);
-    assertThat(start(three, "sure", headers, true)).isCompleted();
-    assertThat(start(three, "after", headers, false)).isCompleted();
-    assertThat(three.describe(2, "sure").headers()).isEqualTo(headers);
-    assertThat(three.describe(3, "after").headers()).isEqualTo(headers);
+    upgrade(cluster, 3);
+    assertThat(start(cluster, "sure", headers, true)).isCompleted();
+    assertThat(start(cluster, "after", headers, false)).isCompleted();
+    assertThat(cluster.describe(2, "sure").headers()).isEqualTo(headers);
+    assertThat(cluster.describe(3, "after").headers()).isEqualTo(headers);
   }
 
   @Test
   void headersThatAClientDidNotCheckAreRefused() {
-    TestCluster three = cluster();
-    three.announceAll();
-    assertThatThrownBy(start(three, "w", Map.of("", "x"), false)::join)
+    TestCluster cluster = cluster();
+    cluster.announceAll();
+    assertThatThrownBy(start(cluster, "w", Map.of("", "x"), false)::join)
         .hasCauseInstanceOf(RefusedException.class)
         .hasMessageContaining("a header needs a name");
   }
 
   @Test
   void theFormatSurvivesRestartsAndSnapshots() {
-    TestCluster three = cluster();
-    three.crash(3);
-    three.announce(1);
-    three.announce(2);
-    three.restart(3);
-    three.announce(3);
-    assertThat(format(three, 1)).isEqualTo(Format.NEWEST);
+    TestCluster cluster = cluster();
+    cluster.crash(3);
+    cluster.announce(1);
+    cluster.announce(2);
+    cluster.restart(3);
+    cluster.announce(3);
+    assertThat(format(cluster, 1)).isEqualTo(Format.NEWEST);
 
-    three.crash(2);
-    three.restart(2);
-    three.sendSnapshot(1, 2);
-    assertThat(format(three, 2)).isEqualTo(Format.NEWEST);
-    three.crashAll();
-    three.restart(2);
-    three.restart(3);
-    three.elect(3);
-    three.settle();
-    assertThat(format(three, 3)).isEqualTo(Format.NEWEST);
+    cluster.crash(2);
+    cluster.restart(2);
+    cluster.sendSnapshot(1, 2);
+    assertThat(format(cluster, 2)).isEqualTo(Format.NEWEST);
+    cluster.crashAll();
+    cluster.restart(2);
+    cluster.restart(3);
+    cluster.elect(3);
+    cluster.settle();
+    assertThat(format(cluster, 3)).isEqualTo(Format.NEWEST);
   }
 
   @Test
   void aRequestNeedingANewerFormatIsRejectedAndNamesTheOldMembers() {
-    TestCluster three = cluster(3);
-    three.announce(1);
-    three.announce(3);
+    TestCluster cluster = cluster(3);
+    cluster.announce(1);
+    cluster.announce(3);
     WorkflowTypes types = new WorkflowTypes(List.of(TYPE));
     Deployments deployments =
         new Deployments(
@@ -281,8 +285,8 @@ class FormatTest {
             type -> 1,
             () -> new DeploymentState.Snapshot(List.of(), null, SchemaState.Schemas.NONE));
     ClusterCapabilities capabilities = new ClusterCapabilities(types, Set.of(), deployments);
-    capabilities.replaceAnnouncements(three.engine(1).views().nodes());
-    capabilities.setMembers(three.engine(1).configuration());
+    capabilities.replaceAnnouncements(cluster.engine(1).views().nodes());
+    capabilities.setMembers(cluster.engine(1).configuration());
 
     assertThatThrownBy(
             () -> capabilities.requireFormat(Format.NEWEST, "a start that replaces an ended run"))

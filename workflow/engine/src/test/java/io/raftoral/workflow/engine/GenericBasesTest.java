@@ -76,12 +76,12 @@ class GenericBasesTest {
         .containsOnlyKeys("replace")
         .containsValue(String.class);
 
-    TestCluster three = TestCluster.of(3, type);
-    three.elect(1);
-    three.settle();
-    three.submit("Checkout", "w", "\"milk\"");
-    three.settle();
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"milkfalse\"");
+    TestCluster cluster = TestCluster.of(3, type);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("Checkout", "w", "\"milk\"");
+    cluster.settle();
+    assertThat(cluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.describe(2, "w").result()).isEqualTo("\"milkfalse\"");
   }
 }

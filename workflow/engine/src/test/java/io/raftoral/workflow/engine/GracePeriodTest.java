@@ -17,10 +17,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Long-running effects outlast a lapsed owner lease by a grace period, and never run on two nodes.
- * Time is virtual.
+ * The owner lease is a node's time-limited right to run the effects of its slots, which are
+ * partitions of the workflow IDs. Time is virtual.
  */
 class GracePeriodTest {
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
+
   private TestCluster cluster = program.shared(3);
 
   @AfterEach
@@ -28,8 +31,8 @@ class GracePeriodTest {
     assertThat(cluster.world.overlaps()).isEmpty();
   }
 
-  /** Node 1 leads. */
-  private void form() {
+  /** Elects node 1, waits until all nodes own slots, and makes side effects block. */
+  private void startCluster() {
     cluster.elect(1);
     cluster.settle();
     cluster.announceAll();
@@ -64,7 +67,7 @@ class GracePeriodTest {
     return id;
   }
 
-  private String longRunningOn(int node) {
+  private String startLongEffectOn(int node) {
     String id = startEffect(node, idOwnedBy(node, "long-"));
     cluster.advance(1_000);
     return id;
@@ -77,7 +80,7 @@ class GracePeriodTest {
         .toList();
   }
 
-  /** The node neither reaches the others nor receives the log. */
+  /** Partitions a node, so that it neither reaches the others nor receives the log. */
   private void isolate(int node) {
     IntStream.rangeClosed(1, 3)
         .filter(other -> other != node)
@@ -92,13 +95,13 @@ class GracePeriodTest {
 
   @Test
   void aLongRunningEffectSurvivesTwoSecondsWithoutTheLeaderWhileIdleSlotsMove() {
-    form();
-    String idle = idOwnedBy(2, "idle-");
-    String id = longRunningOn(2);
+    startCluster();
+    String idleId = idOwnedBy(2, "idle-");
+    String id = startLongEffectOn(2);
 
     isolate(2);
     cluster.advance(1_100);
-    assertThat(owner(idle)).isNotEqualTo(2);
+    assertThat(owner(idleId)).isNotEqualTo(2);
     cluster.advance(900);
     reconnect(2);
     cluster.advance(10_000);
@@ -112,8 +115,8 @@ class GracePeriodTest {
 
   @Test
   void effectsOnAllNodesSurviveALeaderThatConfirmsNothingForTwoSeconds() {
-    form();
-    List<String> ids = List.of(longRunningOn(1), longRunningOn(2), longRunningOn(3));
+    startCluster();
+    List<String> ids = List.of(startLongEffectOn(1), startLongEffectOn(2), startLongEffectOn(3));
 
     cluster.node(1).group.quorum(false);
     cluster.advance(2_000);
@@ -126,8 +129,8 @@ class GracePeriodTest {
 
   @Test
   void anOwnerThatHasNotAppliedTheLossOfItsIdleSlotsKeepsItsGracePeriod() {
-    form();
-    String id = longRunningOn(2);
+    startCluster();
+    String id = startLongEffectOn(2);
 
     isolate(2);
     cluster.advance(1_200);
@@ -143,8 +146,8 @@ class GracePeriodTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void anOwnerWithAnApplyBacklogKeepsItsEffectsOnlyWhileItMakesProgress(boolean progress) {
-    form();
-    String id = longRunningOn(2);
+    startCluster();
+    String id = startLongEffectOn(2);
     cluster.node(2).hangs = true;
     for (int i = 0; i < 20; i++) {
       startEffect(1, idOwnedBy(1, "backlog-" + i + "-"));
@@ -163,9 +166,9 @@ class GracePeriodTest {
 
   @Test
   void noEffectStartsDuringTheGracePeriod() {
-    form();
-    String id = longRunningOn(2);
-    String neighbour =
+    startCluster();
+    String id = startLongEffectOn(2);
+    String idInSameSlot =
         IntStream.iterate(0, i -> i + 1)
             .mapToObj(i -> "n-" + i)
             .filter(each -> KeyLayout.slot(each) == KeyLayout.slot(id))
@@ -180,20 +183,20 @@ class GracePeriodTest {
             .requests()
             .execute(
                 new Request.Start(
-                    "program", 0, neighbour, "\"l\"".getBytes(StandardCharsets.UTF_8)));
+                    "program", 0, idInSameSlot, "\"l\"".getBytes(StandardCharsets.UTF_8)));
     cluster.advance(500);
-    assertThat(executions(neighbour)).isEmpty();
+    assertThat(executions(idInSameSlot)).isEmpty();
 
     cluster.node(1).group.quorum(true);
     cluster.advance(500);
-    assertThat(executions(neighbour)).containsExactly("n2");
+    assertThat(executions(idInSameSlot)).containsExactly("n2");
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theEffectMovesAfterTheGracePeriodWhoeverLeads(boolean election) {
-    form();
-    String id = longRunningOn(2);
+    startCluster();
+    String id = startLongEffectOn(2);
 
     isolate(2);
     if (election) {
@@ -210,9 +213,9 @@ class GracePeriodTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
-  void aProcessThatIsGoneGetsNoGracePeriod(int node) {
-    form();
-    String id = longRunningOn(node);
+  void aCrashedProcessThatRefusesConnectionsGetsNoGracePeriod(int node) {
+    startCluster();
+    String id = startLongEffectOn(node);
 
     cluster.crash(node);
     IntStream.rangeClosed(1, 3)
@@ -228,8 +231,8 @@ class GracePeriodTest {
 
   @Test
   void oneRefusedConnectionDoesNotEndTheGracePeriod() {
-    form();
-    String id = longRunningOn(2);
+    startCluster();
+    String id = startLongEffectOn(2);
 
     isolate(2);
     cluster.refusing.addAll(List.of(12, 21));
@@ -241,12 +244,12 @@ class GracePeriodTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1_500})
-  void aLiveProcessThatAppearsGoneStopsItsEffectsFirst(int silentMs) {
-    form();
-    String id = longRunningOn(2);
+  void aLiveProcessThatAppearsGoneStopsItsEffectsFirst(int unresponsiveMs) {
+    startCluster();
+    String id = startLongEffectOn(2);
 
     isolate(2);
-    cluster.advance(silentMs);
+    cluster.advance(unresponsiveMs);
     cluster.refusing.addAll(List.of(12, 21, 32, 23));
     cluster.advance(1_100);
 
@@ -255,10 +258,10 @@ class GracePeriodTest {
   }
 
   @Test
-  void marksAreReplicatedAndRemovedAfterTheEffectHasEnded() {
-    form();
+  void gracePeriodMarksOnSlotsAreReplicatedAndRemovedAfterTheEffectEnds() {
+    startCluster();
     long version = table().version();
-    String id = longRunningOn(2);
+    String id = startLongEffectOn(2);
     assertThat(cluster.engine(3).ownership().owners().marked().stream())
         .containsExactly(KeyLayout.slot(id));
     assertThat(table().version()).isEqualTo(version);
@@ -279,8 +282,8 @@ class GracePeriodTest {
     cluster = program.on(TestCluster.unopened(3, config -> config, program.type)).share();
     cluster.node(3).format = Format.THIRD;
     cluster.open();
-    form();
-    String id = longRunningOn(2);
+    startCluster();
+    String id = startLongEffectOn(2);
     assertThat(table().marked().isEmpty()).isTrue();
 
     isolate(2);
@@ -293,7 +296,7 @@ class GracePeriodTest {
   @Test
   void aLeaderThatOwnsEverythingRequestsElectionGraceOnlyWhileAnEffectRunsLong() {
     cluster = program.on(TestCluster.of(3, program.type));
-    form();
+    startCluster();
     startEffect(1, "long");
     cluster.advance(100);
     assertThat(cluster.node(1).group.electionGraceMs()).isZero();

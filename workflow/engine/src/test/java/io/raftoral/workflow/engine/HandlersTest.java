@@ -30,7 +30,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Handlers of signals and updates run wherever the workflow waits, whatever it waits for. */
+/**
+ * Handlers of signals and updates run wherever the workflow waits, whatever it waits for.
+ *
+ * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
+ */
 class HandlersTest extends SchedulerScenarios {
 
   /** Declares a variable, and an update that appends to it and returns the new value. */
@@ -49,16 +53,16 @@ class HandlersTest extends SchedulerScenarios {
 
   /** Sends an update, which has to be answered before anything else happens. */
   private static Consumer<TestCluster> note(String more, String answer) {
-    return three -> {
-      send(three, "note", "note " + more, more, true);
+    return testCluster -> {
+      send(testCluster, "note", "note " + more, more, true);
       CompletableFuture<Result> answered =
-          three.engine(three.leader()).waits().awaitUpdate("w", "note " + more);
+          testCluster.engine(testCluster.leader()).waits().awaitUpdate("w", "note " + more);
       assertThat(answered).as("the answer to \"%s\" while the workflow waits", more).isCompleted();
       assertThat(text(answered.join())).isEqualTo('"' + answer + '"');
     };
   }
 
-  private Effect<String> slow(WorkflowContext context) {
+  private Effect<String> blockingEffect(WorkflowContext context) {
     return context.sideEffect(
         "slow",
         String.class,
@@ -69,19 +73,19 @@ class HandlersTest extends SchedulerScenarios {
         });
   }
 
-  private static void unblock(TestCluster three) {
-    three.world.unblock();
-    three.settle();
+  private static void unblock(TestCluster testCluster) {
+    testCluster.world.unblock();
+    testCluster.settle();
   }
 
-  private static void signalChild(TestCluster three) {
+  private static void signalChild(TestCluster testCluster) {
     assertThat(
-            three
-                .engine(three.leader())
+            testCluster
+                .engine(testCluster.leader())
                 .requests()
                 .execute(new Request.Signal("w-1", "r", "go", json("\"!\""), false)))
         .isNotNull();
-    three.settle();
+    testCluster.settle();
   }
 
   @Test
@@ -100,7 +104,7 @@ class HandlersTest extends SchedulerScenarios {
 
   @Test
   void aChildsEndDoesNotOvertakeASignalOfTheSameBatch() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               ReplicatedVar<String> seen = context.replicated("seen", String.class, "");
@@ -119,11 +123,11 @@ class HandlersTest extends SchedulerScenarios {
             new Request.Start(CHILD.name(), 0, "between", json("\"wait\"")),
             new Request.Signal("w", "s", "add", json("\"in time\""), false),
             new Request.Cancel("b", "c", "enough", true))) {
-      var _ = three.engine(1).requests().execute(request);
+      var _ = testCluster.engine(1).requests().execute(request);
     }
-    three.node(1).threadsInterfere = true;
-    three.settle();
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"in time\"");
+    testCluster.node(1).threadsInterfere = true;
+    testCluster.settle();
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"in time\"");
   }
 
   @Test
@@ -175,16 +179,16 @@ class HandlersTest extends SchedulerScenarios {
   }
 
   @Test
-  void branchesOfAClassSeeCurrentFieldsOnlyIfCooperative() {
-    TestCluster three = three(Registration.of(Notebook.class, true, LintPolicy.DEFAULT));
-    three.submit("w", "w", "\"in\"");
-    note("a", "0a").accept(three);
-    signal("x", "r1", "1").accept(three);
-    note("b", "0ab").accept(three);
-    make(Trouble.ALL_RESTART, three);
-    signal("y", "r2", "2").accept(three);
+  void branchesOfAnAnnotatedWorkflowSeeCurrentFieldsOnlyIfCooperative() {
+    TestCluster testCluster = three(Registration.of(Notebook.class, true, LintPolicy.DEFAULT));
+    testCluster.submit("w", "w", "\"in\"");
+    note("a", "0a").accept(testCluster);
+    signal("x", "r1", "1").accept(testCluster);
+    note("b", "0ab").accept(testCluster);
+    make(Trouble.ALL_RESTART, testCluster);
+    signal("y", "r2", "2").accept(testCluster);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").result())
+      assertThat(testCluster.describe(node, "w").result())
           .isEqualTo(
               (cooperative ? "\"10a11true" + "20ab22true" : "\"1000false" + "2000false")
                   + "0ab22\"");
@@ -214,7 +218,7 @@ class HandlersTest extends SchedulerScenarios {
         note("a", "a"),
         signal("x", "r1", "1"),
         note("b", "ab"),
-        three -> three.advance(11_000));
+        testCluster -> testCluster.advance(11_000));
   }
 
   @Test
@@ -222,7 +226,7 @@ class HandlersTest extends SchedulerScenarios {
     everywhere(
         (context, input) -> {
           ReplicatedVar<String> notes = notes(context);
-          return slow(context).call() + notes.get();
+          return blockingEffect(context).call() + notes.get();
         },
         "doneab",
         note("a", "a"),
@@ -232,46 +236,47 @@ class HandlersTest extends SchedulerScenarios {
 
   @Test
   void anEffectKeepsItsKeyAcrossAFailoverEvenIfAHandlerRan() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               ReplicatedVar<String> notes = notes(context);
-              return slow(context).call() + notes.get();
+              return blockingEffect(context).call() + notes.get();
             });
-    note("a", "a").accept(three);
-    make(Trouble.LEADER_CRASHES, three);
-    note("b", "ab").accept(three);
-    unblock(three);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"doneab\"");
+    note("a", "a").accept(testCluster);
+    make(Trouble.LEADER_CRASHES, testCluster);
+    note("b", "ab").accept(testCluster);
+    unblock(testCluster);
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"doneab\"");
     assertThat(
-            three.world.calls("slow").stream()
+            testCluster.world.calls("slow").stream()
                 .map(call -> call.context().idempotencyKey())
                 .distinct())
         .hasSize(1);
-    assertThat(three.world.calls("slow")).hasSize(2);
+    assertThat(testCluster.world.calls("slow")).hasSize(2);
   }
 
   @Test
   void handlersRunDuringAnAtMostOnceEffectWithoutRepeatingIt() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               ReplicatedVar<String> notes = notes(context);
               try {
-                return slow(context).withDelivery(Delivery.AT_MOST_ONCE).call() + notes.get();
+                return blockingEffect(context).withDelivery(Delivery.AT_MOST_ONCE).call()
+                    + notes.get();
               } catch (OutcomeUnknownException unknown) {
                 return "unknown" + notes.get();
               }
             });
-    note("a", "a").accept(three);
-    make(Trouble.LEADER_CRASHES, three);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"unknowna\"");
-    assertThat(three.world.calls("slow")).hasSize(1);
+    note("a", "a").accept(testCluster);
+    make(Trouble.LEADER_CRASHES, testCluster);
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"unknowna\"");
+    assertThat(testCluster.world.calls("slow")).hasSize(1);
   }
 
   @Test
   void progressReportedAfterAHandlerRanSurvivesAFailover() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               notes(context);
@@ -291,39 +296,39 @@ class HandlersTest extends SchedulerScenarios {
                       })
                   .call();
             });
-    note("a", "a").accept(three);
-    unblock(three);
-    three.advance(1_000);
-    make(Trouble.LEADER_CRASHES, three);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"from 7\"");
+    note("a", "a").accept(testCluster);
+    unblock(testCluster);
+    testCluster.advance(1_000);
+    make(Trouble.LEADER_CRASHES, testCluster);
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"from 7\"");
   }
 
   @Test
   void aHandlerThatFailsWaitsForTheOutcomeOfTheEffectAndFailsTheRunThen() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               notes(context);
-              return slow(context).call();
+              return blockingEffect(context).call();
             });
-    send(three, "fail", "f", "broken", false);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    unblock(three);
+    send(testCluster, "fail", "f", "broken", false);
+    assertThat(testCluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    unblock(testCluster);
     for (int node = 1; node <= 3; node++) {
-      RunDescription run = three.describe(node, "w");
+      RunDescription run = testCluster.describe(node, "w");
       assertThat(run.failureMessage()).isEqualTo("broken");
       assertThat(run.journal().stream().map(RunDescription.Checkpoint::kind))
           .isEqualTo(
               cooperative
                   ? List.of("signal", "branch-end", "effect", "failed")
                   : List.of("signal", "effect", "failed"));
-      assertThat(three.node(node).blocked).isEmpty();
+      assertThat(testCluster.node(node).blocked).isEmpty();
     }
   }
 
   @Test
   void aHandlerThatFillsTheJournalLeavesRoomForTheOutcomeOfTheEffect() {
-    TestCluster three =
+    TestCluster testCluster =
         TestCluster.of(
             3,
             config -> config.withLimits(new RunLimits(1 << 20, 20, 1000, 1000)),
@@ -340,26 +345,26 @@ class HandlersTest extends SchedulerScenarios {
                         }
                         return count.get();
                       });
-                  return slow(context).call();
+                  return blockingEffect(context).call();
                 }));
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    send(three, "note", "n", "x", true);
-    unblock(three);
+    cluster.set(testCluster);
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    send(testCluster, "note", "n", "x", true);
+    unblock(testCluster);
     for (int node = 1; node <= 3; node++) {
-      RunDescription run = three.describe(node, "w");
+      RunDescription run = testCluster.describe(node, "w");
       assertThat(run.failureType()).isEqualTo(LimitExceededException.class.getName());
       assertThat(run.journal().stream().map(RunDescription.Checkpoint::kind)).contains("effect");
-      assertThat(three.node(node).blocked).isEmpty();
+      assertThat(testCluster.node(node).blocked).isEmpty();
     }
   }
 
   @Test
   void aHandlerThatFailsEndsTheBranchesThatTheWorkflowWaitsFor() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               notes(context);
@@ -367,44 +372,44 @@ class HandlersTest extends SchedulerScenarios {
                   .all(List.of(waitsFor(context, "x"), waitsFor(context, "y")))
                   .toString();
             });
-    send(three, "fail", "f", "broken", false);
+    send(testCluster, "fail", "f", "broken", false);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").failureMessage()).isEqualTo("broken");
-      assertThat(three.node(node).blocked).isEmpty();
+      assertThat(testCluster.describe(node, "w").failureMessage()).isEqualTo("broken");
+      assertThat(testCluster.node(node).blocked).isEmpty();
     }
   }
 
   @Test
   void aSignalThatHasAHandlerCannotBeReceivedByABranchAsWell() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               notes(context);
               return context.all(List.of(() -> context.receive("fail", String.class))).toString();
             });
-    assertThat(three.describe(2, "w").failureMessage()).contains("has a handler");
+    assertThat(testCluster.describe(2, "w").failureMessage()).contains("has a handler");
   }
 
   @Test
   void anEffectInterruptedDuringAHandlerEndsWithTheRun() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               notes(context);
-              return slow(context).call();
+              return blockingEffect(context).call();
             });
-    note("a", "a").accept(three);
+    note("a", "a").accept(testCluster);
     var cancelled =
-        three.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
-    three.settle();
+        testCluster.engine(1).requests().execute(new Request.Cancel("w", "c", "not wanted", false));
+    testCluster.settle();
     assertThat(cancelled).isCompleted();
-    assertThat(three.world.interruptions()).isEqualTo(1);
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(testCluster.world.interruptions()).isEqualTo(1);
+    assertThat(testCluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
   }
 
   @Test
   void anEffectSeesVariablesAsTheyWereWhenItBegan() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               ReplicatedVar<String> notes = notes(context);
@@ -420,8 +425,8 @@ class HandlersTest extends SchedulerScenarios {
                       })
                   .call();
             });
-    note("a", "0a").accept(three);
-    unblock(three);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"0\"");
+    note("a", "0a").accept(testCluster);
+    unblock(testCluster);
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"0\"");
   }
 }

@@ -24,23 +24,23 @@ import org.junit.jupiter.api.Test;
 /** Tests the engine with application values, exceptions and callbacks whose own methods throw. */
 class HostileCodeTest {
 
-  private static TestCluster running(WorkflowCode<String, String> code) {
-    TestCluster three =
+  private static TestCluster startWorkflow(WorkflowCode<String, String> code) {
+    TestCluster cluster =
         TestCluster.of(3, WorkflowType.of("w", 1, String.class, String.class, code));
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    return three;
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.settle();
+    return cluster;
   }
 
-  private static RunDescription everywhere(TestCluster three) {
+  private static RunDescription assertFinishedOnAllNodes(TestCluster cluster) {
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.node(node).blocked).isEmpty();
-      assertThat(three.describe(node, "w").summary().status()).isNotEqualTo(RunStatus.RUNNING);
+      assertThat(cluster.node(node).blocked).isEmpty();
+      assertThat(cluster.describe(node, "w").summary().status()).isNotEqualTo(RunStatus.RUNNING);
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
-    return three.describe(3, "w");
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
+    return cluster.describe(3, "w");
   }
 
   /** Throws an {@link Error} when it is serialized. */
@@ -52,7 +52,7 @@ class HostileCodeTest {
   }
 
   /** An exception whose {@code getMessage} throws. */
-  private static final class Mute extends RuntimeException {
+  private static final class UnreadableMessageException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     @Override
@@ -63,10 +63,10 @@ class HostileCodeTest {
 
   @Test
   void aSerializationErrorBecomesTheOutcomeOfAnAtMostOnceEffect() {
-    AtomicInteger ran = new AtomicInteger();
+    AtomicInteger executions = new AtomicInteger();
     RunDescription run =
-        everywhere(
-            running(
+        assertFinishedOnAllNodes(
+            startWorkflow(
                 (context, input) -> {
                   StringBuilder seen = new StringBuilder();
                   try {
@@ -75,7 +75,7 @@ class HostileCodeTest {
                             "charge",
                             Trap.class,
                             effect -> {
-                              ran.incrementAndGet();
+                              executions.incrementAndGet();
                               return new Trap("x");
                             })
                         .withDelivery(Delivery.AT_MOST_ONCE)
@@ -86,7 +86,7 @@ class HostileCodeTest {
                   return seen.toString();
                 }));
 
-    assertThat(ran).hasValue(1);
+    assertThat(executions).hasValue(1);
     assertThat(run.result()).isEqualTo("\"java.lang.AssertionError\"");
     assertThat(run.journal())
         .extracting(RunDescription.Checkpoint::kind)
@@ -96,8 +96,8 @@ class HostileCodeTest {
   @Test
   void anErrorInAComputationIsItsOutcomeOnEveryReplica() {
     RunDescription run =
-        everywhere(
-            running(
+        assertFinishedOnAllNodes(
+            startWorkflow(
                 (context, input) -> {
                   try {
                     return context.compute(
@@ -117,8 +117,8 @@ class HostileCodeTest {
   @Test
   void anExceptionWhoseMessageThrowsFailsTheRunAndIsAnOutcomeOfAnEffect() {
     RunDescription run =
-        everywhere(
-            running(
+        assertFinishedOnAllNodes(
+            startWorkflow(
                 (context, input) -> {
                   try {
                     context
@@ -126,24 +126,24 @@ class HostileCodeTest {
                             "e",
                             String.class,
                             effect -> {
-                              throw new Mute();
+                              throw new UnreadableMessageException();
                             })
                         .call();
                   } catch (SideEffectFailedException failed) {
                     context.now();
                   }
-                  throw new Mute();
+                  throw new UnreadableMessageException();
                 }));
 
-    assertThat(run.failureType()).isEqualTo(Mute.class.getName());
+    assertThat(run.failureType()).isEqualTo(UnreadableMessageException.class.getName());
     assertThat(run.failureMessage()).contains("IllegalStateException");
     assertThat(run.summary().checkpoints()).isEqualTo(3);
   }
 
   @Test
   void anErrorInANoOpDoesNotBlockTheReplica() {
-    everywhere(
-        running(
+    assertFinishedOnAllNodes(
+        startWorkflow(
             (context, input) ->
                 context
                     .sideEffect("e", String.class, effect -> "done")
@@ -157,8 +157,8 @@ class HostileCodeTest {
   @Test
   void anOverflowingTimeoutMeansNoTimeout() {
     RunDescription run =
-        everywhere(
-            running(
+        assertFinishedOnAllNodes(
+            startWorkflow(
                 (context, input) ->
                     context
                         .sideEffect("e", String.class, effect -> "done")
@@ -170,9 +170,9 @@ class HostileCodeTest {
 
   @Test
   void aTimeoutNeverProvesThatAnAtMostOnceEffectDidNotRun() {
-    AtomicInteger ran = new AtomicInteger();
-    TestCluster[] cluster = new TestCluster[1];
-    TestCluster three =
+    AtomicInteger executions = new AtomicInteger();
+    TestCluster[] currentCluster = new TestCluster[1];
+    TestCluster cluster =
         TestCluster.of(
             3,
             WorkflowType.of(
@@ -187,8 +187,8 @@ class HostileCodeTest {
                             "e",
                             String.class,
                             effect -> {
-                              ran.incrementAndGet();
-                              cluster[0].world.call(effect);
+                              executions.incrementAndGet();
+                              currentCluster[0].world.call(effect);
                               return "done";
                             })
                         .withDelivery(Delivery.AT_MOST_ONCE)
@@ -201,22 +201,22 @@ class HostileCodeTest {
                     return "unknown";
                   }
                 }));
-    cluster[0] = three;
-    three.world.block();
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.advance(60_000);
+    currentCluster[0] = cluster;
+    cluster.world.block();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.advance(60_000);
 
-    assertThat(ran).hasValue(1);
-    assertThat(everywhere(three).result()).isEqualTo("\"unknown\"");
+    assertThat(executions).hasValue(1);
+    assertThat(assertFinishedOnAllNodes(cluster).result()).isEqualTo("\"unknown\"");
   }
 
   @Test
   void aRunWithLargeValuesIsRebuiltAndDescribedInBoundedPieces() {
     String large = "x".repeat(300_000);
-    TestCluster three =
-        running(
+    TestCluster cluster =
+        startWorkflow(
             (context, input) -> {
               for (int i = 0; i < 10; i++) {
                 context.replicated("v", String.class, "").set(large + i);
@@ -225,19 +225,19 @@ class HostileCodeTest {
               context.sleep(Duration.ofSeconds(10));
               return "done";
             });
-    three.crash(1);
-    three.elect(2);
-    three.settle();
-    RunDescription run = three.describe(2, "w");
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.settle();
+    RunDescription run = cluster.describe(2, "w");
     assertThat(run.journal()).hasSizeBetween(2, 6);
     assertThat(run.journal().getLast().position()).isEqualTo(run.summary().checkpoints());
 
-    three.crash(2);
-    three.restart(1);
-    three.restart(2);
-    three.elect(1);
-    three.advance(20_000);
-    assertThat(everywhere(three).result()).isEqualTo("\"done\"");
+    cluster.crash(2);
+    cluster.restart(1);
+    cluster.restart(2);
+    cluster.elect(1);
+    cluster.advance(20_000);
+    assertThat(assertFinishedOnAllNodes(cluster).result()).isEqualTo("\"done\"");
   }
 
   /** An input that grows when it is normalized, because omitted fields are added. */
@@ -245,51 +245,52 @@ class HostileCodeTest {
 
   @Test
   void anInputThatExceedsTheLimitWhenNormalizedIsRejectedWithoutLeakingCapacity() {
-    TestCluster three =
+    TestCluster cluster =
         TestCluster.of(
             1,
             config -> config.withLimits(new RunLimits(100, 20, 10, 1)),
             WorkflowType.of("w", 1, Wide[].class, String.class, (context, input) -> "done"));
-    three.elect(1);
-    three.settle();
+    cluster.elect(1);
+    cluster.settle();
 
     for (int i = 0; i < 3; i++) {
-      assertThat(three.start("w", "w", "[{},{},{},{}]"))
+      assertThat(cluster.start("w", "w", "[{},{},{},{}]"))
           .isCompletedExceptionally()
           .matches(refused -> refused.exceptionNow() instanceof LimitExceededException);
     }
-    three.submit("w", "w", "[{}]");
+    cluster.submit("w", "w", "[{}]");
   }
 
   @Test
   void aStartAppliedThroughASnapshotReturnsItsRun() throws Exception {
-    TestCluster three = running((context, input) -> input);
-    var kept = three.start("w", "x", "\"in\"");
-    three.runLater();
-    three.elect(2, 1);
-    three.commit();
-    three.deliver(2);
-    three.tellRole(1);
-    three.sendSnapshot(2, 1);
+    TestCluster cluster = startWorkflow((context, input) -> input);
+    var survivingStart = cluster.start("w", "x", "\"in\"");
+    cluster.runLater();
+    cluster.elect(2, 1);
+    cluster.commit();
+    cluster.deliver(2);
+    cluster.tellRole(1);
+    cluster.sendSnapshot(2, 1);
 
-    assertThat(kept).isDone();
-    assertThat(kept.get()).isEqualTo(new Answer.Started(three.describe(1, "x").summary().run()));
+    assertThat(survivingStart).isDone();
+    assertThat(survivingStart.get())
+        .isEqualTo(new Answer.Started(cluster.describe(1, "x").summary().run()));
   }
 
   @Test
   void aStartWhoseEntryWasLostGetsAResponseInTheNextTerm() {
-    TestCluster three = running((context, input) -> input);
+    TestCluster cluster = startWorkflow((context, input) -> input);
     for (String id : List.of("a", "b", "c")) {
-      three.submit("w", id, "\"in\"");
+      cluster.submit("w", id, "\"in\"");
     }
-    var lost = three.start("w", "x", "\"in\"");
-    three.runLater();
-    three.elect(2);
-    three.commit();
-    three.deliver(1);
+    var lostStart = cluster.start("w", "x", "\"in\"");
+    cluster.runLater();
+    cluster.elect(2);
+    cluster.commit();
+    cluster.deliver(1);
 
-    assertThat(lost).isDone();
-    assertThatThrownBy(lost::get)
+    assertThat(lostStart).isDone();
+    assertThatThrownBy(lostStart::get)
         .cause()
         .isInstanceOfSatisfying(
             RefusedException.class,

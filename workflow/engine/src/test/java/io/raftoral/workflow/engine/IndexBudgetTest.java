@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The search index stays within its heap budget, prefers open and recent runs, and says what it omits. */
+/**
+ * The search index stays within its heap budget, prefers open and recent runs, and says what it
+ * omits.
+ */
 class IndexBudgetTest {
   private static final long BUDGET_BYTES = 256 << 10;
   private static final long RETENTION_MS = 3_600_000;
@@ -30,14 +33,25 @@ class IndexBudgetTest {
 
   /** Finishes at once, unless its input tells it to wait. */
   private static final WorkflowType<Boolean, String> TYPE =
-      WorkflowType.of("order", 1, Boolean.class, String.class, (context, waits) -> waits ? context.receive("finish", String.class) : "done");
+      WorkflowType.of(
+          "order",
+          1,
+          Boolean.class,
+          String.class,
+          (context, waits) -> waits ? context.receive("finish", String.class) : "done");
 
-  private final TestCluster one =
-      TestCluster.of(1, config -> config.withLimits(config.limits().withMaxIndexBytes(BUDGET_BYTES)).withRetentionMs(RETENTION_MS), TYPE);
+  private final TestCluster cluster =
+      TestCluster.of(
+          1,
+          config ->
+              config
+                  .withLimits(config.limits().withMaxIndexBytes(BUDGET_BYTES))
+                  .withRetentionMs(RETENTION_MS),
+          TYPE);
 
   IndexBudgetTest() {
-    one.elect(1);
-    one.settle();
+    cluster.elect(1);
+    cluster.settle();
   }
 
   @ParameterizedTest
@@ -46,7 +60,7 @@ class IndexBudgetTest {
     if (builtBeforeTheRuns) {
       assertThat(search(RunSearch.ALL).index().complete()).isTrue();
     }
-    one.submit("order", "old and open", "true");
+    cluster.submit("order", "old and open", "true");
     start("finished-", RUNS, false);
 
     RunMatches all = search(RunSearch.ALL);
@@ -84,9 +98,9 @@ class IndexBudgetTest {
     start("finished-", RUNS, false);
     assertThat(search(RunSearch.ALL).index().omitted()).isPositive();
 
-    one.advance(2 * RETENTION_MS);
-    one.submit("order", "new", "false");
-    one.settle();
+    cluster.advance(2 * RETENTION_MS);
+    cluster.submit("order", "new", "false");
+    cluster.settle();
 
     RunMatches all = search(RunSearch.ALL);
     assertThat(all.index()).isEqualTo(new RunMatches.IndexState(true, 1));
@@ -94,7 +108,10 @@ class IndexBudgetTest {
   }
 
   private void assertThatEveryRunIsFoundSince(@Nullable Instant since) {
-    RunFilter filter = RunFilter.ALL.withStarted(Objects.requireNonNull(since), null).withPageSize(RunFilter.MAX_PAGE_SIZE);
+    RunFilter filter =
+        RunFilter.ALL
+            .withStarted(Objects.requireNonNull(since), null)
+            .withPageSize(RunFilter.MAX_PAGE_SIZE);
     RunMatches recent = search(RunSearch.ALL.withFilter(filter));
 
     assertThat(recent.index().complete()).isTrue();
@@ -103,27 +120,32 @@ class IndexBudgetTest {
 
   /** Counts without the index. */
   private long countStored(RunFilter filter) {
-    RunPage page = one.engine(1).views().list(filter);
-    return page.runs().size() + (page.nextPageToken().isEmpty() ? 0 : countStored(filter.withPageToken(page.nextPageToken())));
+    RunPage page = cluster.engine(1).views().list(filter);
+    return page.runs().size()
+        + (page.nextPageToken().isEmpty()
+            ? 0
+            : countStored(filter.withPageToken(page.nextPageToken())));
   }
 
   private void start(String prefix, int runs, boolean waiting) {
     IntStream.range(0, runs)
         .forEach(
             run -> {
-              one.submit("order", prefix + run, String.valueOf(waiting));
+              cluster.submit("order", prefix + run, String.valueOf(waiting));
               if (run % RUNS_PER_MILLISECOND == 0) {
-                one.advance(1);
+                cluster.advance(1);
               }
             });
-    one.settle();
+    cluster.settle();
   }
 
-  /** Waits while the index is being built. */
+  /** Repeats the search until the index is built, and returns the result. */
   private RunMatches search(RunSearch search) {
     return await()
         .until(
-            () -> ((Answer.Matches) one.engine(1).views().answer(new Request.Search(search))).page(),
+            () ->
+                ((Answer.Matches) cluster.engine(1).views().answer(new Request.Search(search)))
+                    .page(),
             page -> page.index().complete() || page.index().omitted() > 0);
   }
 

@@ -15,7 +15,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** A run that continues as new can pass its children to its successor. */
+/**
+ * A run that continues as new can pass its children to its successor.
+ *
+ * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
+ */
 class InheritedChildrenTest extends Scenarios {
   private static final ContinueOptions WITH_CHILDREN = ContinueOptions.DEFAULT.withChildren();
   private static final long RETENTION_MS = 60_000;
@@ -39,14 +43,16 @@ class InheritedChildrenTest extends Scenarios {
             + context.child("over", String.class).result();
       };
 
-  private static void request(TestCluster three, Request.Command request) {
-    CompletableFuture<?> answer = three.engine(three.leader()).requests().execute(request);
-    three.settle();
+  private static void request(TestCluster testCluster, Request.Command request) {
+    CompletableFuture<?> answer =
+        testCluster.engine(testCluster.leader()).requests().execute(request);
+    testCluster.settle();
     assertThat(answer).isCompleted();
   }
 
   private static Consumer<TestCluster> signalTo(String id, String name) {
-    return three -> request(three, new Request.Signal(id, name + id, name, json("\"!\""), false));
+    return testCluster ->
+        request(testCluster, new Request.Signal(id, name + id, name, json("\"!\""), false));
   }
 
   @Test
@@ -60,38 +66,40 @@ class InheritedChildrenTest extends Scenarios {
         signalTo("open", "go"));
   }
 
-  private static TestCluster looping(WorkflowCode<String, String> code) {
-    TestCluster three =
+  private static TestCluster startParent(WorkflowCode<String, String> code) {
+    TestCluster testCluster =
         TestCluster.of(3, config -> config.withRetentionMs(RETENTION_MS), type(code), CHILD);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    return three;
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.announceAll();
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    return testCluster;
   }
 
   @Test
   void inheritedChildrenOutliveTheRunThatStartedThem() {
-    TestCluster three = looping(LOOP);
-    signalTo("w", "begin").accept(three);
-    three.advance(5 * RETENTION_MS);
-    signalTo("w", "on").accept(three);
-    three.advance(5 * RETENTION_MS);
-    signalTo("open", "go").accept(three);
-    three.settle();
+    TestCluster testCluster = startParent(LOOP);
+    signalTo("w", "begin").accept(testCluster);
+    testCluster.advance(5 * RETENTION_MS);
+    signalTo("w", "on").accept(testCluster);
+    testCluster.advance(5 * RETENTION_MS);
+    signalTo("open", "go").accept(testCluster);
+    testCluster.settle();
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").result()).isEqualTo("\"wait!lateover\"");
+      assertThat(testCluster.describe(node, "w").result()).isEqualTo("\"wait!lateover\"");
     }
-    three.advance(3 * RETENTION_MS);
-    assertThat(three.engine(2).status().endedRuns()).as("nothing stays for ever").isZero();
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    testCluster.advance(3 * RETENTION_MS);
+    assertThat(testCluster.engine(2).status().endedRuns())
+        .as("finished runs after the retention period")
+        .isZero();
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 
   @Test
   void theParentClosePolicyAppliesWhenTheLastRunEnds() {
-    TestCluster three =
-        looping(
+    TestCluster testCluster =
+        startParent(
             (context, input) -> {
               if (input.equals("in")) {
                 context.startChild(CHILD, "closed", "wait");
@@ -100,17 +108,18 @@ class InheritedChildrenTest extends Scenarios {
               }
               return context.receive("end", String.class);
             });
-    assertThat(three.describe(1, "closed").summary().status()).isEqualTo(RunStatus.RUNNING);
-    signalTo("w", "end").accept(three);
-    three.settle();
-    assertThat(three.describe(1, "closed").summary().status()).isEqualTo(RunStatus.TERMINATED);
-    assertThat(three.describe(1, "free").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(testCluster.describe(1, "closed").summary().status()).isEqualTo(RunStatus.RUNNING);
+    signalTo("w", "end").accept(testCluster);
+    testCluster.settle();
+    assertThat(testCluster.describe(1, "closed").summary().status())
+        .isEqualTo(RunStatus.TERMINATED);
+    assertThat(testCluster.describe(1, "free").summary().status()).isEqualTo(RunStatus.RUNNING);
   }
 
   @Test
   void childrenAreNotInheritedByDefault() {
-    TestCluster three =
-        looping(
+    TestCluster testCluster =
+        startParent(
             (context, input) -> {
               if (input.equals("in")) {
                 context.startChild(CHILD, "child", "wait", ParentClosePolicy.ABANDON);
@@ -119,40 +128,40 @@ class InheritedChildrenTest extends Scenarios {
               ChildWorkflow<String> child = context.child("child", String.class);
               try {
                 return child.result();
-              } catch (WorkflowFailedException stranger) {
-                return Objects.requireNonNull(stranger.getMessage()).contains("was not started")
+              } catch (WorkflowFailedException failure) {
+                return Objects.requireNonNull(failure.getMessage()).contains("was not started")
                     ? "a stranger"
                     : "";
               }
             });
-    assertThat(three.describe(3, "w").result()).isEqualTo("\"a stranger\"");
+    assertThat(testCluster.describe(3, "w").result()).isEqualTo("\"a stranger\"");
   }
 
   @Test
   void aRestartedRunKeepsInheritedChildren() {
-    TestCluster three = looping(LOOP);
-    signalTo("w", "begin").accept(three);
-    three.settle();
-    request(three, new Request.Restart("w", 0, 0, "again"));
-    three.settle();
-    signalTo("w", "on").accept(three);
-    signalTo("open", "go").accept(three);
-    three.settle();
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"wait!lateover\"");
+    TestCluster testCluster = startParent(LOOP);
+    signalTo("w", "begin").accept(testCluster);
+    testCluster.settle();
+    request(testCluster, new Request.Restart("w", 0, 0, "again"));
+    testCluster.settle();
+    signalTo("w", "on").accept(testCluster);
+    signalTo("open", "go").accept(testCluster);
+    testCluster.settle();
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"wait!lateover\"");
   }
 
   @Test
   void inheritingChildrenFailsTheRunInAMixedCluster() {
-    WorkflowType<String, String> hasty =
+    WorkflowType<String, String> continuingType =
         type((context, input) -> context.continueAsNew("1", WITH_CHILDREN));
-    TestCluster three = three(hasty);
-    three.submit("w", "w", "\"in\"");
-    three.settle();
+    TestCluster testCluster = three(continuingType);
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.FAILED);
-      assertThat(three.describe(node, "w").failureTrace())
+      assertThat(testCluster.describe(node, "w").summary().status()).isEqualTo(RunStatus.FAILED);
+      assertThat(testCluster.describe(node, "w").failureTrace())
           .contains("children cannot be transferred to the next run while a member");
-      assertThat(three.node(node).blocked).isEmpty();
+      assertThat(testCluster.node(node).blocked).isEmpty();
     }
   }
 }

@@ -30,17 +30,17 @@ class LatencyRecorderTest {
       WorkflowType.of("echo", 1, String.class, String.class, (context, input) -> input);
 
   private final List<String> recorded = new ArrayList<>();
-  private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
+  private final AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
 
-  private TestCluster led(WorkflowType<?, ?>... types) {
-    TestCluster three = TestCluster.of(3, types);
-    cluster.set(three);
+  private TestCluster clusterWithRecorders(WorkflowType<?, ?>... types) {
+    TestCluster cluster = TestCluster.of(3, types);
+    currentCluster.set(cluster);
     for (int node = 1; node <= 3; node++) {
-      three.engine(node).latencies().register(this, new Recorder(node));
+      cluster.engine(node).latencies().register(this, new Recorder(node));
     }
-    three.elect(1);
-    three.settle();
-    return three;
+    cluster.elect(1);
+    cluster.settle();
+    return cluster;
   }
 
   private final class Recorder implements LatencyRecorder {
@@ -76,27 +76,27 @@ class LatencyRecorderTest {
 
   @Test
   void runLatencyIsRecordedByTheLeaderAtCompletion() {
-    TestCluster three = led(NAP);
-    three.submit("nap", "a", "\"\"");
-    three.advance(5_000);
-    three.submit("nap", "b", "\"\"");
-    three.settle();
-    three.elect(2);
-    three.advance(5_000);
+    TestCluster cluster = clusterWithRecorders(NAP);
+    cluster.submit("nap", "a", "\"\"");
+    cluster.advance(5_000);
+    cluster.submit("nap", "b", "\"\"");
+    cluster.settle();
+    cluster.elect(2);
+    cluster.advance(5_000);
 
     assertThat(recorded).containsExactly("n1 nap COMPLETED 5000", "n2 nap COMPLETED 5000");
   }
 
   @Test
   void aCompletionCommittedByTheNextLeaderIsRecordedByItsProposer() {
-    TestCluster three = led(ECHO);
-    three.submit("echo", "a", "\"\"");
-    three.commit();
-    three.deliver(1);
-    three.runtime.runUntilIdle();
-    assertThat(three.uncommitted()).isPositive();
-    three.elect(2, three.uncommitted());
-    three.settle();
+    TestCluster cluster = clusterWithRecorders(ECHO);
+    cluster.submit("echo", "a", "\"\"");
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.runtime.runUntilIdle();
+    assertThat(cluster.uncommitted()).isPositive();
+    cluster.elect(2, cluster.uncommitted());
+    cluster.settle();
 
     assertThat(recorded).containsExactly("n1 echo COMPLETED 0");
   }
@@ -117,19 +117,19 @@ class LatencyRecorderTest {
 
   @Test
   void eachEffectAttemptIsRecordedWithItsOutcome() {
-    TestCluster three =
-        led(
+    TestCluster cluster =
+        clusterWithRecorders(
             effect(
                 call -> {
                   switch (call.attempt()) {
                     case 1 -> throw new IOException("no");
-                    case 2 -> cluster.get().runtime.block();
+                    case 2 -> currentCluster.get().runtime.block();
                     default -> {}
                   }
                   return "done";
                 }));
-    three.submit("effect", "w", "\"\"");
-    three.advance(60_000);
+    cluster.submit("effect", "w", "\"\"");
+    cluster.advance(60_000);
 
     assertThat(recorded)
         .containsExactly(
@@ -141,35 +141,35 @@ class LatencyRecorderTest {
 
   @Test
   void anInterruptedEffectIsRecordedByBothLeaders() {
-    TestCluster three =
-        led(
+    TestCluster cluster =
+        clusterWithRecorders(
             effect(
                 call -> {
-                  cluster.get().world.call(call);
+                  currentCluster.get().world.call(call);
                   return "done";
                 }));
-    three.world.block();
-    three.submit("effect", "w", "\"\"");
-    three.advance(2_000);
-    assertThat(three.engine(1).status().oldestEffectMs()).isEqualTo(2_000);
-    assertThat(three.engine(2).status().oldestEffectMs()).isZero();
+    cluster.world.block();
+    cluster.submit("effect", "w", "\"\"");
+    cluster.advance(2_000);
+    assertThat(cluster.engine(1).status().oldestEffectMs()).isEqualTo(2_000);
+    assertThat(cluster.engine(2).status().oldestEffectMs()).isZero();
 
-    three.world.unblock();
-    three.world.block();
-    three.settle();
+    cluster.world.unblock();
+    cluster.world.block();
+    cluster.settle();
     recorded.clear();
-    three.submit("effect", "v", "\"\"");
-    three.advance(1_000);
-    three.elect(2);
-    three.settle();
-    three.world.unblock();
-    three.settle();
+    cluster.submit("effect", "v", "\"\"");
+    cluster.advance(1_000);
+    cluster.elect(2);
+    cluster.settle();
+    cluster.world.unblock();
+    cluster.settle();
 
     assertThat(recorded)
         .contains(
             "n1 effect call INTERRUPTED 1000",
             "n2 effect call COMPLETED 0",
             "n2 effect COMPLETED 1000");
-    assertThat(three.engine(2).status().oldestEffectMs()).isZero();
+    assertThat(cluster.engine(2).status().oldestEffectMs()).isZero();
   }
 }

@@ -19,7 +19,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Effects of any age survive an unresponsive leader. Time is virtual, and node 1 leads. */
+/**
+ * Effects survive an unresponsive leader, however recently they started. While the leader does not
+ * renew an owner's lease, a majority of the voters can extend it; these voters are the extension's
+ * witnesses. Time is virtual, and node 1 leads.
+ */
 class LeaseExtensionTest {
   private final WorkflowType<Boolean, Boolean> type =
       WorkflowType.of(
@@ -51,7 +55,7 @@ class LeaseExtensionTest {
     assertThat(world().overlaps()).isEmpty();
   }
 
-  private void form() {
+  private void startCluster() {
     cluster.elect(1);
     cluster.settle();
     cluster.announceAll();
@@ -89,7 +93,7 @@ class LeaseExtensionTest {
         .toList();
   }
 
-  /** These nodes reach only each other, and do not receive the log. */
+  /** Partitions the given nodes, so that they reach only each other and do not receive the log. */
   private void partition(Integer... side) {
     for (int node : side) {
       IntStream.rangeClosed(1, 5)
@@ -100,7 +104,9 @@ class LeaseExtensionTest {
     }
   }
 
-  /** Node 3 is elected if the leader is away for longer than the election timeout. */
+  /**
+   * Partitions the leader for {@code ms}, and elects node 3 if that exceeds the election timeout.
+   */
   private void loseLeaderFor(int ms) {
     partition(1);
     cluster.advance(Math.min(ms, 1_100));
@@ -117,7 +123,7 @@ class LeaseExtensionTest {
   @ParameterizedTest
   @ValueSource(ints = {900, 1_100, 1_500, 2_000})
   void effectsOfAnyAgeContinueOnTheOtherNodes(int pauseMs) {
-    form();
+    startCluster();
     String older = startOn(2);
     cluster.advance(pauseMs / 7);
     List<String> ids = List.of(older, startOn(2), startOn(3));
@@ -132,7 +138,7 @@ class LeaseExtensionTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void aFullQueueContinuesWhicheverNodeHoldsItsPermits(int holder) {
-    form();
+    startCluster();
     execute(1, new Request.PutQueue("bank", QueueLimits.atMost(2), false, "put"));
     List<String> ids =
         IntStream.of(holder, holder, 1, 2, 3).mapToObj(node -> startOn(node, true)).toList();
@@ -151,7 +157,7 @@ class LeaseExtensionTest {
 
   @Test
   void theSlotsOfTheUnresponsiveLeaderMoveRightAfterTheElection() {
-    form();
+    startCluster();
     world().unblock();
     String id = startOn(1);
 
@@ -163,7 +169,7 @@ class LeaseExtensionTest {
   @Test
   void aMinorityCannotExtendALease() {
     cluster = TestCluster.shared(5, type);
-    form();
+    startCluster();
     String id = startOn(2);
 
     partition(2, 3);
@@ -175,7 +181,7 @@ class LeaseExtensionTest {
 
   @Test
   void anOwnerThatCannotReachTheLeaderKeepsItsSlotsOnlyForAGracePeriod() {
-    form();
+    startCluster();
     String id = startOn(2);
 
     partition(2);
@@ -191,7 +197,7 @@ class LeaseExtensionTest {
 
   @Test
   void aRestartedWitnessDoesNotDenyTheExtensionThatItHasForgotten() {
-    form();
+    startCluster();
     String id = startOn(2);
     partition(2);
     cluster.cut.removeAll(List.of(23, 32));
@@ -209,7 +215,7 @@ class LeaseExtensionTest {
 
   @Test
   void noEffectStartsUnderAnExtension() {
-    form();
+    startCluster();
     cluster.node(1).group.quorum(false);
     cluster.advance(1_000);
 
@@ -220,8 +226,8 @@ class LeaseExtensionTest {
   }
 
   @Test
-  void aWitnessRefusesAnOwnerThatCountsOtherVoters() {
-    form();
+  void aWitnessRejectsAnExtensionRequestWithADifferentVoterSet() {
+    startCluster();
     var owner = cluster.engine(2).ownership().self();
 
     var response = cluster.engine(3).serve(new Request.ExtendLease(owner, List.of(2L, 3L)));
@@ -235,7 +241,7 @@ class LeaseExtensionTest {
     cluster = TestCluster.unopened(3, config -> config, type).share();
     cluster.node(1).format = Format.FOURTH;
     cluster.open();
-    form();
+    startCluster();
     String id = startOn(2);
 
     partition(2);

@@ -10,6 +10,9 @@ import org.slf4j.event.Level;
 import org.slf4j.spi.LoggingEventBuilder;
 import org.slf4j.spi.NOPLoggingEventBuilder;
 
+/**
+ * A workflow's logger writes only on the node that owns the run, although all nodes run the code.
+ */
 class LiveLoggerTest {
 
   @Test
@@ -26,11 +29,11 @@ class LiveLoggerTest {
               builders.add(context.logger().atLevel(Level.ERROR));
               return input;
             });
-    TestCluster three = TestCluster.of(3, type);
-    three.elect(1);
-    three.settle();
-    three.submit("speaks", "w", "\"\"");
-    three.settle();
+    TestCluster cluster = TestCluster.of(3, type);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("speaks", "w", "\"\"");
+    cluster.settle();
 
     assertThat(builders).hasSize(6);
     assertThat(builders)

@@ -23,7 +23,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Searches for open runs that still need the old path of a version marker. */
+/**
+ * Tests the search for open runs that still need the old code path of a version marker, here the
+ * call {@code changed("sms")}.
+ */
 class MarkerSearchTest {
   private static final RunFilter OLD_PATH = RunFilter.ALL.withUnchanged("sms");
   private static final RunFilter NEW_PATH = RunFilter.ALL.withChanged("sms");
@@ -32,11 +35,11 @@ class MarkerSearchTest {
     return context.sideEffect(name, String.class, call -> name).call();
   }
 
-  private static String before(WorkflowContext context) {
+  private static String oldStep(WorkflowContext context) {
     return effect(context, "mail");
   }
 
-  private static String after(WorkflowContext context) {
+  private static String newStep(WorkflowContext context) {
     return context.changed("sms") ? effect(context, "sms") : effect(context, "mail");
   }
 
@@ -49,88 +52,88 @@ class MarkerSearchTest {
         String.class,
         (context, input) -> {
           context.receive("begin", String.class);
-          String way = changedStep.apply(context);
+          String stepResult = changedStep.apply(context);
           context.receive("pay", String.class);
-          return way;
+          return stepResult;
         });
   }
 
   private int requests;
 
   /** Returns three nodes that suspend idle runs quickly. */
-  private static TestCluster of(WorkflowType<?, ?>... types) {
-    TestCluster three =
+  private static TestCluster startCluster(WorkflowType<?, ?>... types) {
+    TestCluster cluster =
         TestCluster.of(3, config -> config.withSleep(new EngineConfig.Sleep(100, 500)), types);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    return three;
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    return cluster;
   }
 
-  private static void release(TestCluster three, WorkflowType<?, ?>... code) {
+  private static void deploy(TestCluster cluster, WorkflowType<?, ?>... code) {
     for (int node = 1; node <= 3; node++) {
-      three.engine(node).makeDurable();
-      three.crash(node);
-      three.node(node).registered = List.of(code);
-      three.restart(node);
+      cluster.engine(node).makeDurable();
+      cluster.crash(node);
+      cluster.node(node).registered = List.of(code);
+      cluster.restart(node);
     }
-    three.elect(2);
-    three.advance(5_000);
+    cluster.elect(2);
+    cluster.advance(5_000);
   }
 
-  private void signal(TestCluster three, String id, String name) {
+  private void signal(TestCluster cluster, String id, String name) {
     byte[] value = "\"\"".getBytes(StandardCharsets.UTF_8);
     var _ =
-        three
-            .engine(three.leader())
+        cluster
+            .engine(cluster.leader())
             .requests()
             .execute(new Request.Signal(id, "r" + ++requests, name, value, false));
-    three.settle();
+    cluster.settle();
   }
 
-  private void begin(TestCluster three, String type, String... ids) {
+  private void startRuns(TestCluster cluster, String type, String... ids) {
     for (String id : ids) {
-      three.submit(type, id, "\"\"");
-      three.settle();
+      cluster.submit(type, id, "\"\"");
+      cluster.settle();
     }
   }
 
   /** Retries a request until the node has replayed the journals. */
-  private static <T> T ask(TestCluster three, Supplier<T> question) {
+  private static <T> T retryWhileUnavailable(TestCluster cluster, Supplier<T> request) {
     for (int attempt = 0; ; attempt++) {
       try {
-        return question.get();
+        return request.get();
       } catch (RefusedException e) {
         if (e.code() != RefusedException.Code.UNAVAILABLE || attempt == 100) {
           throw e;
         }
-        three.settle();
+        cluster.settle();
       }
     }
   }
 
-  private static List<String> ids(TestCluster three, int node, RunFilter filter) {
+  private static List<String> listIds(TestCluster cluster, int node, RunFilter filter) {
     List<String> ids = new ArrayList<>();
     String token = "";
     do {
       RunFilter page = filter.withPageToken(token);
-      RunPage found = ask(three, () -> three.engine(node).views().list(page));
+      RunPage found = retryWhileUnavailable(cluster, () -> cluster.engine(node).views().list(page));
       found.runs().stream().map(RunSummary::workflowId).forEach(ids::add);
       token = found.nextPageToken();
     } while (!token.isEmpty());
     return ids;
   }
 
-  private static List<String> found(TestCluster three, int node, RunFilter filter) {
+  private static List<String> searchIds(TestCluster cluster, int node, RunFilter filter) {
     List<String> ids = new ArrayList<>();
     String token = "";
     do {
       RunSearch search = RunSearch.ALL.withFilter(filter.withPageToken(token));
       RunMatches found =
-          ask(
-              three,
+          retryWhileUnavailable(
+              cluster,
               () ->
-                  ((Answer.Matches) three.engine(node).views().answer(new Request.Search(search)))
+                  ((Answer.Matches) cluster.engine(node).views().answer(new Request.Search(search)))
                       .page());
       found.matches().stream().map(match -> match.run().workflowId()).forEach(ids::add);
       token = found.nextPageToken();
@@ -138,86 +141,88 @@ class MarkerSearchTest {
     return ids;
   }
 
-  private static void assertPaths(TestCluster three, List<String> old, List<String> changed) {
+  private static void assertPaths(TestCluster cluster, List<String> old, List<String> changed) {
     for (int node = 1; node <= 3; node++) {
-      assertThat(ids(three, node, OLD_PATH))
-          .as("the old way, by n%s", node)
+      assertThat(listIds(cluster, node, OLD_PATH))
+          .as("runs on the old path, listed by n%s", node)
           .containsExactlyInAnyOrderElementsOf(old);
-      assertThat(found(three, node, OLD_PATH))
-          .as("the old way, by the index of n%s", node)
+      assertThat(searchIds(cluster, node, OLD_PATH))
+          .as("runs on the old path, in the index of n%s", node)
           .containsExactlyInAnyOrderElementsOf(old);
-      assertThat(ids(three, node, NEW_PATH))
-          .as("the new way, by n%s", node)
+      assertThat(listIds(cluster, node, NEW_PATH))
+          .as("runs on the new path, listed by n%s", node)
           .containsExactlyInAnyOrderElementsOf(changed);
-      assertThat(found(three, node, NEW_PATH))
-          .as("the new way, by the index of n%s", node)
+      assertThat(searchIds(cluster, node, NEW_PATH))
+          .as("runs on the new path, in the index of n%s", node)
           .containsExactlyInAnyOrderElementsOf(changed);
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void runsOnTheOldPathAreFoundEvenIfSuspended() {
-    TestCluster three = of(order(MarkerSearchTest::before));
-    begin(three, "order", "passed", "woken", "ended", "early", "later");
+    TestCluster cluster = startCluster(order(MarkerSearchTest::oldStep));
+    startRuns(cluster, "order", "passed", "woken", "ended", "early", "later");
     for (String id : List.of("passed", "woken", "ended")) {
-      signal(three, id, "begin");
+      signal(cluster, id, "begin");
     }
-    signal(three, "ended", "pay");
-    three.advance(5_000);
+    signal(cluster, "ended", "pay");
+    cluster.advance(5_000);
 
-    release(three, order(MarkerSearchTest::after));
-    begin(three, "order", "fresh", "waiting");
-    signal(three, "fresh", "begin");
-    signal(three, "later", "begin");
-    signal(three, "woken", "other");
-    assertPaths(three, List.of("passed", "woken"), List.of("fresh", "later"));
-    three.advance(5_000);
-    assertThat(three.engine(1).status().awakeRuns()).isZero();
-    assertPaths(three, List.of("passed", "woken"), List.of("fresh", "later"));
-    assertThat(three.engine(1).status().awakeRuns()).isZero();
+    deploy(cluster, order(MarkerSearchTest::newStep));
+    startRuns(cluster, "order", "fresh", "waiting");
+    signal(cluster, "fresh", "begin");
+    signal(cluster, "later", "begin");
+    signal(cluster, "woken", "other");
+    assertPaths(cluster, List.of("passed", "woken"), List.of("fresh", "later"));
+    cluster.advance(5_000);
+    assertThat(cluster.engine(1).status().awakeRuns()).isZero();
+    assertPaths(cluster, List.of("passed", "woken"), List.of("fresh", "later"));
+    assertThat(cluster.engine(1).status().awakeRuns()).isZero();
 
-    signal(three, "passed", "pay");
-    signal(three, "woken", "pay");
-    signal(three, "fresh", "pay");
-    assertPaths(three, List.of(), List.of("later"));
+    signal(cluster, "passed", "pay");
+    signal(cluster, "woken", "pay");
+    signal(cluster, "fresh", "pay");
+    assertPaths(cluster, List.of(), List.of("later"));
   }
 
   @Test
   void searchingForAMarkerThatNoRunHasReachedIsRejected() {
-    TestCluster three = of(order(MarkerSearchTest::after));
-    assertThat(ids(three, 1, OLD_PATH)).isEmpty();
-    begin(three, "order", "early");
+    TestCluster cluster = startCluster(order(MarkerSearchTest::newStep));
+    assertThat(listIds(cluster, 1, OLD_PATH)).isEmpty();
+    startRuns(cluster, "order", "early");
 
-    assertThatThrownBy(() -> ids(three, 1, OLD_PATH))
+    assertThatThrownBy(() -> listIds(cluster, 1, OLD_PATH))
         .isInstanceOfSatisfying(
             RefusedException.class,
             e -> assertThat(e.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
         .hasMessageContaining("changed(\"sms\")");
-    signal(three, "early", "begin");
-    assertThat(ids(three, 1, OLD_PATH)).isEmpty();
-    assertThatThrownBy(() -> found(three, 1, RunFilter.ALL.withUnchanged("smss")))
+    signal(cluster, "early", "begin");
+    assertThat(listIds(cluster, 1, OLD_PATH)).isEmpty();
+    assertThatThrownBy(() -> searchIds(cluster, 1, RunFilter.ALL.withUnchanged("smss")))
         .hasMessageContaining("changed(\"smss\")");
   }
 
   @Test
   void runsThatCannotBeReplayedCountAsOnTheOldPath() {
-    TestCluster three = of(order(MarkerSearchTest::before));
-    begin(three, "order", "passed", "early");
-    signal(three, "passed", "begin");
-    three.advance(5_000);
+    TestCluster cluster = startCluster(order(MarkerSearchTest::oldStep));
+    startRuns(cluster, "order", "passed", "early");
+    signal(cluster, "passed", "begin");
+    cluster.advance(5_000);
 
     // This build omits the old path's effect, so it diverges from the recorded journals.
-    release(three, order(context -> context.changed("sms") ? effect(context, "sms") : ""));
-    begin(three, "order", "fresh");
-    signal(three, "fresh", "begin");
-    assertThat(ids(three, 1, OLD_PATH)).containsExactly("passed");
-    assertThat(three.engine(1).status().divergences()).as("what was only asked about").isZero();
-    assertThat(three.node(1).blocked).isEmpty();
+    deploy(cluster, order(context -> context.changed("sms") ? effect(context, "sms") : ""));
+    startRuns(cluster, "order", "fresh");
+    signal(cluster, "fresh", "begin");
+    assertThat(listIds(cluster, 1, OLD_PATH)).containsExactly("passed");
+    assertThat(cluster.engine(1).status().divergences())
+        .as("a replay for a search reports no divergence")
+        .isZero();
+    assertThat(cluster.node(1).blocked).isEmpty();
 
-    release(three);
-    assertThat(ids(three, 1, OLD_PATH)).containsExactlyInAnyOrder("passed", "early", "fresh");
-    assertThat(ids(three, 1, NEW_PATH)).containsExactlyInAnyOrder("passed", "early", "fresh");
+    deploy(cluster);
+    assertThat(listIds(cluster, 1, OLD_PATH)).containsExactlyInAnyOrder("passed", "early", "fresh");
+    assertThat(listIds(cluster, 1, NEW_PATH)).containsExactlyInAnyOrder("passed", "early", "fresh");
   }
 
   @Test
@@ -232,26 +237,27 @@ class MarkerSearchTest {
                   String.class,
                   String.class,
                   (context, input) -> {
-                    String way = changedStep.apply(context);
+                    String stepResult = changedStep.apply(context);
                     var _ = context.startChild(part, context.workflowId() + "-part", "");
                     context.receive("go", String.class);
-                    return context.continueAsNew(way, ContinueOptions.DEFAULT.withChildren());
+                    return context.continueAsNew(
+                        stepResult, ContinueOptions.DEFAULT.withChildren());
                   });
           return new WorkflowType<?, ?>[] {part, all};
         };
-    TestCluster three = of(types.apply(MarkerSearchTest::before));
-    begin(three, "all", "a", "b");
-    signal(three, "b-part", "begin");
-    three.advance(5_000);
+    TestCluster cluster = startCluster(types.apply(MarkerSearchTest::oldStep));
+    startRuns(cluster, "all", "a", "b");
+    signal(cluster, "b-part", "begin");
+    cluster.advance(5_000);
 
-    release(three, types.apply(MarkerSearchTest::after));
-    begin(three, "order", "fresh");
-    signal(three, "fresh", "begin");
-    assertPaths(three, List.of("a", "b", "b-part"), List.of("fresh"));
-    signal(three, "a", "go");
-    signal(three, "a-part", "begin");
-    three.advance(5_000);
-    assertPaths(three, List.of("b", "b-part"), List.of("fresh", "a", "a-part"));
+    deploy(cluster, types.apply(MarkerSearchTest::newStep));
+    startRuns(cluster, "order", "fresh");
+    signal(cluster, "fresh", "begin");
+    assertPaths(cluster, List.of("a", "b", "b-part"), List.of("fresh"));
+    signal(cluster, "a", "go");
+    signal(cluster, "a-part", "begin");
+    cluster.advance(5_000);
+    assertPaths(cluster, List.of("b", "b-part"), List.of("fresh", "a", "a-part"));
   }
 
   @Test
@@ -270,74 +276,77 @@ class MarkerSearchTest {
                   context.receive("end", String.class);
                   return "";
                 });
-    TestCluster three = of(type.apply(MarkerSearchTest::before));
-    begin(three, "branches", "both", "old");
-    release(three, type.apply(MarkerSearchTest::after));
-    signal(three, "both", "go");
-    assertPaths(three, List.of("both", "old"), List.of("both"));
+    TestCluster cluster = startCluster(type.apply(MarkerSearchTest::oldStep));
+    startRuns(cluster, "branches", "both", "old");
+    deploy(cluster, type.apply(MarkerSearchTest::newStep));
+    signal(cluster, "both", "go");
+    assertPaths(cluster, List.of("both", "old"), List.of("both"));
   }
 
   @Test
   void aRestartBeforeTheMarkerTakesTheNewPath() {
-    TestCluster three = of(order(MarkerSearchTest::before));
-    begin(three, "order", "again", "behind");
-    signal(three, "again", "begin");
-    signal(three, "behind", "begin");
-    release(three, order(MarkerSearchTest::after));
-    restart(three, "again", 1);
-    restart(three, "behind", 2);
-    three.advance(5_000);
-    assertPaths(three, List.of("behind"), List.of("again"));
+    TestCluster cluster = startCluster(order(MarkerSearchTest::oldStep));
+    startRuns(cluster, "order", "again", "behind");
+    signal(cluster, "again", "begin");
+    signal(cluster, "behind", "begin");
+    deploy(cluster, order(MarkerSearchTest::newStep));
+    restart(cluster, "again", 1);
+    restart(cluster, "behind", 2);
+    cluster.advance(5_000);
+    assertPaths(cluster, List.of("behind"), List.of("again"));
   }
 
-  private void restart(TestCluster three, String id, long position) {
+  private void restart(TestCluster cluster, String id, long position) {
     var restarted =
-        three
-            .engine(three.leader())
+        cluster
+            .engine(cluster.leader())
             .requests()
             .execute(new Request.Restart(id, position, 0, "r" + ++requests));
-    three.settle();
+    cluster.settle();
     assertThat(restarted).isCompleted();
   }
 
   @Test
   void thousandsOfRunsAreFoundPageByPage() {
-    TestCluster three = of(order(MarkerSearchTest::before));
-    List<String> passed = new ArrayList<>();
+    TestCluster cluster = startCluster(order(MarkerSearchTest::oldStep));
+    List<String> idsPastTheMarker = new ArrayList<>();
     for (int i = 0; i < 1_200; i++) {
-      three.submit("order", "w" + i, "\"\"");
+      cluster.submit("order", "w" + i, "\"\"");
     }
-    three.settle();
+    cluster.settle();
     for (int i = 0; i < 1_200; i += 3) {
-      passed.add("w" + i);
-      signal(three, "w" + i, "begin");
+      idsPastTheMarker.add("w" + i);
+      signal(cluster, "w" + i, "begin");
     }
-    three.advance(5_000);
-    release(three, order(MarkerSearchTest::after));
-    assertThat(ids(three, 3, OLD_PATH.withPageSize(7))).containsExactlyInAnyOrderElementsOf(passed);
-    assertThat(found(three, 3, OLD_PATH)).containsExactlyInAnyOrderElementsOf(passed);
+    cluster.advance(5_000);
+    deploy(cluster, order(MarkerSearchTest::newStep));
+    assertThat(listIds(cluster, 3, OLD_PATH.withPageSize(7)))
+        .containsExactlyInAnyOrderElementsOf(idsPastTheMarker);
+    assertThat(searchIds(cluster, 3, OLD_PATH))
+        .containsExactlyInAnyOrderElementsOf(idsPastTheMarker);
   }
 
   @Test
   void runsInTheFirstFormatOrFromASnapshotAreAlsoFound() {
-    TestCluster three = TestCluster.unopened(3, config -> config, order(MarkerSearchTest::before));
+    TestCluster cluster =
+        TestCluster.unopened(3, config -> config, order(MarkerSearchTest::oldStep));
     for (int node = 1; node <= 3; node++) {
-      three.node(node).format = Format.FIRST;
+      cluster.node(node).format = Format.FIRST;
     }
-    three.open();
-    three.elect(1);
-    three.settle();
-    begin(three, "order", "passed", "early");
-    signal(three, "passed", "begin");
+    cluster.open();
+    cluster.elect(1);
+    cluster.settle();
+    startRuns(cluster, "order", "passed", "early");
+    signal(cluster, "passed", "begin");
     for (int node = 1; node <= 3; node++) {
-      three.node(node).format = Format.NEWEST;
+      cluster.node(node).format = Format.NEWEST;
     }
-    release(three, order(MarkerSearchTest::after));
-    three.crash(3);
-    begin(three, "order", "fresh");
-    signal(three, "fresh", "begin");
-    three.restart(3);
-    three.sendSnapshot(2, 3);
-    assertPaths(three, List.of("passed"), List.of("fresh"));
+    deploy(cluster, order(MarkerSearchTest::newStep));
+    cluster.crash(3);
+    startRuns(cluster, "order", "fresh");
+    signal(cluster, "fresh", "begin");
+    cluster.restart(3);
+    cluster.sendSnapshot(2, 3);
+    assertPaths(cluster, List.of("passed"), List.of("fresh"));
   }
 }

@@ -30,28 +30,28 @@ class MisbehaviourTest {
     return WorkflowType.of("w", 1, String.class, String.class, code);
   }
 
-  private static TestCluster running(RunLimits limits, WorkflowCode<String, String> code) {
-    TestCluster three = TestCluster.of(3, config -> config.withLimits(limits), type(code));
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    return three;
+  private static TestCluster startWorkflow(RunLimits limits, WorkflowCode<String, String> code) {
+    TestCluster cluster = TestCluster.of(3, config -> config.withLimits(limits), type(code));
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.settle();
+    return cluster;
   }
 
-  private static TestCluster running(WorkflowCode<String, String> code) {
-    return running(RunLimits.DEFAULT, code);
+  private static TestCluster startWorkflow(WorkflowCode<String, String> code) {
+    return startWorkflow(RunLimits.DEFAULT, code);
   }
 
-  private static RunDescription everywhere(TestCluster three) {
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+  private static RunDescription assertSameOnAllNodes(TestCluster cluster) {
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.node(node).blocked).isEmpty();
+      assertThat(cluster.node(node).blocked).isEmpty();
     }
-    return three.describe(3, "w");
+    return cluster.describe(3, "w");
   }
 
-  private static RefusedException.Code refusal(CompletableFuture<?> future)
+  private static RefusedException.Code refusalCode(CompletableFuture<?> future)
       throws InterruptedException {
     try {
       future.get();
@@ -64,8 +64,8 @@ class MisbehaviourTest {
   @Test
   void anExceptionFailsTheRunWithTypeAndMessage() {
     RunDescription run =
-        everywhere(
-            running(
+        assertSameOnAllNodes(
+            startWorkflow(
                 (context, input) -> {
                   throw new IllegalStateException("no stock");
                 }));
@@ -77,21 +77,22 @@ class MisbehaviourTest {
 
   @Test
   void aStackOverflowFailsItsRunAndNothingElse() {
-    RunDescription run = everywhere(running((context, input) -> deeper(input, 1) + input));
+    RunDescription run =
+        assertSameOnAllNodes(startWorkflow((context, input) -> recurseForever(input, 1) + input));
 
     assertThat(run.failureType()).isEqualTo("java.lang.StackOverflowError");
   }
 
   @SuppressWarnings("InfiniteRecursion")
-  private static String deeper(String text, int depth) {
-    return deeper(text, depth + 1) + depth;
+  private static String recurseForever(String text, int depth) {
+    return recurseForever(text, depth + 1) + depth;
   }
 
   @Test
   void anErrorFailsItsRun() {
     RunDescription run =
-        everywhere(
-            running(
+        assertSameOnAllNodes(
+            startWorkflow(
                 (context, input) -> {
                   context.now();
                   throw new NoClassDefFoundError("Missing");
@@ -104,7 +105,7 @@ class MisbehaviourTest {
   void catchingEverythingDoesNotKeepADiscardedThreadAlive() {
     AtomicInteger swallowed = new AtomicInteger();
     AtomicInteger endedBySwallowing = new AtomicInteger();
-    TestCluster three =
+    TestCluster cluster =
         TestCluster.of(
             3,
             type(
@@ -121,32 +122,32 @@ class MisbehaviourTest {
                   endedBySwallowing.incrementAndGet();
                   return "n is " + n.get();
                 }));
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"in\"");
     for (int round = 0; round < 2; round++) {
-      three.runtime.runUntilIdle();
-      three.commit();
-      three.deliver(1);
-      three.deliver(2);
+      cluster.runtime.runUntilIdle();
+      cluster.commit();
+      cluster.deliver(1);
+      cluster.deliver(2);
     }
-    three.runtime.runUntilIdle();
-    three.elect(2);
-    three.tellRole(1);
-    three.runtime.runUntilIdle();
+    cluster.runtime.runUntilIdle();
+    cluster.elect(2);
+    cluster.tellRole(1);
+    cluster.runtime.runUntilIdle();
     assertThat(swallowed.get()).isPositive();
     assertThat(endedBySwallowing).hasValue(1);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
 
-    three.settle();
-    assertThat(everywhere(three).result()).isEqualTo("\"n is 5\"");
+    cluster.settle();
+    assertThat(assertSameOnAllNodes(cluster).result()).isEqualTo("\"n is 5\"");
   }
 
   @Test
   void theContextMayNotBeUsedInsideAnEffect() {
     RunDescription run =
-        everywhere(
-            running(
+        assertSameOnAllNodes(
+            startWorkflow(
                 (context, input) ->
                     context
                         .sideEffect("e", String.class, effect -> context.now().toString())
@@ -160,7 +161,7 @@ class MisbehaviourTest {
   @Test
   void theContextMayNotBeUsedOnAnotherThread() {
     AtomicReference<WorkflowContext> leaked = new AtomicReference<>();
-    running(
+    startWorkflow(
         (context, input) -> {
           leaked.set(context);
           context.now();
@@ -171,14 +172,14 @@ class MisbehaviourTest {
         .hasMessageContaining("has to stay on its own thread");
   }
 
-  private static final RunLimits SMALL = new RunLimits(100, 20, 1000, 1000);
+  private static final RunLimits SMALL_LIMITS = new RunLimits(100, 20, 1000, 1000);
 
   @Test
   void aValueThatIsTooLargeIsRefusedAtTheCallOnEveryReplica() {
     RunDescription run =
-        everywhere(
-            running(
-                SMALL,
+        assertSameOnAllNodes(
+            startWorkflow(
+                SMALL_LIMITS,
                 (context, input) -> {
                   ReplicatedVar<String> v = context.replicated("v", String.class, "small");
                   try {
@@ -196,9 +197,9 @@ class MisbehaviourTest {
   @Test
   void anOutcomeThatIsTooLargeOrUnreadableIsAnExceptionOnEveryReplica() {
     RunDescription run =
-        everywhere(
-            running(
-                SMALL,
+        assertSameOnAllNodes(
+            startWorkflow(
+                SMALL_LIMITS,
                 (context, input) -> {
                   String result = "";
                   try {
@@ -207,7 +208,7 @@ class MisbehaviourTest {
                     result += "too large, ";
                   }
                   try {
-                    context.sideEffect("e", Knot.class, effect -> new Knot()).call();
+                    context.sideEffect("e", CyclicValue.class, effect -> new CyclicValue()).call();
                   } catch (PayloadException unwritable) {
                     result += "unwritable";
                   }
@@ -218,19 +219,20 @@ class MisbehaviourTest {
   }
 
   /** Cannot be serialized, because it refers to itself. */
-  public static final class Knot {
-    public Knot self() {
+  public static final class CyclicValue {
+    public CyclicValue self() {
       return this;
     }
 
-    public Knot getSelf() {
+    public CyclicValue getSelf() {
       return this;
     }
   }
 
   @Test
   void aResultThatIsTooLargeFailsTheRun() {
-    RunDescription run = everywhere(running(SMALL, (context, input) -> "x".repeat(200)));
+    RunDescription run =
+        assertSameOnAllNodes(startWorkflow(SMALL_LIMITS, (context, input) -> "x".repeat(200)));
 
     assertThat(run.failureType()).isEqualTo(LimitExceededException.class.getName());
   }
@@ -239,9 +241,9 @@ class MisbehaviourTest {
   void aFullJournalAcceptsOnlyTheRunsCompletionOnEveryReplica() {
     AtomicInteger refused = new AtomicInteger();
     RunDescription run =
-        everywhere(
-            running(
-                SMALL,
+        assertSameOnAllNodes(
+            startWorkflow(
+                SMALL_LIMITS,
                 (context, input) -> {
                   ReplicatedVar<Integer> n = context.replicated("n", Integer.class, 0);
                   for (int i = 1; i <= 30; i++) {
@@ -261,56 +263,58 @@ class MisbehaviourTest {
 
   @Test
   void startsAreIdempotentByIdAndConflictingOnesAreRejected() throws Exception {
-    TestCluster three = running((context, input) -> input);
-    var again = three.start("w", "w", "  \"in\" ");
-    assertThat(again.get()).isEqualTo(new Answer.Started(three.describe(1, "w").summary().run()));
+    TestCluster cluster = startWorkflow((context, input) -> input);
+    var again = cluster.start("w", "w", "  \"in\" ");
+    assertThat(again.get()).isEqualTo(new Answer.Started(cluster.describe(1, "w").summary().run()));
 
-    assertThat(refusal(three.start("w", "w", "\"other\"")))
+    assertThat(refusalCode(cluster.start("w", "w", "\"other\"")))
         .isEqualTo(RefusedException.Code.ID_IN_USE);
   }
 
   @Test
   void twoStartsOfOneIdAtTheSameTimeMakeOneRun() throws Exception {
-    TestCluster three = running((context, input) -> input);
-    var first = three.start("w", "x", "\"in\"");
-    var second = three.start("w", "x", "\"in\"");
-    var third = three.start("w", "x", "\"other\"");
-    three.settle();
+    TestCluster cluster = startWorkflow((context, input) -> input);
+    var first = cluster.start("w", "x", "\"in\"");
+    var second = cluster.start("w", "x", "\"in\"");
+    var third = cluster.start("w", "x", "\"other\"");
+    cluster.settle();
 
     assertThat(first.get()).isEqualTo(second.get());
-    assertThat(refusal(third)).isEqualTo(RefusedException.Code.ID_IN_USE);
-    assertThat(three.engine(1).status().endedRuns()).isEqualTo(2);
+    assertThat(refusalCode(third)).isEqualTo(RefusedException.Code.ID_IN_USE);
+    assertThat(cluster.engine(1).status().endedRuns()).isEqualTo(2);
   }
 
   @Test
   void invalidRequestsAreRejectedImmediately() throws Exception {
-    TestCluster three = running((context, input) -> input);
+    TestCluster cluster = startWorkflow((context, input) -> input);
 
-    assertThat(refusal(three.start("nothing", "x", "\"in\"")))
+    assertThat(refusalCode(cluster.start("nothing", "x", "\"in\"")))
         .isEqualTo(RefusedException.Code.UNKNOWN_TYPE);
     assertThat(
-            refusal(
-                three
+            refusalCode(
+                cluster
                     .engine(1)
                     .requests()
                     .execute(new Request.Start("w", 7, "x", new byte[] {'1'}))))
         .isEqualTo(RefusedException.Code.UNKNOWN_TYPE);
-    assertThat(refusal(three.start("w", "x", "{"))).isEqualTo(RefusedException.Code.BAD_REQUEST);
-    assertThat(refusal(three.start("w", "x", "[1]"))).isEqualTo(RefusedException.Code.BAD_REQUEST);
-    assertThat(refusal(three.start("w", "", "\"in\"")))
+    assertThat(refusalCode(cluster.start("w", "x", "{")))
         .isEqualTo(RefusedException.Code.BAD_REQUEST);
-    assertThat(refusal(three.start("w", "ä".repeat(129), "\"in\"")))
+    assertThat(refusalCode(cluster.start("w", "x", "[1]")))
+        .isEqualTo(RefusedException.Code.BAD_REQUEST);
+    assertThat(refusalCode(cluster.start("w", "", "\"in\"")))
+        .isEqualTo(RefusedException.Code.BAD_REQUEST);
+    assertThat(refusalCode(cluster.start("w", "ä".repeat(129), "\"in\"")))
         .isEqualTo(RefusedException.Code.BAD_REQUEST);
     assertThat(
-            refusal(
-                three
+            refusalCode(
+                cluster
                     .engine(2)
                     .requests()
                     .execute(new Request.Start("w", 0, "x", new byte[] {'1'}))))
         .isEqualTo(RefusedException.Code.NO_LEADER);
     assertThatThrownBy(
             () ->
-                three
+                cluster
                     .engine(1)
                     .views()
                     .list(new io.raftoral.workflow.RunFilter(null, null, 10, "x")))
@@ -319,38 +323,38 @@ class MisbehaviourTest {
 
   @Test
   void aLostOrRejectedStartIsReportedToTheCaller() throws Exception {
-    TestCluster three = running((context, input) -> input);
-    var lost = three.start("w", "x", "\"in\"");
-    three.runLater();
-    three.elect(2);
+    TestCluster cluster = startWorkflow((context, input) -> input);
+    var lost = cluster.start("w", "x", "\"in\"");
+    cluster.runLater();
+    cluster.elect(2);
     assertThat(lost).isNotDone();
-    three.settle();
-    assertThat(refusal(lost)).isEqualTo(RefusedException.Code.NO_LEADER);
+    cluster.settle();
+    assertThat(refusalCode(lost)).isEqualTo(RefusedException.Code.NO_LEADER);
 
-    three.node(2).group.refuse(io.raftoral.raft.ProposalResult.Reason.OVERLOADED);
-    var refused = three.start("w", "x", "\"in\"");
-    three.runLater();
-    assertThat(refusal(refused)).isEqualTo(RefusedException.Code.OVERLOADED);
+    cluster.node(2).group.refuse(io.raftoral.raft.ProposalResult.Reason.OVERLOADED);
+    var refused = cluster.start("w", "x", "\"in\"");
+    cluster.runLater();
+    assertThat(refusalCode(refused)).isEqualTo(RefusedException.Code.OVERLOADED);
 
-    var kept = three.start("w", "y", "\"in\"");
-    three.runLater();
-    assertThat(refusal(kept)).isEqualTo(RefusedException.Code.OVERLOADED);
+    var response = cluster.start("w", "y", "\"in\"");
+    cluster.runLater();
+    assertThat(refusalCode(response)).isEqualTo(RefusedException.Code.OVERLOADED);
   }
 
   @Test
   void aStartThatOutlivesItsLeaderIsAnsweredWithItsRun() throws Exception {
-    TestCluster three = running((context, input) -> input);
-    var kept = three.start("w", "x", "\"in\"");
-    three.runLater();
-    three.elect(2, 1);
-    three.settle();
+    TestCluster cluster = startWorkflow((context, input) -> input);
+    var response = cluster.start("w", "x", "\"in\"");
+    cluster.runLater();
+    cluster.elect(2, 1);
+    cluster.settle();
 
-    assertThat(kept.get()).isInstanceOf(Answer.Started.class);
+    assertThat(response.get()).isInstanceOf(Answer.Started.class);
   }
 
   @Test
   void tooManyOpenRunsOrOutstandingStartsAreRefusedAsOverload() throws Exception {
-    TestCluster three =
+    TestCluster cluster =
         TestCluster.of(
             3,
             config -> config.withLimits(new RunLimits(100, 20, 3, 2)),
@@ -359,21 +363,21 @@ class MisbehaviourTest {
                   context.sleep(java.time.Duration.ofSeconds(1));
                   return input;
                 }));
-    three.elect(1);
-    three.settle();
-    three.submit("w", "a", "\"in\"");
-    three.submit("w", "b", "\"in\"");
-    assertThat(refusal(three.start("w", "c", "\"in\"")))
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "a", "\"in\"");
+    cluster.submit("w", "b", "\"in\"");
+    assertThat(refusalCode(cluster.start("w", "c", "\"in\"")))
         .isEqualTo(RefusedException.Code.OVERLOADED);
-    three.settle();
-    three.submit("w", "c", "\"in\"");
-    three.settle();
-    assertThat(refusal(three.start("w", "d", "\"in\"")))
+    cluster.settle();
+    cluster.submit("w", "c", "\"in\"");
+    cluster.settle();
+    assertThat(refusalCode(cluster.start("w", "d", "\"in\"")))
         .isEqualTo(RefusedException.Code.OVERLOADED);
 
-    three.advance(1_000);
-    var later = three.start("w", "d", "\"in\"");
-    three.settle();
+    cluster.advance(1_000);
+    var later = cluster.start("w", "d", "\"in\"");
+    cluster.settle();
     assertThat(later.get()).isInstanceOf(Answer.Started.class);
   }
 
@@ -383,41 +387,44 @@ class MisbehaviourTest {
         WorkflowType.of("v", 1, String.class, String.class, (context, input) -> "1");
     WorkflowType<String, String> two =
         WorkflowType.of("v", 2, String.class, String.class, (context, input) -> "2");
-    TestCluster three = TestCluster.of(1, two, one);
-    three.elect(1);
-    three.settle();
-    three.submit("v", "new", "\"in\"");
+    TestCluster cluster = TestCluster.of(1, two, one);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("v", "new", "\"in\"");
     var old =
-        three.engine(1).requests().execute(new Request.Start("v", 1, "old", new byte[] {'"', '"'}));
-    three.settle();
+        cluster
+            .engine(1)
+            .requests()
+            .execute(new Request.Start("v", 1, "old", new byte[] {'"', '"'}));
+    cluster.settle();
 
     assertThat(old).isCompleted();
-    assertThat(three.describe(1, "old").summary().version()).isEqualTo(1);
-    assertThat(three.describe(1, "new").result()).isEqualTo("\"2\"");
-    assertThat(three.describe(1, "old").result()).isEqualTo("\"1\"");
+    assertThat(cluster.describe(1, "old").summary().version()).isEqualTo(1);
+    assertThat(cluster.describe(1, "new").result()).isEqualTo("\"2\"");
+    assertThat(cluster.describe(1, "old").result()).isEqualTo("\"1\"");
     assertThatThrownBy(() -> TestCluster.of(1, one, one)).hasMessageContaining("registered twice");
   }
 
   @Test
   void aStoppedEngineServesNoRequests() throws Exception {
-    TestCluster three = running((context, input) -> input);
-    var end = three.engine(1).waits().awaitEnd("never");
-    var index = three.engine(1).waits().awaitIndex(1_000);
-    var start = three.start("w", "x", "\"in\"");
-    three.engine(1).close();
+    TestCluster cluster = startWorkflow((context, input) -> input);
+    var end = cluster.engine(1).waits().awaitEnd("never");
+    var index = cluster.engine(1).waits().awaitIndex(1_000);
+    var start = cluster.start("w", "x", "\"in\"");
+    cluster.engine(1).close();
 
     for (CompletableFuture<?> future : List.of(end, index, start)) {
       assertThatThrownBy(future::get)
           .hasCauseInstanceOf(io.raftoral.workflow.NodeStoppedException.class);
     }
     assertThat(
-            refusal(
-                three
+            refusalCode(
+                cluster
                     .engine(1)
                     .requests()
                     .execute(new Request.Start("w", 0, "x", new byte[] {'1'}))))
         .isEqualTo(RefusedException.Code.UNAVAILABLE);
-    assertThatThrownBy(() -> three.engine(1).waits().awaitEnd("w2").get())
+    assertThatThrownBy(() -> cluster.engine(1).waits().awaitEnd("w2").get())
         .hasCauseInstanceOf(io.raftoral.workflow.NodeStoppedException.class);
   }
 }

@@ -19,7 +19,11 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A reference to something that does not exist is reported with that thing's name. */
+/**
+ * A reference to something that does not exist is reported with that thing's name.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
+ */
 class MissingReferencesTest extends QueueScenarios {
   private static final QueueEntry QUEUE = QueueEntry.in("payments");
   private static final QueueEntry MISSPELLED = QueueEntry.in("paymnets");
@@ -27,7 +31,7 @@ class MissingReferencesTest extends QueueScenarios {
       WorkflowType.of("unregistered", 1, String.class, String.class, (context, input) -> input);
 
   private TestCluster open(int format) {
-    TestCluster three =
+    TestCluster testCluster =
         open(
             format,
             type(
@@ -42,8 +46,8 @@ class MissingReferencesTest extends QueueScenarios {
                       default -> input;
                     }),
             CHILD);
-    putQueue(three, QUEUE.queue(), QueueLimits.NONE);
-    return three;
+    putQueue(testCluster, QUEUE.queue(), QueueLimits.NONE);
+    return testCluster;
   }
 
   private Request.CreateSchedule putSchedule(String type, QueueEntry entry) {
@@ -61,12 +65,13 @@ class MissingReferencesTest extends QueueScenarios {
     return new Request.CreateSchedule(schedule.withQueue(entry), requestId(), true, "");
   }
 
-  private static Schedule schedule(TestCluster three) {
-    return Objects.requireNonNull(three.engine(1).views().schedule("nightly"));
+  private static Schedule schedule(TestCluster testCluster) {
+    return Objects.requireNonNull(testCluster.engine(1).views().schedule("nightly"));
   }
 
-  private static void assertRefused(TestCluster three, Request.Command command, String... names) {
-    CompletableFuture<?> answer = send(three, command);
+  private static void assertRefused(
+      TestCluster testCluster, Request.Command command, String... names) {
+    CompletableFuture<?> answer = send(testCluster, command);
     assertThat(answer).as(command.shown()).isCompletedExceptionally();
     assertThat(answer.exceptionNow())
         .isInstanceOf(RefusedException.class)
@@ -75,58 +80,62 @@ class MissingReferencesTest extends QueueScenarios {
 
   @Test
   void aScheduleWithAMisspelledQueueIsNeitherCreatedNorChanged() {
-    TestCluster three = open(Format.NEWEST);
+    TestCluster testCluster = open(Format.NEWEST);
     assertRefused(
-        three, putSchedule("w", MISSPELLED), "schedule \"nightly\"", "no queue", "\"paymnets\"");
-    assertThat(three.engine(1).views().schedules()).isEmpty();
+        testCluster,
+        putSchedule("w", MISSPELLED),
+        "schedule \"nightly\"",
+        "no queue",
+        "\"paymnets\"");
+    assertThat(testCluster.engine(1).views().schedules()).isEmpty();
 
-    accepted(three, putSchedule("w", QUEUE));
-    assertRefused(three, putSchedule("w", MISSPELLED), "\"paymnets\"");
-    assertThat(schedule(three).queue()).isEqualTo(QUEUE);
-    assertReplicasAgree(three);
+    accepted(testCluster, putSchedule("w", QUEUE));
+    assertRefused(testCluster, putSchedule("w", MISSPELLED), "\"paymnets\"");
+    assertThat(schedule(testCluster).queue()).isEqualTo(QUEUE);
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void aScheduleWhoseQueueIsDeletedCountsAsFailingUntilTheQueueIsBack() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, putSchedule("w", QUEUE));
-    changeQueue(three, QUEUE.queue(), Kind.DELETE);
-    three.advance(1_500);
-    assertThat(three.engine(1).status().failingSchedules()).isOne();
-    make(Trouble.LEADER_CRASHES, three);
-    assertThat(three.engine(three.leader()).status().failingSchedules())
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, putSchedule("w", QUEUE));
+    changeQueue(testCluster, QUEUE.queue(), Kind.DELETE);
+    testCluster.advance(1_500);
+    assertThat(testCluster.engine(1).status().failingSchedules()).isOne();
+    make(Trouble.LEADER_CRASHES, testCluster);
+    assertThat(testCluster.engine(testCluster.leader()).status().failingSchedules())
         .as("on the next leader")
         .isOne();
 
-    putQueue(three, QUEUE.queue(), QueueLimits.NONE);
-    three.advance(1_500);
-    assertThat(three.engine(three.leader()).status().failingSchedules()).isZero();
-    assertThat(schedule(three).progress().started()).isPositive();
+    putQueue(testCluster, QUEUE.queue(), QueueLimits.NONE);
+    testCluster.advance(1_500);
+    assertThat(testCluster.engine(testCluster.leader()).status().failingSchedules()).isZero();
+    assertThat(schedule(testCluster).progress().started()).isPositive();
   }
 
   @Test
   void aMixedClusterStoresTheScheduleAsTheOlderReleaseDoesAndReportsIt() {
-    TestCluster three = open(Format.THIRD);
-    accepted(three, putSchedule("w", MISSPELLED));
-    assertThat(three.engine(1).status().failingSchedules()).isOne();
-    upgrade(three);
+    TestCluster testCluster = open(Format.THIRD);
+    accepted(testCluster, putSchedule("w", MISSPELLED));
+    assertThat(testCluster.engine(1).status().failingSchedules()).isOne();
+    upgrade(testCluster);
     // A service that declares its unchanged schedule at startup still starts.
-    accepted(three, putSchedule("w", MISSPELLED));
-    assertReplicasAgree(three);
+    accepted(testCluster, putSchedule("w", MISSPELLED));
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void aTriggerOrBackfillIsRefusedIfTheQueueWasDeleted() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, putSchedule("w", QUEUE));
-    changeQueue(three, QUEUE.queue(), Kind.DELETE);
-    long nowMs = schedule(three).createdMs();
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, putSchedule("w", QUEUE));
+    changeQueue(testCluster, QUEUE.queue(), Kind.DELETE);
+    long nowMs = schedule(testCluster).createdMs();
     for (Request.ChangeSchedule.Kind kind :
         new Request.ChangeSchedule.Kind[] {
           Request.ChangeSchedule.Kind.TRIGGER, Request.ChangeSchedule.Kind.BACKFILL
         }) {
       assertRefused(
-          three,
+          testCluster,
           new Request.ChangeSchedule("nightly", kind, nowMs - 5_000, nowMs, requestId(), ""),
           "\"nightly\"",
           "\"payments\"");
@@ -135,58 +144,60 @@ class MissingReferencesTest extends QueueScenarios {
 
   @Test
   void aStartNamesTheQueueThatRefusesIt() {
-    TestCluster three = open(Format.NEWEST);
+    TestCluster testCluster = open(Format.NEWEST);
     assertRefused(
-        three, start("a", "in", MISSPELLED), "workflow \"a\"", "no queue", "\"paymnets\"");
-    putQueue(three, QUEUE.queue(), QueueLimits.NONE.withWaiting(2));
-    changeQueue(three, QUEUE.queue(), Kind.PAUSE);
-    accepted(three, start("b", "in", QUEUE.withDeduplicationKey("d")));
+        testCluster, start("a", "in", MISSPELLED), "workflow \"a\"", "no queue", "\"paymnets\"");
+    putQueue(testCluster, QUEUE.queue(), QueueLimits.NONE.withWaiting(2));
+    changeQueue(testCluster, QUEUE.queue(), Kind.PAUSE);
+    accepted(testCluster, start("b", "in", QUEUE.withDeduplicationKey("d")));
     assertRefused(
-        three,
+        testCluster,
         start("c", "in", QUEUE.withDeduplicationKey("d")),
         "\"payments\"",
         "deduplication key");
-    accepted(three, start("d", "in", QUEUE));
-    assertRefused(three, start("e", "in", QUEUE), "\"payments\" is full");
-    changeQueue(three, QUEUE.queue(), Kind.DRAIN);
+    accepted(testCluster, start("d", "in", QUEUE));
+    assertRefused(testCluster, start("e", "in", QUEUE), "\"payments\" is full");
+    changeQueue(testCluster, QUEUE.queue(), Kind.DRAIN);
     assertRefused(
-        three, start("f", "in", QUEUE), "\"payments\" is draining and accepts no new runs");
+        testCluster, start("f", "in", QUEUE), "\"payments\" is draining and accepts no new runs");
   }
 
   @Test
   void aFinishedRunIsNotRestartedOutsideItsDeletedQueue() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("a", "in", QUEUE));
-    changeQueue(three, QUEUE.queue(), Kind.DELETE);
-    assertRefused(three, new Request.Restart("a", 0, 0, requestId()), "no queue \"payments\"");
-    putQueue(three, QUEUE.queue(), QueueLimits.NONE);
-    accepted(three, new Request.Restart("a", 0, 0, requestId()));
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("a", "in", QUEUE));
+    changeQueue(testCluster, QUEUE.queue(), Kind.DELETE);
+    assertRefused(
+        testCluster, new Request.Restart("a", 0, 0, requestId()), "no queue \"payments\"");
+    putQueue(testCluster, QUEUE.queue(), QueueLimits.NONE);
+    accepted(testCluster, new Request.Restart("a", 0, 0, requestId()));
   }
 
   @Test
   void requestsNameTheMissingTypeVersionWorkflowScheduleOrQueue() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("a", "in", null));
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("a", "in", null));
     assertRefused(
-        three,
+        testCluster,
         new Request.Start("typo", 0, "b", json("\"in\""), Request.Start.NO_TIMEOUT, Map.of()),
         "type typo");
-    assertRefused(three, putSchedule("typo", QUEUE), "type typo");
-    assertRefused(three, new Request.Restart("a", 0, 7, requestId()), "version 7");
-    assertRefused(three, new Request.Restart("typo", 0, 0, requestId()), "\"typo\"");
+    assertRefused(testCluster, putSchedule("typo", QUEUE), "type typo");
+    assertRefused(testCluster, new Request.Restart("a", 0, 7, requestId()), "version 7");
+    assertRefused(testCluster, new Request.Restart("typo", 0, 0, requestId()), "\"typo\"");
     assertRefused(
-        three, new Request.Signal("typo", requestId(), "go", json("1"), false), "\"typo\"");
-    assertRefused(three, new Request.Cancel("typo", requestId(), "", false), "\"typo\"");
+        testCluster, new Request.Signal("typo", requestId(), "go", json("1"), false), "\"typo\"");
+    assertRefused(testCluster, new Request.Cancel("typo", requestId(), "", false), "\"typo\"");
     assertRefused(
-        three,
+        testCluster,
         new Request.ChangeSchedule("typo", Request.ChangeSchedule.Kind.PAUSE, requestId()),
         "\"typo\"");
-    assertRefused(three, new Request.ChangeQueue("typo", Kind.PAUSE, requestId()), "\"typo\"");
+    assertRefused(
+        testCluster, new Request.ChangeQueue("typo", Kind.PAUSE, requestId()), "\"typo\"");
   }
 
   @Test
   void aParentIsToldTheMissingQueueTypeOrChild() {
-    TestCluster three = open(Format.NEWEST);
+    TestCluster testCluster = open(Format.NEWEST);
     Map.of(
             "child queue",
             "\"paymnets\"",
@@ -196,8 +207,8 @@ class MissingReferencesTest extends QueueScenarios {
             "\"stranger\"")
         .forEach(
             (input, name) -> {
-              accepted(three, start(input, input, null));
-              assertThat(three.describe(1, input).failureMessage()).contains(name);
+              accepted(testCluster, start(input, input, null));
+              assertThat(testCluster.describe(1, input).failureMessage()).contains(name);
             });
   }
 }

@@ -27,16 +27,21 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Cancellation, sagas, children, continue-as-new, versions and time under node failures. */
+/**
+ * Tests the programming model: cancellation, sagas, children, continue-as-new, versions and time
+ * under node failures.
+ *
+ * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
+ */
 class ModelTest extends Scenarios {
   private static Consumer<TestCluster> cancel(boolean terminate) {
-    return three -> {
+    return testCluster -> {
       CompletableFuture<?> done =
-          three
-              .engine(three.leader())
+          testCluster
+              .engine(testCluster.leader())
               .requests()
               .execute(new Request.Cancel("w", "c", "not wanted", terminate));
-      three.settle();
+      testCluster.settle();
       if (done.isCompletedExceptionally()) {
         throw new AssertionError(done.exceptionNow());
       }
@@ -57,13 +62,13 @@ class ModelTest extends Scenarios {
         },
         "not wanted!",
         cancel(false),
-        three -> three.advance(2_000),
+        testCluster -> testCluster.advance(2_000),
         signal("after", "r", "!"));
   }
 
   @Test
   void cancellationInterruptsAnEffectInFlight() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) ->
                 context
@@ -76,29 +81,29 @@ class ModelTest extends Scenarios {
                           return "done";
                         })
                     .call());
-    cancel(false).accept(three);
-    assertThat(three.world.interruptions()).isEqualTo(1);
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
-    assertThat(three.engine(3).waits().awaitEnd("w").join().status())
+    cancel(false).accept(testCluster);
+    assertThat(testCluster.world.interruptions()).isEqualTo(1);
+    assertThat(testCluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(testCluster.engine(3).waits().awaitEnd("w").join().status())
         .isEqualTo(RunStatus.CANCELLED);
   }
 
   @Test
   void cancellationReachesEveryBranchAndEndsTheRun() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) ->
                 context.all(List.of(waitsFor(context, "a"), waitsFor(context, "b"))).toString());
-    cancel(false).accept(three);
+    cancel(false).accept(testCluster);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
-      assertThat(three.node(node).blocked).isEmpty();
+      assertThat(testCluster.describe(node, "w").summary().status()).isEqualTo(RunStatus.CANCELLED);
+      assertThat(testCluster.node(node).blocked).isEmpty();
     }
   }
 
   @Test
   void terminationEndsARunWithoutItsCode() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               try {
@@ -107,18 +112,19 @@ class ModelTest extends Scenarios {
                 context.replicated("cleaned", String.class, "").set("x");
               }
             });
-    cancel(true).accept(three);
+    cancel(true).accept(testCluster);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.TERMINATED);
-      assertThat(three.describe(node, "w").failureMessage()).isEqualTo("not wanted");
-      assertThat(three.variables(node, "w")).isEmpty();
+      assertThat(testCluster.describe(node, "w").summary().status())
+          .isEqualTo(RunStatus.TERMINATED);
+      assertThat(testCluster.describe(node, "w").failureMessage()).isEqualTo("not wanted");
+      assertThat(testCluster.variables(node, "w")).isEmpty();
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 
   @Test
   void aRunThatIsTerminatedBeforeItsThreadHasBegunHasNoEffect() {
-    TestCluster three =
+    TestCluster testCluster =
         three(
             type(
                 (context, input) ->
@@ -131,24 +137,28 @@ class ModelTest extends Scenarios {
                               return "done";
                             })
                         .call()));
-    three.submit("w", "w", "\"in\"");
-    cancel(true).accept(three);
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.TERMINATED);
-    assertThat(three.world.calls()).isEmpty();
+    testCluster.submit("w", "w", "\"in\"");
+    cancel(true).accept(testCluster);
+    assertThat(testCluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    assertThat(testCluster.world.calls()).isEmpty();
   }
 
   @Test
   void aRunTimesOutEvenAfterAFailover() {
-    TestCluster three = three(type((context, input) -> context.receive("never", String.class)));
+    TestCluster testCluster =
+        three(type((context, input) -> context.receive("never", String.class)));
     CompletableFuture<Answer> start =
-        three.engine(1).requests().execute(new Request.Start("w", 0, "w", json("\"in\""), 10_000));
-    three.settle();
+        testCluster
+            .engine(1)
+            .requests()
+            .execute(new Request.Start("w", 0, "w", json("\"in\""), 10_000));
+    testCluster.settle();
     assertThat(start).isCompleted();
-    three.advance(5_000);
-    make(Trouble.LEADER_CRASHES, three);
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    three.advance(6_000);
-    RunEnd end = three.engine(3).waits().awaitEnd("w").join();
+    testCluster.advance(5_000);
+    make(Trouble.LEADER_CRASHES, testCluster);
+    assertThat(testCluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    testCluster.advance(6_000);
+    RunEnd end = testCluster.engine(3).waits().awaitEnd("w").join();
     assertThat(end.status()).isEqualTo(RunStatus.TIMED_OUT);
     assertThat(end.failureType()).isEqualTo(TimeoutException.class.getName());
   }
@@ -178,7 +188,7 @@ class ModelTest extends Scenarios {
         },
         "hotel+flight-flight-hotel",
         signal("a", "r", "x"),
-        three -> three.advance(2_000));
+        testCluster -> testCluster.advance(2_000));
   }
 
   @Test
@@ -194,13 +204,13 @@ class ModelTest extends Scenarios {
           }
         },
         "waitgothe child fails",
-        three -> {
-          three
-              .engine(three.leader())
+        testCluster -> {
+          testCluster
+              .engine(testCluster.leader())
               .requests()
               .execute(new Request.Signal("w-1", "r", "go", json("\"go\""), false))
               .isDone();
-          three.settle();
+          testCluster.settle();
         });
   }
 
@@ -208,9 +218,10 @@ class ModelTest extends Scenarios {
   void aChildWhoseIdIsInUseIsNotStartedAndItsParentIsTold() {
     everywhere(
         (context, input) -> {
-          ChildWorkflow<String> taken = context.startChild(CHILD, context.workflowId(), "x");
+          ChildWorkflow<String> conflictingChild =
+              context.startChild(CHILD, context.workflowId(), "x");
           try {
-            return taken.result();
+            return conflictingChild.result();
           } catch (WorkflowFailedException failed) {
             return failed.failureMessage();
           }
@@ -220,28 +231,28 @@ class ModelTest extends Scenarios {
 
   @Test
   void resultsOfManyFinishedChildrenAreBatchedIntoFewLogEntries() {
-    int many = 300;
-    TestCluster three =
+    int childCount = 300;
+    TestCluster testCluster =
         started(
             (context, input) -> {
               List<ChildWorkflow<String>> children = new ArrayList<>();
-              for (int i = 0; i < many; i++) {
+              for (int i = 0; i < childCount; i++) {
                 children.add(context.startChild(CHILD, "w-" + i, "c"));
               }
               context.receive("go", String.class);
               return String.valueOf(
                   children.stream().map(ChildWorkflow::result).filter("c"::equals).count());
             });
-    long before = three.engine(1).applied().index();
-    signal("go", "r", "x").accept(three);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"" + many + "\"");
-    assertThat(three.engine(1).applied().index() - before).isLessThan(many / 10);
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    long before = testCluster.engine(1).applied().index();
+    signal("go", "r", "x").accept(testCluster);
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"" + childCount + "\"");
+    assertThat(testCluster.engine(1).applied().index() - before).isLessThan(childCount / 10);
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 
   @Test
   void anOpenChildFollowsItsParentClosePolicy() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               context.startChild(CHILD, "t", "wait", ParentClosePolicy.TERMINATE);
@@ -249,10 +260,10 @@ class ModelTest extends Scenarios {
               context.startChild(CHILD, "a", "wait", ParentClosePolicy.ABANDON);
               return "";
             });
-    three.settle();
-    assertThat(three.describe(2, "t").summary().status()).isEqualTo(RunStatus.TERMINATED);
-    assertThat(three.describe(2, "c").summary().status()).isEqualTo(RunStatus.CANCELLED);
-    assertThat(three.describe(2, "a").summary().status()).isEqualTo(RunStatus.RUNNING);
+    testCluster.settle();
+    assertThat(testCluster.describe(2, "t").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    assertThat(testCluster.describe(2, "c").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(testCluster.describe(2, "a").summary().status()).isEqualTo(RunStatus.RUNNING);
   }
 
   @Test
@@ -263,9 +274,9 @@ class ModelTest extends Scenarios {
           return value.equals("end") ? input + "." : context.continueAsNew(input + value);
         },
         "inabc.",
-        three -> {
-          send(three, "s", "1", "a", false);
-          send(three, "s", "2", "b", false);
+        testCluster -> {
+          send(testCluster, "s", "1", "a", false);
+          send(testCluster, "s", "2", "b", false);
         },
         signal("s", "3", "c"),
         signal("s", "3", "c"),
@@ -299,33 +310,33 @@ class ModelTest extends Scenarios {
               context.replicated("a", String.class, "").set(version == 0 ? "old" : "new");
               return context.receive("s", String.class) + version;
             });
-    TestCluster three = three(old);
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    three.crashAll();
+    TestCluster testCluster = three(old);
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    testCluster.crashAll();
     for (int node = 1; node <= 3; node++) {
-      three.node(node).registered = List.of(changed);
-      three.restart(node);
+      testCluster.node(node).registered = List.of(changed);
+      testCluster.restart(node);
     }
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w2", "\"in\"");
-    three.settle();
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.submit("w", "w2", "\"in\"");
+    testCluster.settle();
     for (String id : List.of("w", "w2")) {
-      three
+      testCluster
           .engine(1)
           .requests()
           .execute(new Request.Signal(id, "r" + id, "s", json("\"v\""), false))
           .isDone();
     }
-    three.settle();
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"v0\"");
-    assertThat(three.describe(2, "w2").result()).isEqualTo("\"v1\"");
+    testCluster.settle();
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"v0\"");
+    assertThat(testCluster.describe(2, "w2").result()).isEqualTo("\"v1\"");
   }
 
   @Test
   void aSleepOverrunsByAtMostTenPercentAfterALeaderWhoseClockWasAhead() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               context.now();
@@ -333,16 +344,16 @@ class ModelTest extends Scenarios {
               context.sleep(Duration.ofSeconds(10));
               return "slept";
             });
-    three.runtime.jump(3_600_000);
-    three.submit("w", "other", "\"in\"");
-    three.settle();
-    three.runtime.jump(-3_600_000);
-    make(Trouble.LEADER_CRASHES, three);
-    send(three, "a", "r", "x", false);
-    three.advance(9_000);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    three.advance(2_500);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    testCluster.runtime.jump(3_600_000);
+    testCluster.submit("w", "other", "\"in\"");
+    testCluster.settle();
+    testCluster.runtime.jump(-3_600_000);
+    make(Trouble.LEADER_CRASHES, testCluster);
+    send(testCluster, "a", "r", "x", false);
+    testCluster.advance(9_000);
+    assertThat(testCluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    testCluster.advance(2_500);
+    assertThat(testCluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 
   private WorkflowCode<String, String> failing(RetryPolicy retry, Duration total) {
@@ -367,23 +378,23 @@ class ModelTest extends Scenarios {
 
   @Test
   void attemptsShareOneOperationKeyAndEndWithTheTotalTimeout() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             failing(
                 RetryPolicy.exponential(10, Duration.ofSeconds(4)).withJitter(0.5),
                 Duration.ofSeconds(30)));
-    three.advance(5_000);
-    make(Trouble.LEADER_CRASHES, three);
-    three.advance(60_000);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"no\"");
-    List<World.Call> calls = three.world.calls("e");
+    testCluster.advance(5_000);
+    make(Trouble.LEADER_CRASHES, testCluster);
+    testCluster.advance(60_000);
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"no\"");
+    List<World.Call> calls = testCluster.world.calls("e");
     assertThat(calls.size())
-        .as("4 to 6 and 8 to 12 seconds pass in between, 16 to 24 do not")
+        .as("attempts within 30 s, with backoffs of 4-6 s, 8-12 s and 16-24 s")
         .isBetween(3, 4);
     assertThat(calls.stream().map(call -> call.context().operationKey()).distinct()).hasSize(1);
     assertThat(calls.stream().map(call -> call.context().idempotencyKey()).distinct())
         .hasSize(calls.size());
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 
   @Test
@@ -412,7 +423,7 @@ class ModelTest extends Scenarios {
 
   @Test
   void theJournalsLimitCountsAllBranches() {
-    TestCluster three =
+    TestCluster testCluster =
         TestCluster.of(
             3,
             config -> config.withLimits(new RunLimits(1 << 20, 20, 1000, 1000)),
@@ -428,11 +439,11 @@ class ModelTest extends Scenarios {
                       };
                   return context.all(List.of(assigns, assigns)).toString();
                 }));
-    three.elect(1);
-    three.settle();
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    assertThat(three.describe(2, "w").failureType())
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    assertThat(testCluster.describe(2, "w").failureType())
         .isEqualTo(LimitExceededException.class.getName());
   }
 }

@@ -17,37 +17,38 @@ import org.junit.jupiter.api.Test;
  * stay consistent.
  */
 class OwnersFaultsTest {
-  /** Builds with {@code -Dall} try 60. */
+  /** The number of random seeds to run. A build with {@code -Dall} raises it to 60. */
   private static final int SEEDS = Integer.getInteger("owners.seeds", 10);
 
   /** At least six seeds, to cover every choice of one or two eligible nodes. */
-  private static final int SEEDS_WITH_SOME_NODES = Math.max(6, SEEDS / 5);
+  private static final int RESTRICTED_TYPE_SEEDS = Math.max(6, SEEDS / 5);
 
-  private static final int FIRST = Integer.getInteger("owners.first", 1);
+  private static final int FIRST_SEED = Integer.getInteger("owners.first", 1);
   private static final int STEPS = 600;
   private static final String OPERATIONS = "aaclllmmnut";
 
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   /** The number of side effects that eligible nodes have executed. */
-  private int called;
+  private int effectCount;
 
   @Test
   void effectsRunOnOneNodeAtATimeAndJournalsStayConsistent() {
-    for (int seed = FIRST; seed < FIRST + SEEDS; seed++) {
+    for (int seed = FIRST_SEED; seed < FIRST_SEED + SEEDS; seed++) {
       run(seed, program.shared(3));
     }
   }
 
   @Test
   void invariantsAlsoHoldForTypesRestrictedToSomeNodes() {
-    for (int seed = FIRST; seed < FIRST + SEEDS_WITH_SOME_NODES; seed++) {
+    for (int seed = FIRST_SEED; seed < FIRST_SEED + RESTRICTED_TYPE_SEEDS; seed++) {
       TestCluster cluster =
           program.on(TestCluster.unopened(3, config -> config, program.type.withRunsOn("gpu")));
       // A bit mask that selects one or two nodes.
-      int suitable = 1 + seed % 6;
+      int eligibleMask = 1 + seed % 6;
       for (int node = 1; node <= 3; node++) {
-        cluster.node(node).labels = (suitable >> node - 1 & 1) == 1 ? Set.of("gpu") : Set.of();
+        cluster.node(node).labels = (eligibleMask >> node - 1 & 1) == 1 ? Set.of("gpu") : Set.of();
       }
       run(seed, cluster.share().open());
       assertThat(cluster.world.calls())
@@ -55,28 +56,29 @@ class OwnersFaultsTest {
           .allSatisfy(
               call ->
                   assertThat(
-                          suitable >> Integer.parseInt(call.context().node().substring(1)) - 1 & 1)
+                          eligibleMask >> Integer.parseInt(call.context().node().substring(1)) - 1
+                              & 1)
                       .isOne());
-      called += cluster.world.calls().size();
+      effectCount += cluster.world.calls().size();
     }
-    assertThat(called).isGreaterThan(SEEDS_WITH_SOME_NODES);
+    assertThat(effectCount).isGreaterThan(RESTRICTED_TYPE_SEEDS);
   }
 
   private void run(int seed, TestCluster cluster) {
     Random random = new Random(seed);
-    List<String> started = new ArrayList<>();
+    List<String> startedIds = new ArrayList<>();
     try {
       cluster.elect(1);
       cluster.settle();
       cluster.announceAll();
       cluster.advance(random.nextInt(4_000));
       for (int step = 0; step < STEPS; step++) {
-        step(random, cluster, started);
+        step(random, cluster, startedIds);
         assertThat(cluster.world.overlaps()).isEmpty();
       }
       heal(cluster);
       assertThat(cluster.world.overlaps()).isEmpty();
-      for (String id : started) {
+      for (String id : startedIds) {
         if (cluster.engine(cluster.leader()).views().describe(id) != null) {
           for (int node = 1; node <= 3; node++) {
             ProgramWorkflow.check(cluster, node, id);
@@ -86,7 +88,7 @@ class OwnersFaultsTest {
       assertThat(cluster.digests()).hasSize(3).containsOnly(cluster.digests().getFirst());
       for (int node = 1; node <= 3; node++) {
         assertThat(cluster.node(node).blocked)
-            .as("nobody diverged on node %s", node)
+            .as("blocked runs on node %s", node)
             .allSatisfy(problem -> assertThat(problem).startsWith("no node is up that can run"));
         assertThat(cluster.engine(node).status().blockedRuns()).isZero();
       }
@@ -95,13 +97,13 @@ class OwnersFaultsTest {
     }
   }
 
-  private static void step(Random random, TestCluster cluster, List<String> started) {
+  private static void step(Random random, TestCluster cluster, List<String> startedIds) {
     int node = 1 + random.nextInt(3);
     boolean up = cluster.node(node).engine != null;
     switch (random.nextInt(20)) {
       case 0, 1 -> {
         if (up) {
-          start(cluster, node, "w" + started.size(), random, started);
+          start(cluster, node, "w" + startedIds.size(), random, startedIds);
         }
       }
       case 2 -> {
@@ -168,7 +170,7 @@ class OwnersFaultsTest {
   }
 
   private static void start(
-      TestCluster cluster, int asked, String id, Random random, List<String> started) {
+      TestCluster cluster, int contactNode, String id, Random random, List<String> startedIds) {
     StringBuilder text = new StringBuilder("\"");
     int length = 1 + random.nextInt(12);
     for (int i = 0; i < length; i++) {
@@ -176,14 +178,14 @@ class OwnersFaultsTest {
     }
     byte[] input = text.append('"').toString().getBytes(StandardCharsets.UTF_8);
     Request.Start start = new Request.Start("program", 0, id, input);
-    WorkflowEngine engine = cluster.engine(asked);
+    WorkflowEngine engine = cluster.engine(contactNode);
     Holder owner = engine.ownership().owners().owner(engine.requests().ownerSlot(start));
     int node = owner == null ? cluster.leader() : (int) owner.node();
     if (node == 0 || cluster.node(node).engine == null) {
       return;
     }
     var _ = cluster.engine(node).requests().execute(start);
-    started.add(id);
+    startedIds.add(id);
   }
 
   private static void heal(TestCluster cluster) {

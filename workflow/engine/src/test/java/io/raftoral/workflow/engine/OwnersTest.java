@@ -37,18 +37,22 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each node owns a share of the workflows. */
+/**
+ * Tests {@code Owners.EVERY_NODE}, with which each node owns a share of the workflows. Workflow IDs
+ * are partitioned into slots, and the replicated {@link OwnerTable} assigns each slot to a node.
+ */
 class OwnersTest {
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   /** Three nodes that share the workflows; the first one leads. */
-  private TestCluster three() {
-    TestCluster three = program.shared(3);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(3_000);
-    return three;
+  private TestCluster startCluster() {
+    TestCluster cluster = program.shared(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(3_000);
+    return cluster;
   }
 
   private static OwnerTable owners(TestCluster cluster, int node) {
@@ -63,13 +67,13 @@ class OwnersTest {
                 share -> share.getKey().node(), Map.Entry::getValue, Integer::sum, TreeMap::new));
   }
 
-  private static int owner(TestCluster cluster, int asked, String id) {
-    Holder holder = Objects.requireNonNull(owners(cluster, asked).owner(KeyLayout.slot(id)));
+  private static int owner(TestCluster cluster, int observerNode, String id) {
+    Holder holder = Objects.requireNonNull(owners(cluster, observerNode).owner(KeyLayout.slot(id)));
     return (int) holder.node();
   }
 
   /** Returns a workflow ID that the node owns. */
-  private static String idOf(TestCluster cluster, int node, String prefix) {
+  private static String idOwnedBy(TestCluster cluster, int node, String prefix) {
     for (int i = 0; ; i++) {
       if (owner(cluster, node, prefix + i) == node) {
         return prefix + i;
@@ -92,90 +96,90 @@ class OwnersTest {
 
   @Test
   void workflowsSpreadOverAllNodesOnceEveryMemberOptsIn() {
-    TestCluster three = program.shared(3);
-    three.elect(1);
-    three.settle();
-    three.announce(1);
-    three.announce(2);
-    three.advance(2_000);
-    assertThat(owners(three, 1).isInEffect()).isFalse();
+    TestCluster cluster = program.shared(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announce(1);
+    cluster.announce(2);
+    cluster.advance(2_000);
+    assertThat(owners(cluster, 1).isInEffect()).isFalse();
 
-    three.announce(3);
-    three.advance(3_000);
-    assertThat(shares(three, 1))
+    cluster.announce(3);
+    cluster.advance(3_000);
+    assertThat(shares(cluster, 1))
         .hasSize(3)
         .allSatisfy((node, slots) -> assertThat(slots).isBetween(1_300, 1_430));
-    assertThat(owners(three, 2)).isEqualTo(owners(three, 1));
-    assertThat(three.digests().stream().distinct()).hasSize(1);
+    assertThat(owners(cluster, 2)).isEqualTo(owners(cluster, 1));
+    assertThat(cluster.digests().stream().distinct()).hasSize(1);
   }
 
   @Test
   void aNewClusterSharesItsWorkOutBeforeTheFirstWorkflowsBegin() {
-    TestCluster three = program.shared(3);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    assertThat(three.engine(1).isInitialAssignmentPending()).isTrue();
-    three.advance(400);
-    assertThat(shares(three, 1)).hasSize(3);
-    assertThat(three.engine(1).isInitialAssignmentPending()).isFalse();
+    TestCluster cluster = program.shared(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    assertThat(cluster.engine(1).isInitialAssignmentPending()).isTrue();
+    cluster.advance(400);
+    assertThat(shares(cluster, 1)).hasSize(3);
+    assertThat(cluster.engine(1).isInitialAssignmentPending()).isFalse();
   }
 
   @Test
   void aSlowElectionMovesNoWorkflowOffALiveNode() {
-    TestCluster three = three();
-    int slot = KeyLayout.slot(idOf(three, 2, "order-"));
-    Epoch epoch = owners(three, 3).epoch(slot);
-    three.crash(1);
-    three.advance(3_000);
-    three.quietNanos = 3_000_000_000L;
+    TestCluster cluster = startCluster();
+    int slot = KeyLayout.slot(idOwnedBy(cluster, 2, "order-"));
+    Epoch epoch = owners(cluster, 3).epoch(slot);
+    cluster.crash(1);
+    cluster.advance(3_000);
+    cluster.quietNanos = 3_000_000_000L;
     for (int phase = 0; phase < 10; phase++) {
       // Nodes renew their leases at different times.
-      three.elect(3);
-      three.advance(130);
+      cluster.elect(3);
+      cluster.advance(130);
     }
-    three.advance(3_000);
-    assertThat(shares(three, 3)).containsOnlyKeys(2L, 3L);
-    assertThat(owners(three, 3).epoch(slot)).isEqualTo(epoch);
+    cluster.advance(3_000);
+    assertThat(shares(cluster, 3)).containsOnlyKeys(2L, 3L);
+    assertThat(owners(cluster, 3).epoch(slot)).isEqualTo(epoch);
   }
 
   @Test
   void aNewLeaderDetectsDeadOwnersImmediately() {
-    TestCluster three = three();
-    String id = idOf(three, 1, "order-");
-    three.world.block();
-    var _ = start(three, 1, id, "l");
-    three.settle();
-    three.world.unblock();
-    three.crash(1);
-    three.advance(1_200);
-    three.quietNanos = 1_200_000_000L;
-    three.elect(3);
-    three.advance(150);
-    assertThat(three.describe(3, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(shares(three, 3)).containsOnlyKeys(2L, 3L);
+    TestCluster cluster = startCluster();
+    String id = idOwnedBy(cluster, 1, "order-");
+    cluster.world.block();
+    var _ = start(cluster, 1, id, "l");
+    cluster.settle();
+    cluster.world.unblock();
+    cluster.crash(1);
+    cluster.advance(1_200);
+    cluster.quietNanos = 1_200_000_000L;
+    cluster.elect(3);
+    cluster.advance(150);
+    assertThat(cluster.describe(3, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(shares(cluster, 3)).containsOnlyKeys(2L, 3L);
   }
 
   @Test
   void aRemovedMemberLosesItsWorkflowsDespiteRequestingLeaseRenewals() {
-    TestCluster three = three();
-    String id = idOf(three, 2, "order-");
-    CompletableFuture<Answer> started = start(three, 2, id, "ltl");
-    three.advance(50);
+    TestCluster cluster = startCluster();
+    String id = idOwnedBy(cluster, 2, "order-");
+    CompletableFuture<Answer> started = start(cluster, 2, id, "ltl");
+    cluster.advance(50);
     assertThat(started).isCompleted();
-    three.vote(1L, 3L);
-    three.deliver(1);
-    three.deliver(3);
-    three.node(2).delivered = Integer.MAX_VALUE; // It receives no more entries.
-    three.advance(5_000);
-    assertThat(shares(three, 1)).containsOnlyKeys(1L, 3L);
-    assertThat(three.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    cluster.vote(1L, 3L);
+    cluster.deliver(1);
+    cluster.deliver(3);
+    cluster.node(2).delivered = Integer.MAX_VALUE; // It receives no more entries.
+    cluster.advance(5_000);
+    assertThat(shares(cluster, 1)).containsOnlyKeys(1L, 3L);
+    assertThat(cluster.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 
   /** Runs workflows to completion on a node, one at a time. */
-  private static void work(TestCluster cluster, int node, String prefix, int runs) {
+  private static void completeRuns(TestCluster cluster, int node, String prefix, int runs) {
     for (int i = 0; i < runs; i++) {
-      var _ = start(cluster, node, idOf(cluster, node, prefix + i + "-"), "l");
+      var _ = start(cluster, node, idOwnedBy(cluster, node, prefix + i + "-"), "l");
       cluster.advance(100);
     }
   }
@@ -183,289 +187,292 @@ class OwnersTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aNodeThatComesBackGetsItsShareWhenItHasCaughtUp(boolean bySnapshot) {
-    TestCluster three = three();
-    three.crash(3);
-    three.advance(3_000);
-    work(three, 1, "missed-", 20);
-    three.node(3).hangs = true;
-    three.restart(3);
-    three.node(3).hangs = false;
+    TestCluster cluster = startCluster();
+    cluster.crash(3);
+    cluster.advance(3_000);
+    completeRuns(cluster, 1, "missed-", 20);
+    cluster.node(3).hangs = true;
+    cluster.restart(3);
+    cluster.node(3).hangs = false;
     // Node 3 has applied the owner table, but is still 40 entries behind.
-    three.deliver(3, (int) (three.committedIndex() - 40 - three.node(3).delivered));
-    three.node(3).hangs = true;
-    three.advance(3_000);
-    assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L);
+    cluster.deliver(3, (int) (cluster.committedIndex() - 40 - cluster.node(3).delivered));
+    cluster.node(3).hangs = true;
+    cluster.advance(3_000);
+    assertThat(shares(cluster, 1)).containsOnlyKeys(1L, 2L);
 
     if (bySnapshot) {
-      three.sendSnapshot(1, 3);
+      cluster.sendSnapshot(1, 3);
     }
-    three.node(3).hangs = false;
-    three.advance(1_000);
-    assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L, 3L);
+    cluster.node(3).hangs = false;
+    cluster.advance(1_000);
+    assertThat(shares(cluster, 1)).containsOnlyKeys(1L, 2L, 3L);
   }
 
   @Test
   void aNodeThatComesBackToAnIdleClusterWithAllItsStateGetsItsShare() {
-    TestCluster three = three();
-    three.crash(3);
-    three.advance(3_000);
-    three.restart(3);
-    three.deliver(3);
-    assertThat(three.engine(3).makeDurable()).isPositive();
-    three.crash(3);
-    three.restart(3);
-    three.advance(1_000);
-    assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L, 3L);
+    TestCluster cluster = startCluster();
+    cluster.crash(3);
+    cluster.advance(3_000);
+    cluster.restart(3);
+    cluster.deliver(3);
+    assertThat(cluster.engine(3).makeDurable()).isPositive();
+    cluster.crash(3);
+    cluster.restart(3);
+    cluster.advance(1_000);
+    assertThat(shares(cluster, 1)).containsOnlyKeys(1L, 2L, 3L);
   }
 
   @Test
   void aStalledOwnerLosesItsWorkflowsDespiteLeaseRequestsAndLaterRegainsAShare() {
-    TestCluster three = three();
-    String id = idOf(three, 2, "order-");
-    three.node(2).hangs = true;
-    var _ = start(three, 2, id, "ll");
-    three.advance(3_000);
-    assertThat(shares(three, 1)).as("a disk may stand still for seconds").hasSize(3);
+    TestCluster cluster = startCluster();
+    String id = idOwnedBy(cluster, 2, "order-");
+    cluster.node(2).hangs = true;
+    var _ = start(cluster, 2, id, "ll");
+    cluster.advance(3_000);
+    assertThat(shares(cluster, 1)).as("a stall of a few seconds is tolerated").hasSize(3);
 
-    three.advance(5_000);
-    assertThat(three.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    cluster.advance(5_000);
+    assertThat(cluster.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
     for (int second = 0; second < 20; second++) {
-      assertThat(shares(three, 1)).containsOnlyKeys(1L, 3L);
-      three.advance(1_000);
+      assertThat(shares(cluster, 1)).containsOnlyKeys(1L, 3L);
+      cluster.advance(1_000);
     }
 
-    three.node(2).hangs = false;
-    three.advance(2_000);
-    assertThat(shares(three, 1)).hasSize(3);
-    assertThat(nodesThatCalled(three, id)).hasSize(2).doesNotContain("n2");
+    cluster.node(2).hangs = false;
+    cluster.advance(2_000);
+    assertThat(shares(cluster, 1)).hasSize(3);
+    assertThat(nodesThatCalled(cluster, id)).hasSize(2).doesNotContain("n2");
   }
 
   @Test
   void anOwnerThatIsAlwaysSomeSecondsBehindKeepsItsWorkflows() {
-    TestCluster three = three();
-    long version = owners(three, 1).version();
+    TestCluster cluster = startCluster();
+    long version = owners(cluster, 1).version();
     for (int round = 0; round < 6; round++) {
-      three.node(2).hangs = true;
-      long behind = three.committedIndex();
-      work(three, 1, "round-" + round + "-", 15);
-      three.node(2).hangs = false;
-      three.deliver(2, (int) (behind - three.node(2).delivered));
+      cluster.node(2).hangs = true;
+      long earlierIndex = cluster.committedIndex();
+      completeRuns(cluster, 1, "round-" + round + "-", 15);
+      cluster.node(2).hangs = false;
+      cluster.deliver(2, (int) (earlierIndex - cluster.node(2).delivered));
     }
-    assertThat(owners(three, 1).version()).isEqualTo(version);
+    assertThat(owners(cluster, 1).version()).isEqualTo(version);
   }
 
   /** Stalls or resumes the node's apply thread. */
-  private static void hang(TestCluster cluster, int node, boolean hangs) {
+  private static void setStalled(TestCluster cluster, int node, boolean hangs) {
     cluster.node(node).hangs = hangs;
     cluster.node(node).missesRoles = hangs;
   }
 
-  private static int successorOf(TestCluster cluster, int leader) {
+  private static int transferTarget(TestCluster cluster, int leader) {
     return (int) cluster.node(leader).group.transferredTo();
   }
 
   @Test
   void aStalledLeaderLosesLeadershipAndItsWorkflowsAndLaterRegainsAShare() {
-    TestCluster three = three();
-    String id = idOf(three, 1, "order-");
-    hang(three, 1, true);
-    var _ = start(three, 1, id, "ll");
-    three.advance(4_500);
-    assertThat(successorOf(three, 1)).as("a disk may stand still for seconds").isZero();
+    TestCluster cluster = startCluster();
+    String id = idOwnedBy(cluster, 1, "order-");
+    setStalled(cluster, 1, true);
+    var _ = start(cluster, 1, id, "ll");
+    cluster.advance(4_500);
+    assertThat(transferTarget(cluster, 1)).as("a stall of a few seconds is tolerated").isZero();
 
-    three.advance(1_500);
-    assertThat(successorOf(three, 1)).isIn(2, 3);
-    three.elect(successorOf(three, 1));
-    three.advance(2_000);
-    assertThat(shares(three, 2)).containsOnlyKeys(2L, 3L);
-    assertThat(three.describe(2, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    cluster.advance(1_500);
+    assertThat(transferTarget(cluster, 1)).isIn(2, 3);
+    cluster.elect(transferTarget(cluster, 1));
+    cluster.advance(2_000);
+    assertThat(shares(cluster, 2)).containsOnlyKeys(2L, 3L);
+    assertThat(cluster.describe(2, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
 
-    hang(three, 1, false);
-    three.advance(2_000);
-    assertThat(shares(three, 1)).hasSize(3);
-    assertThat(nodesThatCalled(three, id)).hasSize(2).doesNotContain("n1");
+    setStalled(cluster, 1, false);
+    cluster.advance(2_000);
+    assertThat(shares(cluster, 1)).hasSize(3);
+    assertThat(nodesThatCalled(cluster, id)).hasSize(2).doesNotContain("n1");
   }
 
   @Test
   void aLeaderUnawareOfItsSuccessorStopsReassigningWorkflows() {
-    TestCluster three = three();
-    hang(three, 1, true);
-    three.elect(2);
-    three.advance(2_000);
-    int refused = three.node(1).group.refusedForTerm();
-    three.advance(2_000);
-    assertThat(three.node(1).group.refusedForTerm()).isPositive().isEqualTo(refused);
+    TestCluster cluster = startCluster();
+    setStalled(cluster, 1, true);
+    cluster.elect(2);
+    cluster.advance(2_000);
+    int refused = cluster.node(1).group.refusedForTerm();
+    cluster.advance(2_000);
+    assertThat(cluster.node(1).group.refusedForTerm()).isPositive().isEqualTo(refused);
   }
 
   @Test
   void aNodeElectedWhileStalledTransfersLeadershipWithoutActivating() {
-    TestCluster three = three();
-    hang(three, 2, true);
-    three.elect(2);
-    three.advance(6_000);
-    assertThat(successorOf(three, 2)).isIn(1, 3);
+    TestCluster cluster = startCluster();
+    setStalled(cluster, 2, true);
+    cluster.elect(2);
+    cluster.advance(6_000);
+    assertThat(transferTarget(cluster, 2)).isIn(1, 3);
   }
 
   @Test
   void aLeadershipTransferIsRetriedUntilDoneEvenIfTheStallEnds() {
-    TestCluster three = three();
-    hang(three, 1, true);
-    work(three, 2, "order-", 1);
-    three.advance(6_000);
-    hang(three, 1, false);
-    Set<Integer> asked = new TreeSet<>();
+    TestCluster cluster = startCluster();
+    setStalled(cluster, 1, true);
+    completeRuns(cluster, 2, "order-", 1);
+    cluster.advance(6_000);
+    setStalled(cluster, 1, false);
+    Set<Integer> transferTargets = new TreeSet<>();
     for (int second = 0; second < 6; second++) {
-      asked.add(successorOf(three, 1));
-      three.advance(1_000);
+      transferTargets.add(transferTarget(cluster, 1));
+      cluster.advance(1_000);
     }
-    assertThat(asked).contains(2, 3);
+    assertThat(transferTargets).contains(2, 3);
 
-    three.elect(2);
-    three.elect(1);
-    int last = successorOf(three, 1);
+    cluster.elect(2);
+    cluster.elect(1);
+    int last = transferTarget(cluster, 1);
     for (int second = 0; second < 6; second++) {
-      three.advance(1_000);
-      assertThat(successorOf(three, 1)).as("in its next term").isEqualTo(last);
+      cluster.advance(1_000);
+      assertThat(transferTarget(cluster, 1))
+          .as("the transfer is not retried in the next term")
+          .isEqualTo(last);
     }
   }
 
   @ParameterizedTest
   @CsvSource({"hangs, 2", "hangs, 3", "leaves, 2", "leaves, 3", "learns, 2", "learns, 3"})
-  void aStalledLeaderSkipsUnhealthyTransferTargets(String trouble, int unfit) {
-    int fit = 5 - unfit;
-    TestCluster three = three();
-    hang(three, 1, true);
-    work(three, fit, "before-", 1);
+  void aStalledLeaderSkipsUnhealthyTransferTargets(String trouble, int unhealthyNode) {
+    int healthyNode = 5 - unhealthyNode;
+    TestCluster cluster = startCluster();
+    setStalled(cluster, 1, true);
+    completeRuns(cluster, healthyNode, "before-", 1);
     switch (trouble) {
-      case "hangs" -> hang(three, unfit, true);
-      case "leaves" -> three.engine(unfit).ownership().lease().setDrainReason("disk", true);
-      default -> three.vote(1L, (long) fit);
+      case "hangs" -> setStalled(cluster, unhealthyNode, true);
+      case "leaves" ->
+          cluster.engine(unhealthyNode).ownership().lease().setDrainReason("disk", true);
+      default -> cluster.vote(1L, (long) healthyNode);
     }
-    work(three, fit, "after-", 1);
-    three.advance(6_000);
-    assertThat(successorOf(three, 1)).isEqualTo(fit);
+    completeRuns(cluster, healthyNode, "after-", 1);
+    cluster.advance(6_000);
+    assertThat(transferTarget(cluster, 1)).isEqualTo(healthyNode);
   }
 
   @Test
   void aLaggingLeaderStaysWhileItMakesProgress() {
-    TestCluster three = three();
+    TestCluster cluster = startCluster();
     for (int round = 0; round < 6; round++) {
-      three.node(1).hangs = true;
-      work(three, 2, "round-" + round + "-", 3);
-      three.advance(4_000);
-      three.node(1).hangs = false;
-      three.deliver(1, 1);
+      cluster.node(1).hangs = true;
+      completeRuns(cluster, 2, "round-" + round + "-", 3);
+      cluster.advance(4_000);
+      cluster.node(1).hangs = false;
+      cluster.deliver(1, 1);
     }
-    assertThat(successorOf(three, 1)).isZero();
+    assertThat(transferTarget(cluster, 1)).isZero();
   }
 
   @Test
   void aLeaderStaysIfAllNodesAreStalled() {
-    TestCluster three = three();
-    String id = idOf(three, 1, "order-");
-    IntStream.rangeClosed(1, 3).forEach(node -> hang(three, node, true));
-    var _ = start(three, 1, id, "l");
-    three.advance(20_000);
-    assertThat(successorOf(three, 1)).isZero();
+    TestCluster cluster = startCluster();
+    String id = idOwnedBy(cluster, 1, "order-");
+    IntStream.rangeClosed(1, 3).forEach(node -> setStalled(cluster, node, true));
+    var _ = start(cluster, 1, id, "l");
+    cluster.advance(20_000);
+    assertThat(transferTarget(cluster, 1)).isZero();
   }
 
   @Test
   void aPauseOfAllNodesDoesNotCountAsALeaderStall() {
-    TestCluster three = three();
-    hang(three, 1, true);
-    work(three, 2, "order-", 5);
+    TestCluster cluster = startCluster();
+    setStalled(cluster, 1, true);
+    completeRuns(cluster, 2, "order-", 5);
     // As if the machine of all three was suspended.
-    three.runtime.pass(60_000);
-    three.advance(1_000);
-    assertThat(successorOf(three, 1)).isZero();
+    cluster.runtime.pass(60_000);
+    cluster.advance(1_000);
+    assertThat(transferTarget(cluster, 1)).isZero();
   }
 
   @Test
   void aProcessWithALowerGenerationThanItsPredecessorMakesProgress() {
-    TestCluster three = three();
-    work(three, 2, "before-", 1);
-    three.crash(2);
+    TestCluster cluster = startCluster();
+    completeRuns(cluster, 2, "before-", 1);
+    cluster.crash(2);
     // Simulate a lost disk after a process whose clock was ahead.
-    three.generation = 0;
-    three.restart(2);
-    three.advance(6_000);
+    cluster.generation = 0;
+    cluster.restart(2);
+    cluster.advance(6_000);
 
-    String id = idOf(three, 2, "order-");
-    var _ = start(three, 2, id, "ll");
-    three.advance(500);
-    assertThat(nodesThatCalled(three, id)).containsExactly("n2", "n2");
+    String id = idOwnedBy(cluster, 2, "order-");
+    var _ = start(cluster, 2, id, "ll");
+    cluster.advance(500);
+    assertThat(nodesThatCalled(cluster, id)).containsExactly("n2", "n2");
   }
 
   @Test
   void addingAMemberThatNeverStartsMovesNoWorkflows() {
-    TestCluster three = three();
-    long version = owners(three, 1).version();
-    three.configure(new ConfState(List.of(1L, 2L, 3L), List.of(), List.of(4L), List.of(), false));
-    three.advance(5_000);
-    assertThat(owners(three, 1).version()).isEqualTo(version);
+    TestCluster cluster = startCluster();
+    long version = owners(cluster, 1).version();
+    cluster.configure(new ConfState(List.of(1L, 2L, 3L), List.of(), List.of(4L), List.of(), false));
+    cluster.advance(5_000);
+    assertThat(owners(cluster, 1).version()).isEqualTo(version);
   }
 
   @Test
   void nodesClosingTogetherWaitOnlyForInFlightEffects() {
-    TestCluster three = three();
-    String id = idOf(three, 2, "order-");
-    three.world.block();
-    var _ = start(three, 2, id, "lll");
-    three.settle();
+    TestCluster cluster = startCluster();
+    String id = idOwnedBy(cluster, 2, "order-");
+    cluster.world.block();
+    var _ = start(cluster, 2, id, "lll");
+    cluster.settle();
     List<Integer> all = List.of(1, 2, 3);
-    all.forEach(node -> three.engine(node).tryDrain());
-    three.advance(1_000);
-    assertThat(all.stream().filter(node -> three.engine(node).tryDrain()))
+    all.forEach(node -> cluster.engine(node).tryDrain());
+    cluster.advance(1_000);
+    assertThat(all.stream().filter(node -> cluster.engine(node).tryDrain()))
         .as("the outcome needs a quorum")
         .isEmpty();
 
-    three.world.unblock();
-    three.world.block();
-    three.advance(100);
-    assertThat(three.engine(2).tryDrain()).isTrue();
-    three.advance(600);
-    assertThat(all).allMatch(node -> three.engine(node).tryDrain());
-    assertThat(three.world.calls()).as("no further effect has begun").hasSize(1);
+    cluster.world.unblock();
+    cluster.world.block();
+    cluster.advance(100);
+    assertThat(cluster.engine(2).tryDrain()).isTrue();
+    cluster.advance(600);
+    assertThat(all).allMatch(node -> cluster.engine(node).tryDrain());
+    assertThat(cluster.world.calls()).as("no further effect has begun").hasSize(1);
   }
 
   @Test
   void aDrainedNodeStaysUpWhileAnotherClosingNodeAwaitsAnEffect() {
-    TestCluster three = three();
-    three.world.block();
-    var _ = start(three, 2, idOf(three, 2, "order-"), "l");
-    three.settle();
-    List.of(2, 3).forEach(node -> three.engine(node).tryDrain());
-    three.advance(2_000);
-    assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L);
-    assertThat(three.engine(3).tryDrain()).isFalse();
+    TestCluster cluster = startCluster();
+    cluster.world.block();
+    var _ = start(cluster, 2, idOwnedBy(cluster, 2, "order-"), "l");
+    cluster.settle();
+    List.of(2, 3).forEach(node -> cluster.engine(node).tryDrain());
+    cluster.advance(2_000);
+    assertThat(shares(cluster, 1)).containsOnlyKeys(1L, 2L);
+    assertThat(cluster.engine(3).tryDrain()).isFalse();
 
-    three.world.unblock();
-    three.advance(100);
-    assertThat(three.engine(2).tryDrain()).isTrue();
-    three.advance(100);
-    assertThat(three.engine(3).tryDrain()).isTrue();
+    cluster.world.unblock();
+    cluster.advance(100);
+    assertThat(cluster.engine(2).tryDrain()).isTrue();
+    cluster.advance(100);
+    assertThat(cluster.engine(3).tryDrain()).isTrue();
   }
 
   @Test
   void aLeaderClosesNormallyAfterRevertingToLeaderOnlyOwnership() {
-    TestCluster three = three();
+    TestCluster cluster = startCluster();
     var _ =
-        three
+        cluster
             .engine(1)
             .requests()
             .execute(
                 new Request.Announce(
-                    3, "n3", withoutOwners(three.engine(3).views().announcedTypes()), "no more"));
-    three.advance(2_000);
-    assertThat(shares(three, 1)).containsOnlyKeys(1L);
-    three.world.block();
-    var _ = start(three, 1, "order", "l");
-    three.settle();
+                    3, "n3", withoutOwners(cluster.engine(3).views().announcedTypes()), "no more"));
+    cluster.advance(2_000);
+    assertThat(shares(cluster, 1)).containsOnlyKeys(1L);
+    cluster.world.block();
+    var _ = start(cluster, 1, "order", "l");
+    cluster.settle();
 
-    var _ = three.engine(1).tryDrain();
-    three.advance(1_000);
+    var _ = cluster.engine(1).tryDrain();
+    cluster.advance(1_000);
 
-    assertThat(three.engine(1).tryDrain()).as("the next leader may repeat that effect").isTrue();
+    assertThat(cluster.engine(1).tryDrain()).as("the next leader may repeat that effect").isTrue();
   }
 
   private static List<TypeVersion> withoutOwners(List<TypeVersion> types) {
@@ -474,144 +481,147 @@ class OwnersTest {
 
   @Test
   void longEffectsOfAClosingNodeDoNotDelayOtherWorkflows() {
-    TestCluster three = three();
-    three.world.block();
-    Set<Integer> busy = new TreeSet<>();
+    TestCluster cluster = startCluster();
+    cluster.world.block();
+    Set<Integer> busySlots = new TreeSet<>();
     for (int i = 0; i < 5; i++) {
-      String id = idOf(three, 2, "long-" + i + "-");
-      busy.add(KeyLayout.slot(id));
-      var _ = start(three, 2, id, "l");
+      String id = idOwnedBy(cluster, 2, "long-" + i + "-");
+      busySlots.add(KeyLayout.slot(id));
+      var _ = start(cluster, 2, id, "l");
     }
-    three.settle();
+    cluster.settle();
 
-    var _ = three.engine(2).tryDrain();
-    three.advance(1_000);
+    var _ = cluster.engine(2).tryDrain();
+    cluster.advance(1_000);
 
-    assertThat(owners(three, 1).slots(three.engine(2).ownership().self()).stream())
-        .containsExactlyElementsOf(busy);
-    three.world.unblock();
-    three.advance(200);
-    assertThat(three.engine(2).tryDrain()).isTrue();
-    assertThat(three.world.interruptions()).isZero();
+    assertThat(owners(cluster, 1).slots(cluster.engine(2).ownership().self()).stream())
+        .containsExactlyElementsOf(busySlots);
+    cluster.world.unblock();
+    cluster.advance(200);
+    assertThat(cluster.engine(2).tryDrain()).isTrue();
+    assertThat(cluster.world.interruptions()).isZero();
   }
 
   @Test
   void eachNodeRunsTheEffectsOfItsOwnWorkflows() {
-    TestCluster three = three();
+    TestCluster cluster = startCluster();
     for (int node = 1; node <= 3; node++) {
-      String id = idOf(three, node, "order-");
-      CompletableFuture<Answer> started = start(three, node, id, "lamc");
-      three.advance(1_000);
+      String id = idOwnedBy(cluster, node, "order-");
+      CompletableFuture<Answer> started = start(cluster, node, id, "lamc");
+      cluster.advance(1_000);
       assertThat(started).isCompleted();
-      assertThat(three.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
-      assertThat(nodesThatCalled(three, id)).containsExactly("n" + node, "n" + node);
+      assertThat(cluster.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+      assertThat(nodesThatCalled(cluster, id)).containsExactly("n" + node, "n" + node);
       for (int each = 1; each <= 3; each++) {
-        ProgramWorkflow.check(three, each, id);
+        ProgramWorkflow.check(cluster, each, id);
       }
     }
   }
 
   @Test
   void onlyTheWorkflowsOfADeadNodeAreReassigned() {
-    TestCluster three = three();
-    String dead = idOf(three, 3, "dead-");
-    String other = idOf(three, 2, "other-");
-    three.world.block();
-    var _ = start(three, 3, dead, "lal");
-    var _ = start(three, 2, other, "lal");
-    three.settle();
-    assertThat(three.world.calls()).hasSize(2);
+    TestCluster cluster = startCluster();
+    String deadNodesId = idOwnedBy(cluster, 3, "dead-");
+    String other = idOwnedBy(cluster, 2, "other-");
+    cluster.world.block();
+    var _ = start(cluster, 3, deadNodesId, "lal");
+    var _ = start(cluster, 2, other, "lal");
+    cluster.settle();
+    assertThat(cluster.world.calls()).hasSize(2);
 
-    three.crash(3);
-    three.advance(3_000);
-    assertThat(three.engine(2).status().effectsInFlight()).isPositive();
-    three.world.unblock();
-    three.advance(2_000);
-    assertThat(nodesThatCalled(three, other)).containsExactly("n2", "n2");
-    List<String> called = nodesThatCalled(three, dead);
-    assertThat(called)
+    cluster.crash(3);
+    cluster.advance(3_000);
+    assertThat(cluster.engine(2).status().effectsInFlight()).isPositive();
+    cluster.world.unblock();
+    cluster.advance(2_000);
+    assertThat(nodesThatCalled(cluster, other)).containsExactly("n2", "n2");
+    List<String> callingNodes = nodesThatCalled(cluster, deadNodesId);
+    assertThat(callingNodes)
         .hasSize(3)
         .startsWith("n3")
-        .endsWith(called.get(1))
+        .endsWith(callingNodes.get(1))
         .isNotEqualTo(List.of("n3", "n3", "n3"));
-    assertThat(three.describe(1, dead).summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(shares(three, 1)).containsOnlyKeys(1L, 2L);
+    assertThat(cluster.describe(1, deadNodesId).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(shares(cluster, 1)).containsOnlyKeys(1L, 2L);
   }
 
   @Test
   void continuouslyBusyWorkflowsMoveBetweenEffects() {
-    TestCluster three = three();
-    three.crash(3);
-    three.advance(3_000);
-    three.world.block();
+    TestCluster cluster = startCluster();
+    cluster.crash(3);
+    cluster.advance(3_000);
+    cluster.world.block();
     List<String> ids = IntStream.range(0, 30).mapToObj(i -> "busy-" + i).toList();
     for (String id : ids) {
-      var _ = start(three, owner(three, 1, id), id, "lml");
+      var _ = start(cluster, owner(cluster, 1, id), id, "lml");
     }
-    three.settle();
-    assertThat(three.world.calls()).hasSize(30);
+    cluster.settle();
+    assertThat(cluster.world.calls()).hasSize(30);
 
-    three.restart(3);
-    three.announce(3);
-    three.advance(4_000);
-    assertThat(shares(three, 1)).hasSize(3);
-    assertThat(ids).noneMatch(id -> owner(three, 1, id) == 3);
+    cluster.restart(3);
+    cluster.announce(3);
+    cluster.advance(4_000);
+    assertThat(shares(cluster, 1)).hasSize(3);
+    assertThat(ids).noneMatch(id -> owner(cluster, 1, id) == 3);
 
-    three.world.unblock();
-    three.advance(2_000);
-    assertThat(ids.stream().filter(id -> nodesThatCalled(three, id).contains("n3")))
+    cluster.world.unblock();
+    cluster.advance(2_000);
+    assertThat(ids.stream().filter(id -> nodesThatCalled(cluster, id).contains("n3")))
         .hasSizeBetween(4, 16);
     assertThat(ids)
         .allSatisfy(
             id -> {
-              assertThat(nodesThatCalled(three, id)).as("each effect once").hasSize(3);
-              assertThat(three.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+              assertThat(nodesThatCalled(cluster, id)).as("each effect once").hasSize(3);
+              assertThat(cluster.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
             });
   }
 
   @Test
   void aServiceWithOneFencingHighWaterMarkAcceptsEffectsFromAllNodes() {
-    TestCluster three = three();
-    three.crash(3);
-    three.advance(3_000);
+    TestCluster cluster = startCluster();
+    cluster.crash(3);
+    cluster.advance(3_000);
     for (int i = 0; i < 20; i++) {
-      var _ = start(three, owner(three, 1, "order-" + i), "order-" + i, "l");
-      three.advance(50);
+      var _ = start(cluster, owner(cluster, 1, "order-" + i), "order-" + i, "l");
+      cluster.advance(50);
     }
-    assertThat(three.world.calls()).hasSize(20);
-    assertThat(three.world.calls().stream().map(call -> call.context().fencingToken())).isSorted();
+    assertThat(cluster.world.calls()).hasSize(20);
+    assertThat(cluster.world.calls().stream().map(call -> call.context().fencingToken()))
+        .isSorted();
   }
 
   @Test
   void anEffectThatWaitedForTheLeaseGetsACurrentFencingToken() {
-    TestCluster three = three();
-    three.node(1).group.quorum(false);
-    three.advance(1_000);
-    String id = idOf(three, 1, "order-");
-    var _ = start(three, 1, id, "l");
-    three.settle();
-    assertThat(three.world.calls()).isEmpty();
+    TestCluster cluster = startCluster();
+    cluster.node(1).group.quorum(false);
+    cluster.advance(1_000);
+    String id = idOwnedBy(cluster, 1, "order-");
+    var _ = start(cluster, 1, id, "l");
+    cluster.settle();
+    assertThat(cluster.world.calls()).isEmpty();
 
-    OwnerTable before = owners(three, 1);
-    Holder second = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 2, "other-"))));
-    Holder third = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 3, "other-"))));
-    assign(three, before.version(), before.slots(third), second);
-    three.node(1).group.quorum(true);
-    three.advance(500);
-    assertThat(nodesThatCalled(three, id)).containsExactly("n1");
-    assertThat(three.world.calls().getFirst().context().fencingToken())
+    OwnerTable before = owners(cluster, 1);
+    Holder second =
+        Objects.requireNonNull(before.owner(KeyLayout.slot(idOwnedBy(cluster, 2, "other-"))));
+    Holder third =
+        Objects.requireNonNull(before.owner(KeyLayout.slot(idOwnedBy(cluster, 3, "other-"))));
+    assign(cluster, before.version(), before.slots(third), second);
+    cluster.node(1).group.quorum(true);
+    cluster.advance(500);
+    assertThat(nodesThatCalled(cluster, id)).containsExactly("n1");
+    assertThat(cluster.world.calls().getFirst().context().fencingToken())
         .isGreaterThan(before.version());
   }
 
   @Test
   void concurrentEffectsOfAWorkflowShareAFencingToken() {
-    List<Long> arrived = new ArrayList<>();
-    AtomicReference<TestCluster> cluster = new AtomicReference<>();
-    EffectBody<Boolean> quick = effect -> arrived.add(effect.fencingToken());
+    List<Long> fencingTokens = new ArrayList<>();
+    AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
+    EffectBody<Boolean> quick = effect -> fencingTokens.add(effect.fencingToken());
     EffectBody<Boolean> slow =
         effect -> {
-          while (arrived.isEmpty()) {
-            cluster.get().runtime.block();
+          while (fencingTokens.isEmpty()) {
+            currentCluster.get().runtime.block();
           }
           return quick.run(effect);
         };
@@ -632,69 +642,73 @@ class OwnersTest {
               var _ = context.all(List.of(first, second));
               return context.sideEffect("after", Boolean.class, quick).call();
             });
-    TestCluster three = TestCluster.shared(3, type);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(3_000);
-    var _ = start(three, 1, idOf(three, 1, "order-"), "");
-    three.advance(100);
-    OwnerTable before = owners(three, 1);
-    Holder second = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 2, "other-"))));
-    Holder third = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 3, "other-"))));
+    TestCluster cluster = TestCluster.shared(3, type);
+    currentCluster.set(cluster);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(3_000);
+    var _ = start(cluster, 1, idOwnedBy(cluster, 1, "order-"), "");
+    cluster.advance(100);
+    OwnerTable before = owners(cluster, 1);
+    Holder second =
+        Objects.requireNonNull(before.owner(KeyLayout.slot(idOwnedBy(cluster, 2, "other-"))));
+    Holder third =
+        Objects.requireNonNull(before.owner(KeyLayout.slot(idOwnedBy(cluster, 3, "other-"))));
 
-    assign(three, before.version(), before.slots(third), second);
-    three.advance(2_000);
-    three.runtime.wakeAll();
-    three.advance(100);
+    assign(cluster, before.version(), before.slots(third), second);
+    cluster.advance(2_000);
+    cluster.runtime.wakeAll();
+    cluster.advance(100);
 
-    assertThat(arrived)
-        .containsExactly(before.version(), before.version(), owners(three, 1).version());
+    assertThat(fencingTokens)
+        .containsExactly(before.version(), before.version(), owners(cluster, 1).version());
   }
 
   @Test
   void aNewLeaderInterruptsNoEffectOfAHealthyNode() {
-    TestCluster three = three();
-    String id = idOf(three, 2, "order-");
-    String leaders = idOf(three, 1, "leader-");
-    three.world.block();
-    var _ = start(three, 2, id, "lala");
-    var _ = start(three, 1, leaders, "lala");
-    three.settle();
+    TestCluster cluster = startCluster();
+    String id = idOwnedBy(cluster, 2, "order-");
+    String leaderOwnedId = idOwnedBy(cluster, 1, "leader-");
+    cluster.world.block();
+    var _ = start(cluster, 2, id, "lala");
+    var _ = start(cluster, 1, leaderOwnedId, "lala");
+    cluster.settle();
 
-    three.elect(3);
-    three.advance(500);
-    three.elect(2);
-    three.advance(500);
-    three.world.unblock();
-    three.advance(1_000);
-    assertThat(nodesThatCalled(three, id)).containsExactly("n2", "n2");
-    assertThat(nodesThatCalled(three, leaders)).containsExactly("n1", "n1");
-    assertThat(three.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.describe(1, leaders).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    cluster.elect(3);
+    cluster.advance(500);
+    cluster.elect(2);
+    cluster.advance(500);
+    cluster.world.unblock();
+    cluster.advance(1_000);
+    assertThat(nodesThatCalled(cluster, id)).containsExactly("n2", "n2");
+    assertThat(nodesThatCalled(cluster, leaderOwnedId)).containsExactly("n1", "n1");
+    assertThat(cluster.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.describe(1, leaderOwnedId).summary().status())
+        .isEqualTo(RunStatus.COMPLETED);
   }
 
   @Test
   void aWorkflowReassignedToItsOwnerDuringHandoffContinues() {
-    TestCluster three = three();
-    String id = idOf(three, 3, "order-");
-    OwnerTable before = owners(three, 3);
+    TestCluster cluster = startCluster();
+    String id = idOwnedBy(cluster, 3, "order-");
+    OwnerTable before = owners(cluster, 3);
     Holder third = Objects.requireNonNull(before.owner(KeyLayout.slot(id)));
-    Holder second = Objects.requireNonNull(before.owner(KeyLayout.slot(idOf(three, 2, "other-"))));
+    Holder second =
+        Objects.requireNonNull(before.owner(KeyLayout.slot(idOwnedBy(cluster, 2, "other-"))));
     BitSet slots = before.slots(third);
-    assign(three, before.version(), slots, second);
-    assign(three, before.version() + 1, slots, third);
-    three.deliver(1);
+    assign(cluster, before.version(), slots, second);
+    assign(cluster, before.version() + 1, slots, third);
+    cluster.deliver(1);
 
-    three.engine(3).handOffSlots(second, OwnerTable.SLOTS, new BitSet());
-    three.sendSnapshot(1, 3);
-    three.settle();
-    assertThat(owner(three, 3, id)).isEqualTo(3);
-    var _ = start(three, 3, id, "la");
-    three.advance(1_000);
-    assertThat(three.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(nodesThatCalled(three, id)).containsExactly("n3");
+    cluster.engine(3).handOffSlots(second, OwnerTable.SLOTS, new BitSet());
+    cluster.sendSnapshot(1, 3);
+    cluster.settle();
+    assertThat(owner(cluster, 3, id)).isEqualTo(3);
+    var _ = start(cluster, 3, id, "la");
+    cluster.advance(1_000);
+    assertThat(cluster.describe(1, id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(nodesThatCalled(cluster, id)).containsExactly("n3");
   }
 
   private static void assign(TestCluster cluster, long from, BitSet slots, Holder to) {

@@ -21,7 +21,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The format, memory budget and cleanup of large values. */
+/**
+ * Tests large values that are offloaded to a {@link PayloadStore}: the format that they require,
+ * their memory budget and their cleanup.
+ */
 class PayloadStoreTest {
   private static final long HOUR_MS = 3_600_000;
   private static final WorkflowType<String, String> KEEP =
@@ -41,7 +44,7 @@ class PayloadStoreTest {
     return ObjectStore.directory(directory);
   }
 
-  private List<String> names() throws IOException {
+  private List<String> objectNames() throws IOException {
     return objects().list("", "", 100);
   }
 
@@ -49,20 +52,20 @@ class PayloadStoreTest {
     return "\"" + "x".repeat(chars) + "\"";
   }
 
-  private TestCluster cluster(int formatOfThird, WorkflowType<?, ?> type) {
+  private TestCluster cluster(int node3Format, WorkflowType<?, ?> type) {
     PayloadStore store =
         PayloadStore.of(objects()).withThresholdBytes(1024).withBackupWindow(Duration.ofHours(8));
     RunLimits limits = RunLimits.DEFAULT.withMaxPayloadBytes(4096).withMaxRunMemoryBytes(1 << 20);
-    TestCluster three =
+    TestCluster cluster =
         TestCluster.unopened(
             3,
             config -> config.withEnvelopes(Envelopes.NONE.withStore(store)).withLimits(limits),
             type);
-    three.node(3).format = formatOfThird;
-    three.open().elect(1);
-    three.settle();
-    three.announceAll();
-    return three;
+    cluster.node(3).format = node3Format;
+    cluster.open().elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    return cluster;
   }
 
   private static void execute(TestCluster cluster, Request.Command request) {
@@ -77,69 +80,70 @@ class PayloadStoreTest {
   }
 
   @Test
-  void nothingIsOffloadedUntilEveryMemberKnowsReferences() throws IOException {
-    TestCluster three = cluster(Format.FOURTH, KEEP);
-    three.submit("w", "fits", json(2_000));
-    assertThat(three.start("w", "large", json(9_000)).exceptionNow())
+  void nothingIsOffloadedUntilEveryMemberSupportsPayloadReferences() throws IOException {
+    TestCluster cluster = cluster(Format.FOURTH, KEEP);
+    cluster.submit("w", "fits", json(2_000));
+    assertThat(cluster.start("w", "large", json(9_000)).exceptionNow())
         .hasMessageContainingAll("9002 bytes", "newer release", "n3");
-    assertThat(names()).isEmpty();
+    assertThat(objectNames()).isEmpty();
 
-    three.crash(3);
-    three.node(3).format = Format.FIFTH;
-    three.restart(3);
-    three.announceAll();
-    three.submit("w", "large", json(9_000));
-    three.settle();
-    assertThat(three.variables(3, "large").get("copy")).contains("large_value_in_payload_store");
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    cluster.crash(3);
+    cluster.node(3).format = Format.FIFTH;
+    cluster.restart(3);
+    cluster.announceAll();
+    cluster.submit("w", "large", json(9_000));
+    cluster.settle();
+    assertThat(cluster.variables(3, "large").get("copy")).contains("large_value_in_payload_store");
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void objectsOutliveTheirRunByTheBackupWindowAndOrphansAreRemoved() throws IOException {
-    TestCluster three = cluster(Format.FIFTH, KEEP);
-    three.submit("w", "open", json(2_000));
-    signal(three, "open", "pending", json(2_000));
-    three.submit("w", "retained", json(2_000));
-    signal(three, "retained", "go", json(2_000));
+    TestCluster cluster = cluster(Format.FIFTH, KEEP);
+    cluster.submit("w", "open", json(2_000));
+    signal(cluster, "open", "pending", json(2_000));
+    cluster.submit("w", "retained", json(2_000));
+    signal(cluster, "retained", "go", json(2_000));
     String file = "0-" + "a".repeat(32);
     objects().put("values/other-cluster/" + file, new byte[1]);
     objects().put("transfers/not-ours", new byte[1]);
-    List<String> permanent = names();
+    List<String> permanent = objectNames();
 
-    three.submit("w", "deleted", json(2_000));
-    signal(three, "deleted", "go", "\"\"");
-    List<String> referenced = names();
+    cluster.submit("w", "deleted", json(2_000));
+    signal(cluster, "deleted", "go", "\"\"");
+    List<String> referenced = objectNames();
     assertThat(referenced).hasSize(permanent.size() + 2);
     objects().put("transfers/" + file, new byte[1]);
-    objects().put("values/" + three.engine(1).clusterId() + "/" + file, new byte[1]);
-    three.advance(30 * HOUR_MS);
-    assertThat(names()).isEqualTo(referenced);
+    objects().put("values/" + cluster.engine(1).clusterId() + "/" + file, new byte[1]);
+    cluster.advance(30 * HOUR_MS);
+    assertThat(objectNames()).isEqualTo(referenced);
 
     execute(
-        three, new Request.Delete("deleted", three.describe(1, "deleted").summary().run(), "d"));
-    three.advance(8 * HOUR_MS - 1);
-    assertThat(names()).containsAll(referenced);
-    three.elect(2);
-    three.advance(5 * HOUR_MS);
-    assertThat(names()).isEqualTo(permanent);
+        cluster,
+        new Request.Delete("deleted", cluster.describe(1, "deleted").summary().run(), "d"));
+    cluster.advance(8 * HOUR_MS - 1);
+    assertThat(objectNames()).containsAll(referenced);
+    cluster.elect(2);
+    cluster.advance(5 * HOUR_MS);
+    assertThat(objectNames()).isEqualTo(permanent);
   }
 
   @Test
   void aFailingCleanupIsAHealthProblemUntilItSucceeds() throws IOException {
-    TestCluster three = cluster(Format.FIFTH, KEEP);
+    TestCluster cluster = cluster(Format.FIFTH, KEEP);
     Files.delete(directory);
-    three.advance(HOUR_MS);
-    assertThat(three.engine(1).healthChecks().problems())
+    cluster.advance(HOUR_MS);
+    assertThat(cluster.engine(1).healthChecks().problems())
         .extracting(NodeProblem::kind)
         .contains("payload-cleanup");
     Files.createDirectory(directory);
-    three.advance(HOUR_MS);
-    assertThat(three.engine(1).healthChecks().problems()).isEmpty();
+    cluster.advance(HOUR_MS);
+    assertThat(cluster.engine(1).healthChecks().problems()).isEmpty();
   }
 
   @Test
   void downloadsWaitForTheMemoryBudget() {
-    AtomicInteger holding = new AtomicInteger();
+    AtomicInteger runsHoldingAValue = new AtomicInteger();
     WorkflowType<String, String> type =
         WorkflowType.of(
             "w",
@@ -149,26 +153,26 @@ class PayloadStoreTest {
             (context, _) -> {
               context.sleep(Duration.ofSeconds(5));
               String value = context.receive("go", String.class);
-              holding.incrementAndGet();
+              runsHoldingAValue.incrementAndGet();
               context.commit();
               return value.substring(0, 1);
             });
-    TestCluster three = cluster(Format.FIFTH, type);
+    TestCluster cluster = cluster(Format.FIFTH, type);
     for (int run = 0; run < 10; run++) {
-      three.submit("w", "r" + run, "\"\"");
-      signal(three, "r" + run, "go", json(200_000));
+      cluster.submit("w", "r" + run, "\"\"");
+      signal(cluster, "r" + run, "go", json(200_000));
     }
-    three.runtime.pass(5_000);
-    while (holding.get() == 0) {
-      three.commit();
-      three.deliver(1);
-      three.runtime.runUntilIdle();
+    cluster.runtime.pass(5_000);
+    while (runsHoldingAValue.get() == 0) {
+      cluster.commit();
+      cluster.deliver(1);
+      cluster.runtime.runUntilIdle();
     }
     // Two values fit, and one run may exceed the budget.
-    assertThat(holding).hasValueBetween(1, 3);
-    three.advance(5_000);
+    assertThat(runsHoldingAValue).hasValueBetween(1, 3);
+    cluster.advance(5_000);
     for (int run = 0; run < 10; run++) {
-      assertThat(three.describe(1, "r" + run).summary().status()).isEqualTo(RunStatus.COMPLETED);
+      assertThat(cluster.describe(1, "r" + run).summary().status()).isEqualTo(RunStatus.COMPLETED);
     }
   }
 }

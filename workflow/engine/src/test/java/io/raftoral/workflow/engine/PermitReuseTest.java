@@ -26,7 +26,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Under load, side effects reuse permits locally. This saves commands and still enforces the limit.
+ * Under load, a node passes a queue's permit from one side effect to the next without releasing it.
+ * This saves log commands and still enforces the limit. A deferred effect waits for such a permit
+ * instead of requesting its own, and a spare permit is one that the node holds but does not use.
  */
 class PermitReuseTest extends Scenarios {
   private static final String BANK = "bank";
@@ -41,15 +43,15 @@ class PermitReuseTest extends Scenarios {
   private static final long CALL_MS = 10;
 
   /** Enough workflows to saturate the queue. */
-  private static final int MANY = 36;
+  private static final int WORKFLOWS = 36;
 
   private final List<EffectContext> calls = new ArrayList<>();
-  private final Set<EffectContext> open = new HashSet<>();
-  private int most;
+  private final Set<EffectContext> callsInFlight = new HashSet<>();
+  private int maxConcurrentCalls;
   private int requests;
 
   /** Whether workflows keep making calls. */
-  private boolean busy;
+  private boolean keepCalling;
 
   private LongSupplier callMs = () -> CALL_MS;
 
@@ -60,218 +62,222 @@ class PermitReuseTest extends Scenarios {
    * Returns a cluster whose workflows call the bank in a loop. The input selects the kind of call:
    * {@code free}, {@code urgent}, {@code key} or plain.
    */
-  private TestCluster cluster(boolean shared, QueueLimits limits) {
+  private TestCluster cluster(boolean everyNodeOwns, QueueLimits limits) {
     calls.clear();
-    open.clear();
-    most = 0;
-    busy = true;
+    callsInFlight.clear();
+    maxConcurrentCalls = 0;
+    keepCalling = true;
     WorkflowType<String, String> type =
         type(
-            (context, how) -> {
+            (context, callKind) -> {
               var free = context.sideEffect("charge", Boolean.class, this::charge);
               var effect =
-                  switch (how) {
+                  switch (callKind) {
                     case "free" -> free;
                     case "urgent" -> free.withLimit(QueueEntry.in(BANK).withPriority(1));
                     case "key" -> free.withLimit(QueueEntry.in(BANK).withKey("account"));
                     default -> free.withLimit(BANK);
                   };
-              int made = 1;
+              int callCount = 1;
               while (effect.call()) {
-                made++;
+                callCount++;
               }
-              return made + " calls";
+              return callCount + " calls";
             });
-    TestCluster three = announced(shared, type);
-    put(three, limits);
-    return three;
+    TestCluster testCluster = announced(everyNodeOwns, type);
+    setLimits(testCluster, limits);
+    return testCluster;
   }
 
   private boolean charge(EffectContext effect) throws InterruptedException {
     SteppedRuntime runtime = cluster.get().runtime;
     calls.add(effect);
-    open.add(effect);
-    most = Math.max(most, open.size());
+    callsInFlight.add(effect);
+    maxConcurrentCalls = Math.max(maxConcurrentCalls, callsInFlight.size());
     long takesMs = callMs.getAsLong();
     long untilMs = runtime.nowMs() + takesMs;
     runtime.schedule(takesMs, runtime.current()::wake);
     while (hangs || runtime.nowMs() < untilMs) {
       runtime.block();
     }
-    open.remove(effect);
-    return busy;
+    callsInFlight.remove(effect);
+    return keepCalling;
   }
 
-  private void ask(TestCluster three, Request.Command request) {
-    CompletableFuture<Answer> answer = three.engine(three.leader()).requests().execute(request);
-    three.settle();
+  private void execute(TestCluster testCluster, Request.Command request) {
+    CompletableFuture<Answer> answer =
+        testCluster.engine(testCluster.leader()).requests().execute(request);
+    testCluster.settle();
     assertThat(answer).isCompletedWithValueMatching(any -> true);
   }
 
-  private void put(TestCluster three, QueueLimits limits) {
-    ask(three, new Request.PutQueue(BANK, limits, false, "r" + requests++));
+  private void setLimits(TestCluster testCluster, QueueLimits limits) {
+    execute(testCluster, new Request.PutQueue(BANK, limits, false, "r" + requests++));
   }
 
-  private void start(TestCluster three, String how, int runs) {
+  private void start(TestCluster testCluster, String callKind, int runs) {
     for (int run = 1; run <= runs; run++) {
-      Request.Start start = new Request.Start("w", 0, how + run, json("\"" + how + "\""));
+      Request.Start start = new Request.Start("w", 0, callKind + run, json("\"" + callKind + "\""));
       boolean started = false;
       for (int node = 1; node <= 3 && !started; node++) {
-        CompletableFuture<Answer> answer = three.engine(node).requests().execute(start);
-        three.settle();
+        CompletableFuture<Answer> answer = testCluster.engine(node).requests().execute(start);
+        testCluster.settle();
         started = answer.isDone() && !answer.isCompletedExceptionally();
       }
       assertThat(started).as("%s is started by its owner", start.workflowId()).isTrue();
     }
   }
 
-  private static QueueDescription bank(TestCluster three) {
+  private static QueueDescription bankQueue(TestCluster testCluster) {
     return ((Answer.Queues)
-            three.engine(three.leader()).views().answer(new Request.AskQueues(BANK)))
+            testCluster.engine(testCluster.leader()).views().answer(new Request.AskQueues(BANK)))
         .queues()
         .getFirst();
   }
 
   /** Advances the clock, and returns the calls that started meanwhile. */
-  private List<EffectContext> callsIn(TestCluster three, long ms) {
+  private List<EffectContext> callsIn(TestCluster testCluster, long ms) {
     int before = calls.size();
-    three.advance(ms);
+    testCluster.advance(ms);
     return List.copyOf(calls.subList(before, calls.size()));
   }
 
-  private void assertEndsIdle(TestCluster three) {
-    busy = false;
-    three.advance(SETTLE_MS);
-    assertThat(bank(three))
+  private void assertEndsIdle(TestCluster testCluster) {
+    keepCalling = false;
+    testCluster.advance(SETTLE_MS);
+    assertThat(bankQueue(testCluster))
         .extracting(QueueDescription::waiting, QueueDescription::running)
         .containsExactly(0L, 0L);
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 
-  private double commandsOfACall(String how, QueueLimits limits) {
-    TestCluster three = cluster(false, limits);
-    start(three, how, 6);
-    three.advance(SETTLE_MS);
-    return commandsOfACall(three);
+  private double commandsPerCall(String callKind, QueueLimits limits) {
+    TestCluster testCluster = cluster(false, limits);
+    start(testCluster, callKind, 6);
+    testCluster.advance(SETTLE_MS);
+    return commandsPerCall(testCluster);
   }
 
-  private double commandsOfACall(TestCluster three) {
-    long before = three.committedIndex();
-    int made = callsIn(three, 500).size();
-    return (double) (three.committedIndex() - before) / made;
+  private double commandsPerCall(TestCluster testCluster) {
+    long before = testCluster.committedIndex();
+    int callCount = callsIn(testCluster, 500).size();
+    return (double) (testCluster.committedIndex() - before) / callCount;
   }
 
   @Test
   void anUnsaturatedLimitNeedsFewCommands() {
-    double free = commandsOfACall("free", QueueLimits.atMost(10));
-    assertThat(commandsOfACall("plain", QueueLimits.atMost(10))).isBetween(free, free + 0.1);
+    double free = commandsPerCall("free", QueueLimits.atMost(10));
+    assertThat(commandsPerCall("plain", QueueLimits.atMost(10))).isBetween(free, free + 0.1);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aSaturatedLimitNeedsFewCommandsAndUsesAllPermits(boolean shared) {
-    TestCluster three = full(shared);
+  void aSaturatedLimitNeedsFewCommandsAndUsesAllPermits(boolean everyNodeOwns) {
+    TestCluster testCluster = saturatedCluster(everyNodeOwns);
     calls.clear();
 
-    assertThat(commandsOfACall(three)).isBetween(1.0, 1.5);
-    assertThat(calls).hasSize(most * (int) (500 / CALL_MS));
-    assertThat(most).isEqualTo(shared ? 9 : 3);
+    assertThat(commandsPerCall(testCluster)).isBetween(1.0, 1.5);
+    assertThat(calls).hasSize(maxConcurrentCalls * (int) (500 / CALL_MS));
+    assertThat(maxConcurrentCalls).isEqualTo(everyNodeOwns ? 9 : 3);
     Map<String, Long> byWorkflow =
         calls.stream()
             .collect(Collectors.groupingBy(EffectContext::workflowId, Collectors.counting()));
-    assertThat(byWorkflow.values()).hasSize(MANY).allMatch(made -> made >= calls.size() / MANY / 2);
+    assertThat(byWorkflow.values())
+        .hasSize(WORKFLOWS)
+        .allMatch(callCount -> callCount >= calls.size() / WORKFLOWS / 2);
   }
 
   /**
    * Returns a saturated queue with three permits per owner. Most waiting effects have deferred
    * their permit requests.
    */
-  private TestCluster full(boolean shared) {
-    TestCluster three = cluster(shared, QueueLimits.atMost(shared ? 9 : 3));
-    start(three, "plain", MANY);
-    three.advance(SETTLE_MS);
-    assertThat(bank(three).waiting()).isBetween(1L, MANY / 3L);
-    return three;
+  private TestCluster saturatedCluster(boolean everyNodeOwns) {
+    TestCluster testCluster = cluster(everyNodeOwns, QueueLimits.atMost(everyNodeOwns ? 9 : 3));
+    start(testCluster, "plain", WORKFLOWS);
+    testCluster.advance(SETTLE_MS);
+    assertThat(bankQueue(testCluster).waiting()).isBetween(1L, WORKFLOWS / 3L);
+    return testCluster;
   }
 
   @Test
   void deferredEffectsAreListedWhenCallsHangAndResumeAfterSuspension() {
-    TestCluster three = full(false);
+    TestCluster testCluster = saturatedCluster(false);
     hangs = true;
-    three.advance(SETTLE_MS);
-    List<String> running = open.stream().map(EffectContext::workflowId).toList();
-    assertThat(bank(three).places())
+    testCluster.advance(SETTLE_MS);
+    List<String> running = callsInFlight.stream().map(EffectContext::workflowId).toList();
+    assertThat(bankQueue(testCluster).places())
         .extracting(QueuePlace::workflowId)
         .containsExactlyInAnyOrderElementsOf(running);
-    assertThat(bank(three).waiting()).isEqualTo(MANY - 3);
-    assertThat(bank(three).waits())
+    assertThat(bankQueue(testCluster).waiting()).isEqualTo(WORKFLOWS - 3);
+    assertThat(bankQueue(testCluster).waits())
         .extracting(QueueWait::workflowId)
         .doesNotHaveDuplicates()
         .doesNotContainAnyElementsOf(running);
 
-    three.advance(100_000);
-    assertThat(three.engine(1).status().asleepRuns()).isEqualTo(MANY - 3);
+    testCluster.advance(100_000);
+    assertThat(testCluster.engine(1).status().asleepRuns()).isEqualTo(WORKFLOWS - 3);
     hangs = false;
-    three.runtime.wakeAll();
-    assertThat(callsIn(three, SETTLE_MS).stream().map(EffectContext::workflowId).distinct())
-        .hasSize(MANY);
-    assertEndsIdle(three);
+    testCluster.runtime.wakeAll();
+    assertThat(callsIn(testCluster, SETTLE_MS).stream().map(EffectContext::workflowId).distinct())
+        .hasSize(WORKFLOWS);
+    assertEndsIdle(testCluster);
   }
 
   @Test
   void deferredEffectsStartImmediatelyWhenTheLimitIsRaised() {
-    TestCluster three = full(false);
-    put(three, QueueLimits.atMost(100));
+    TestCluster testCluster = saturatedCluster(false);
+    setLimits(testCluster, QueueLimits.atMost(100));
 
-    assertThat(open).hasSize(MANY);
-    assertEndsIdle(three);
+    assertThat(callsInFlight).hasSize(WORKFLOWS);
+    assertEndsIdle(testCluster);
   }
 
   @Test
   void deferredEffectsWaitWhileTheQueueIsPaused() {
-    TestCluster three = full(false);
-    ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
-    assertThat(callsIn(three, 2 * CALL_MS)).isEmpty();
-    assertThat(bank(three))
+    TestCluster testCluster = saturatedCluster(false);
+    execute(testCluster, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause"));
+    assertThat(callsIn(testCluster, 2 * CALL_MS)).isEmpty();
+    assertThat(bankQueue(testCluster))
         .extracting(QueueDescription::waiting, QueueDescription::running)
-        .containsExactly((long) MANY, 0L);
+        .containsExactly((long) WORKFLOWS, 0L);
 
-    ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume"));
-    assertThat(open).hasSize(3);
-    assertEndsIdle(three);
+    execute(testCluster, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume"));
+    assertThat(callsInFlight).hasSize(3);
+    assertEndsIdle(testCluster);
   }
 
   @Test
   void allEffectsListedAsWaitingStartWhenTheQueueDrains() {
-    TestCluster three = full(false);
-    long shown = bank(three).waiting();
+    TestCluster testCluster = saturatedCluster(false);
+    long listedAsWaiting = bankQueue(testCluster).waiting();
     hangs = true;
-    ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
-    three.advance(SETTLE_MS);
-    assertThat(bank(three).waits())
+    execute(testCluster, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.DRAIN, "drain"));
+    testCluster.advance(SETTLE_MS);
+    assertThat(bankQueue(testCluster).waits())
         .extracting(QueueWait::workflowId)
-        .doesNotContainAnyElementsOf(open.stream().map(EffectContext::workflowId).toList());
+        .doesNotContainAnyElementsOf(
+            callsInFlight.stream().map(EffectContext::workflowId).toList());
     hangs = false;
-    three.runtime.wakeAll();
+    testCluster.runtime.wakeAll();
 
-    assertThat(callsIn(three, SETTLE_MS)).hasSize((int) shown);
+    assertThat(callsIn(testCluster, SETTLE_MS)).hasSize((int) listedAsWaiting);
   }
 
   @Test
   void cancelledDeferredEffectsNeitherRunNorBlockOthers() {
-    TestCluster three = full(false);
-    List<String> running = open.stream().map(EffectContext::workflowId).toList();
-    for (int run = 1; run <= MANY; run++) {
+    TestCluster testCluster = saturatedCluster(false);
+    List<String> running = callsInFlight.stream().map(EffectContext::workflowId).toList();
+    for (int run = 1; run <= WORKFLOWS; run++) {
       if (!running.contains("plain" + run)) {
-        ask(three, new Request.Cancel("plain" + run, "c" + run, "enough", false));
+        execute(testCluster, new Request.Cancel("plain" + run, "c" + run, "enough", false));
       }
     }
 
-    assertThat(callsIn(three, 10 * CALL_MS))
+    assertThat(callsIn(testCluster, 10 * CALL_MS))
         .extracting(EffectContext::workflowId)
         .hasSize(30)
         .isSubsetOf(running);
-    assertEndsIdle(three);
+    assertEndsIdle(testCluster);
   }
 
   @ParameterizedTest
@@ -279,61 +285,65 @@ class PermitReuseTest extends Scenarios {
   void operatorActionsNeverExceedTheLimitWastePermitsOrStarveEffects(long seed) {
     Random random = new Random(seed);
     callMs = () -> 1 + random.nextInt(random.nextInt(20) == 0 ? 40 : 12);
-    TestCluster three = cluster(seed % 2 == 0, QueueLimits.atMost(4));
-    start(three, "plain", MANY);
-    for (int times = 0; times < 8; times++) {
+    TestCluster testCluster = cluster(seed % 2 == 0, QueueLimits.atMost(4));
+    start(testCluster, "plain", WORKFLOWS);
+    for (int round = 0; round < 8; round++) {
       int limit = 1 + random.nextInt(8);
       switch (random.nextInt(4)) {
         case 0 ->
-            ask(
-                three,
-                new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause" + times));
-        case 1 -> put(three, QueueLimits.atMost(limit).withRate(100, Duration.ofSeconds(1)));
+            execute(
+                testCluster,
+                new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.PAUSE, "pause" + round));
+        case 1 ->
+            setLimits(testCluster, QueueLimits.atMost(limit).withRate(100, Duration.ofSeconds(1)));
         default -> {}
       }
-      three.advance(random.nextInt(30));
-      put(three, QueueLimits.atMost(limit));
-      ask(three, new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume" + times));
-      three.advance(MAX_REUSE_MS);
-      most = 0;
-      for (int looks = 0; looks < 10; looks++) {
-        three.advance(1 + random.nextInt(20));
-        assertThat(open).hasSize(limit);
+      testCluster.advance(random.nextInt(30));
+      setLimits(testCluster, QueueLimits.atMost(limit));
+      execute(
+          testCluster,
+          new Request.ChangeQueue(BANK, Request.ChangeQueue.Kind.RESUME, "resume" + round));
+      testCluster.advance(MAX_REUSE_MS);
+      maxConcurrentCalls = 0;
+      for (int sample = 0; sample < 10; sample++) {
+        testCluster.advance(1 + random.nextInt(20));
+        assertThat(callsInFlight).hasSize(limit);
       }
-      assertThat(most).isLessThanOrEqualTo(limit);
+      assertThat(maxConcurrentCalls).isLessThanOrEqualTo(limit);
     }
-    assertThat(calls.stream().map(EffectContext::workflowId).distinct()).hasSize(MANY);
-    put(three, QueueLimits.atMost(MANY));
-    assertEndsIdle(three);
+    assertThat(calls.stream().map(EffectContext::workflowId).distinct()).hasSize(WORKFLOWS);
+    setLimits(testCluster, QueueLimits.atMost(WORKFLOWS));
+    assertEndsIdle(testCluster);
   }
 
   @Test
   void anUrgentEffectDoesNotWaitForAWholeBatch() {
-    TestCluster three = full(false);
-    start(three, "urgent", 1);
+    TestCluster testCluster = saturatedCluster(false);
+    start(testCluster, "urgent", 1);
 
-    assertThat(callsIn(three, MAX_REUSE_MS)).anyMatch(call -> call.workflowId().equals("urgent1"));
+    assertThat(callsIn(testCluster, MAX_REUSE_MS))
+        .anyMatch(call -> call.workflowId().equals("urgent1"));
   }
 
   @Test
   void rateLimitedOrKeyedCallsEachRequestAPermit() {
     assertThat(
-            commandsOfACall(
+            commandsPerCall(
                 "plain", QueueLimits.atMost(10).withRate(10_000, Duration.ofSeconds(1))))
         .isGreaterThanOrEqualTo(2);
-    assertThat(commandsOfACall("key", QueueLimits.atMost(10))).isGreaterThanOrEqualTo(2);
+    assertThat(commandsPerCall("key", QueueLimits.atMost(10))).isGreaterThanOrEqualTo(2);
   }
 
   @Test
   void everyCallIsCountedAndNoPermitLeaks() {
     for (int limit : new int[] {3, 30}) {
-      TestCluster three = cluster(true, QueueLimits.atMost(limit));
-      start(three, "plain", 12);
-      three.advance(SETTLE_MS);
-      assertEndsIdle(three);
+      TestCluster testCluster = cluster(true, QueueLimits.atMost(limit));
+      start(testCluster, "plain", 12);
+      testCluster.advance(SETTLE_MS);
+      assertEndsIdle(testCluster);
 
-      assertThat(most).isEqualTo(Math.min(limit, 12));
-      assertThat(bank(three).begun())
+      assertThat(maxConcurrentCalls).isEqualTo(Math.min(limit, 12));
+      assertThat(bankQueue(testCluster).begun())
           .isGreaterThanOrEqualTo(calls.size())
           .isLessThan(calls.size() * 11L / 10);
     }
@@ -341,11 +351,11 @@ class PermitReuseTest extends Scenarios {
 
   @Test
   void theWorkflowsOfOneProcessTakeTurns() {
-    TestCluster three = cluster(false, QueueLimits.atMost(3));
-    start(three, "plain", 9);
-    three.advance(SETTLE_MS);
+    TestCluster testCluster = cluster(false, QueueLimits.atMost(3));
+    start(testCluster, "plain", 9);
+    testCluster.advance(SETTLE_MS);
 
-    List<String> ids = callsIn(three, 900).stream().map(EffectContext::workflowId).toList();
+    List<String> ids = callsIn(testCluster, 900).stream().map(EffectContext::workflowId).toList();
     assertThat(Set.copyOf(ids))
         .hasSize(9)
         .allSatisfy(id -> assertThat(ids).filteredOn(id::equals).hasSizeBetween(29, 31));
@@ -353,26 +363,28 @@ class PermitReuseTest extends Scenarios {
 
   @Test
   void otherProcessesAreNotStarved() {
-    TestCluster three = cluster(true, QueueLimits.atMost(3));
-    start(three, "plain", 12);
-    for (int times = 0; times < 10; times++) {
+    TestCluster testCluster = cluster(true, QueueLimits.atMost(3));
+    start(testCluster, "plain", 12);
+    for (int round = 0; round < 10; round++) {
       assertThat(
-              callsIn(three, 5 * MAX_REUSE_MS).stream().map(EffectContext::workflowId).distinct())
+              callsIn(testCluster, 5 * MAX_REUSE_MS).stream()
+                  .map(EffectContext::workflowId)
+                  .distinct())
           .hasSize(12);
     }
-    assertThat(most).isEqualTo(3);
+    assertThat(maxConcurrentCalls).isEqualTo(3);
   }
 
   @Test
   void anUrgentEffectIsOvertakenOnlyBriefly() {
-    TestCluster three = cluster(false, QueueLimits.atMost(3));
-    start(three, "plain", 9);
-    three.advance(SETTLE_MS);
-    start(three, "urgent", 3);
-    assertThat(callsIn(three, MAX_REUSE_MS))
+    TestCluster testCluster = cluster(false, QueueLimits.atMost(3));
+    start(testCluster, "plain", 9);
+    testCluster.advance(SETTLE_MS);
+    start(testCluster, "urgent", 3);
+    assertThat(callsIn(testCluster, MAX_REUSE_MS))
         .anyMatch(call -> call.workflowId().startsWith("urgent"));
 
-    List<EffectContext> later = callsIn(three, 500);
+    List<EffectContext> later = callsIn(testCluster, 500);
     assertThat(later)
         .filteredOn(call -> call.workflowId().startsWith("urgent"))
         .hasSizeGreaterThan(later.size() / 2);
@@ -380,16 +392,16 @@ class PermitReuseTest extends Scenarios {
 
   @Test
   void aLoweredLimitAppliesOnceInFlightCallsHaveEnded() {
-    TestCluster three = cluster(false, QueueLimits.atMost(10));
-    start(three, "plain", 8);
-    three.advance(SETTLE_MS);
-    put(three, QueueLimits.atMost(2));
-    three.advance(CALL_MS);
-    most = 0;
+    TestCluster testCluster = cluster(false, QueueLimits.atMost(10));
+    start(testCluster, "plain", 8);
+    testCluster.advance(SETTLE_MS);
+    setLimits(testCluster, QueueLimits.atMost(2));
+    testCluster.advance(CALL_MS);
+    maxConcurrentCalls = 0;
 
-    assertThat(callsIn(three, 1_000)).isNotEmpty();
-    assertThat(most).isEqualTo(2);
-    assertEndsIdle(three);
+    assertThat(callsIn(testCluster, 1_000)).isNotEmpty();
+    assertThat(maxConcurrentCalls).isEqualTo(2);
+    assertEndsIdle(testCluster);
   }
 
   @Test
@@ -399,95 +411,102 @@ class PermitReuseTest extends Scenarios {
             Request.ChangeQueue.Kind.PAUSE,
             Request.ChangeQueue.Kind.DRAIN,
             Request.ChangeQueue.Kind.DELETE)) {
-      TestCluster three = cluster(false, QueueLimits.atMost(10));
-      start(three, "plain", 6);
-      three.advance(SETTLE_MS);
-      ask(three, new Request.ChangeQueue(BANK, kind, "change"));
+      TestCluster testCluster = cluster(false, QueueLimits.atMost(10));
+      start(testCluster, "plain", 6);
+      testCluster.advance(SETTLE_MS);
+      execute(testCluster, new Request.ChangeQueue(BANK, kind, "change"));
 
-      assertThat(callsIn(three, 2_000)).as("%s", kind).isEmpty();
+      assertThat(callsIn(testCluster, 2_000)).as("%s", kind).isEmpty();
     }
   }
 
   @Test
   void aNewRateLimitAppliesImmediately() {
-    TestCluster three = cluster(false, QueueLimits.atMost(10));
-    start(three, "plain", 6);
-    three.advance(SETTLE_MS);
-    put(three, QueueLimits.atMost(10).withRate(10, Duration.ofSeconds(1)).withBurst(1));
+    TestCluster testCluster = cluster(false, QueueLimits.atMost(10));
+    start(testCluster, "plain", 6);
+    testCluster.advance(SETTLE_MS);
+    setLimits(testCluster, QueueLimits.atMost(10).withRate(10, Duration.ofSeconds(1)).withBurst(1));
 
-    assertThat(callsIn(three, 1_000)).hasSizeBetween(9, 11);
+    assertThat(callsIn(testCluster, 1_000)).hasSizeBetween(9, 11);
   }
 
   @Test
   void aQueueListsItsPermitHoldersWhenCallsHang() {
-    TestCluster three = cluster(false, QueueLimits.atMost(4));
-    start(three, "plain", 7);
-    three.advance(1_111);
+    TestCluster testCluster = cluster(false, QueueLimits.atMost(4));
+    start(testCluster, "plain", 7);
+    testCluster.advance(1_111);
     hangs = true;
-    three.advance(SETTLE_MS);
+    testCluster.advance(SETTLE_MS);
 
-    assertThat(bank(three).places())
+    assertThat(bankQueue(testCluster).places())
         .extracting(QueuePlace::workflowId)
         .hasSize(4)
-        .containsExactlyInAnyOrderElementsOf(open.stream().map(EffectContext::workflowId).toList());
+        .containsExactlyInAnyOrderElementsOf(
+            callsInFlight.stream().map(EffectContext::workflowId).toList());
   }
 
   @Test
   void aWaiterGetsASparePermitImmediately() {
-    TestCluster three = cluster(false, QueueLimits.atMost(6));
-    start(three, "plain", 6);
-    three.advance(SETTLE_MS);
-    busy = false;
-    three.advance(CALL_MS);
-    assertThat(bank(three).running()).as("spare").isEqualTo(6);
+    TestCluster testCluster = cluster(false, QueueLimits.atMost(6));
+    start(testCluster, "plain", 6);
+    testCluster.advance(SETTLE_MS);
+    keepCalling = false;
+    testCluster.advance(CALL_MS);
+    assertThat(bankQueue(testCluster).running()).as("spare permits").isEqualTo(6);
 
-    start(three, "key", 1);
+    start(testCluster, "key", 1);
 
-    assertThat(open).extracting(EffectContext::workflowId).containsExactly("key1");
+    assertThat(callsInFlight).extracting(EffectContext::workflowId).containsExactly("key1");
   }
 
   @Test
   void aRunCancelledWhileItsLastCallCommitsMakesNoFurtherCall() {
-    TestCluster three = cluster(false, QueueLimits.atMost(10));
-    start(three, "plain", 6);
-    three.advance(SETTLE_MS);
-    var _ = three.engine(1).requests().execute(new Request.Cancel("plain1", "c", "enough", false));
-    three.runtime.pass(CALL_MS);
-    three.runtime.runUntilIdle();
-    assertThat(open).as("all wait for their outcomes, behind the cancellation").isEmpty();
+    TestCluster testCluster = cluster(false, QueueLimits.atMost(10));
+    start(testCluster, "plain", 6);
+    testCluster.advance(SETTLE_MS);
+    var _ =
+        testCluster
+            .engine(1)
+            .requests()
+            .execute(new Request.Cancel("plain1", "c", "enough", false));
+    testCluster.runtime.pass(CALL_MS);
+    testCluster.runtime.runUntilIdle();
+    assertThat(callsInFlight)
+        .as("all calls have returned, and their outcomes follow the cancellation in the log")
+        .isEmpty();
 
-    assertThat(callsIn(three, SETTLE_MS))
+    assertThat(callsIn(testCluster, SETTLE_MS))
         .isNotEmpty()
         .noneMatch(call -> call.workflowId().equals("plain1"));
   }
 
   @Test
   void reusedPermitsFollowTheQueuesCurrentTimeout() {
-    TestCluster three = cluster(false, QueueLimits.atMost(6));
-    start(three, "plain", 6);
-    three.advance(SETTLE_MS);
-    put(three, QueueLimits.atMost(6).withKeptFor(Duration.ofSeconds(6)));
-    three.advance(SETTLE_MS);
-    three.crash(1);
-    three.elect(2);
+    TestCluster testCluster = cluster(false, QueueLimits.atMost(6));
+    start(testCluster, "plain", 6);
+    testCluster.advance(SETTLE_MS);
+    setLimits(testCluster, QueueLimits.atMost(6).withKeptFor(Duration.ofSeconds(6)));
+    testCluster.advance(SETTLE_MS);
+    testCluster.crash(1);
+    testCluster.elect(2);
 
-    assertThat(callsIn(three, 6_000)).isEmpty();
-    assertThat(callsIn(three, 4_000)).isNotEmpty();
+    assertThat(callsIn(testCluster, 6_000)).isEmpty();
+    assertThat(callsIn(testCluster, 4_000)).isNotEmpty();
   }
 
   @Test
   void aClosingNodeKeepsNoSparePermit() {
-    TestCluster three = cluster(false, QueueLimits.atMost(10));
-    start(three, "plain", 6);
-    three.advance(SETTLE_MS);
-    busy = false;
-    three.advance(CALL_MS);
-    assertThat(open).isEmpty();
-    assertThat(bank(three).running()).as("spare").isPositive();
+    TestCluster testCluster = cluster(false, QueueLimits.atMost(10));
+    start(testCluster, "plain", 6);
+    testCluster.advance(SETTLE_MS);
+    keepCalling = false;
+    testCluster.advance(CALL_MS);
+    assertThat(callsInFlight).isEmpty();
+    assertThat(bankQueue(testCluster).running()).as("spare permits").isPositive();
 
-    var _ = three.engine(1).tryDrain();
-    three.settle();
+    var _ = testCluster.engine(1).tryDrain();
+    testCluster.settle();
 
-    assertThat(bank(three).running()).isZero();
+    assertThat(bankQueue(testCluster).running()).isZero();
   }
 }

@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Shows that the deployment tests can fail. Each case makes one production method return a
- * constant, in a class loader of its own, and names the test that must notice. The simulator's
- * random programs do not change their types.
+ * constant, in a class loader of its own, and names the test that must notice. The simulator does
+ * not cover these bugs, because its random programs do not change their types.
  */
 class PlantedDeploymentBugsIT {
   private static final String PACKAGE = "io.raftoral.workflow.";

@@ -27,6 +27,8 @@ import java.util.concurrent.atomic.AtomicReference;
  * n  reads the clock                  u  draws a UUID
  * t  sleeps a second
  * </pre>
+ *
+ * <p>The at-least-once effect is named {@code alo}, and the at-most-once effect {@code amo}.
  */
 final class ProgramWorkflow {
   static final Duration SLEEP = Duration.ofSeconds(1);
@@ -47,41 +49,43 @@ final class ProgramWorkflow {
               char operation = program.charAt(i);
               switch (operation) {
                 case 'a' -> seen.set(trace.toString());
-                case 'c' -> see(trace, context.compute("fresh", Long.class, () -> world().fresh()));
-                case 'n' -> see(trace, context.now());
-                case 'u' -> see(trace, context.randomUuid());
+                case 'c' ->
+                    appendToTrace(
+                        trace, context.compute("fresh", Long.class, () -> world().fresh()));
+                case 'n' -> appendToTrace(trace, context.now());
+                case 'u' -> appendToTrace(trace, context.randomUuid());
                 case 't' -> context.sleep(SLEEP);
                 case 'l' -> {
-                  String shown = trace.toString();
-                  see(
+                  String traceSoFar = trace.toString();
+                  appendToTrace(
                       trace,
                       context
                           .sideEffect(
                               "alo",
                               Long.class,
                               effect -> {
-                                world().call(effect, shown);
+                                world().call(effect, traceSoFar);
                                 return world().fresh();
                               })
                           .call());
                 }
                 case 'm' -> {
-                  String shown = trace.toString();
+                  String traceSoFar = trace.toString();
                   try {
-                    see(
+                    appendToTrace(
                         trace,
                         context
                             .sideEffect(
                                 "amo",
                                 Long.class,
                                 effect -> {
-                                  world().call(effect, shown);
+                                  world().call(effect, traceSoFar);
                                   return world().fresh();
                                 })
                             .withDelivery(Delivery.AT_MOST_ONCE)
                             .call());
                   } catch (OutcomeUnknownException unknown) {
-                    see(trace, UNKNOWN);
+                    appendToTrace(trace, UNKNOWN);
                   }
                 }
                 default -> throw new IllegalArgumentException("no such operation: " + operation);
@@ -94,15 +98,15 @@ final class ProgramWorkflow {
     return cluster.get().world;
   }
 
-  private static void see(StringBuilder trace, Object value) {
+  private static void appendToTrace(StringBuilder trace, Object value) {
     trace.append(value).append(' ');
   }
 
   /** Returns a cluster with this workflow registered. */
   TestCluster on(int nodes) {
-    TestCluster running = TestCluster.of(nodes, type);
-    cluster.set(running);
-    return running;
+    TestCluster testCluster = TestCluster.of(nodes, type);
+    cluster.set(testCluster);
+    return testCluster;
   }
 
   /** Returns a cluster in which every node owns workflows. */
@@ -110,9 +114,9 @@ final class ProgramWorkflow {
     return on(TestCluster.shared(nodes, type));
   }
 
-  TestCluster on(TestCluster running) {
-    cluster.set(running);
-    return running;
+  TestCluster on(TestCluster testCluster) {
+    cluster.set(testCluster);
+    return testCluster;
   }
 
   /** Checks a finished run's invariants on node {@code id} and in the external service. */
@@ -121,50 +125,57 @@ final class ProgramWorkflow {
     assertThat(run.summary().status())
         .as("%s on n%s: %s", workflow, id, run)
         .isEqualTo(RunStatus.COMPLETED);
-    List<String> seenBefore = new ArrayList<>();
-    seenBefore.add("");
+    List<String> traceByPosition = new ArrayList<>();
+    traceByPosition.add("");
     StringBuilder trace = new StringBuilder();
     for (RunDescription.Checkpoint checkpoint : run.journal()) {
       String value = checkpoint.value();
       switch (checkpoint.kind()) {
         case "assign" ->
-            assertThat(value).as("causal: %s", checkpoint).isEqualTo("\"" + trace + "\"");
+            assertThat(value)
+                .as("the value follows from the earlier journal entries: %s", checkpoint)
+                .isEqualTo("\"" + trace + "\"");
         case "completed" ->
-            assertThat(value).as("causal: %s", checkpoint).isEqualTo("\"" + trace + "\"");
+            assertThat(value)
+                .as("the value follows from the earlier journal entries: %s", checkpoint)
+                .isEqualTo("\"" + trace + "\"");
         case "timer-set", "timer-fired" -> {}
-        default -> see(trace, value);
+        default -> appendToTrace(trace, value);
       }
-      seenBefore.add(trace.toString());
+      traceByPosition.add(trace.toString());
     }
     assertThat(run.result()).isEqualTo("\"" + trace + "\"");
-    checkWorld(cluster, run, seenBefore);
+    checkWorld(cluster, run, traceByPosition);
   }
 
-  private static void checkWorld(TestCluster cluster, RunDescription run, List<String> seenBefore) {
+  private static void checkWorld(
+      TestCluster cluster, RunDescription run, List<String> traceByPosition) {
     String workflow = run.summary().workflowId();
-    Set<String> atMostOnce = new HashSet<>();
-    Set<Long> ran = new HashSet<>();
+    Set<String> atMostOnceKeys = new HashSet<>();
+    Set<Long> executedPositions = new HashSet<>();
     for (World.Call call : cluster.world.calls()) {
       if (!call.context().workflowId().equals(workflow)) {
         continue;
       }
       int position = (int) call.position();
-      ran.add(call.position());
+      executedPositions.add(call.position());
       assertThat(call.shown())
-          .as("output commit: what %s was shown is what the journal holds", call)
-          .isEqualTo(seenBefore.get(position - 1));
+          .as("output commit: the state that %s received matches the journal", call)
+          .isEqualTo(traceByPosition.get(position - 1));
       assertThat(call.applied())
           .as("output commit: %s started after everything before it was applied", call)
           .isGreaterThanOrEqualTo(position - 1L);
       if (call.context().effect().equals("amo")) {
-        assertThat(atMostOnce.add(call.context().idempotencyKey()))
+        assertThat(atMostOnceKeys.add(call.context().idempotencyKey()))
             .as("at most once: %s", call)
             .isTrue();
       }
     }
     for (RunDescription.Checkpoint checkpoint : run.journal()) {
       if (checkpoint.kind().equals("effect") && !checkpoint.value().equals(UNKNOWN)) {
-        assertThat(ran).as("at least once: %s", checkpoint).contains(checkpoint.position());
+        assertThat(executedPositions)
+            .as("at least once: %s", checkpoint)
+            .contains(checkpoint.position());
       }
     }
   }

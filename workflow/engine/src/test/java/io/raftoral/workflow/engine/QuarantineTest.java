@@ -28,8 +28,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs that kill their process are quarantined, and others are not. The input of a run says what it
- * does.
+ * A node quarantines a run that repeatedly crashes its process, which means that it stops executing
+ * the run. Other runs are not affected. In these tests, a run's input selects its behaviour.
  */
 class QuarantineTest {
   private static final long TICK_MS = 100;
@@ -38,14 +38,14 @@ class QuarantineTest {
   private int size;
 
   /** The nodes whose processes die after the present tick. */
-  private final Set<Integer> dying = new TreeSet<>();
+  private final Set<Integer> crashingNodes = new TreeSet<>();
 
   /** The node and workflow ID of each execution of workflow code. */
   private final List<String> executions = new ArrayList<>();
 
   private Scheduling scheduling = Scheduling.COOPERATIVE;
   private int crashes;
-  private boolean fixed;
+  private boolean bugIsFixed;
   private boolean serviceIsUp;
 
   private static final class MemoryStore implements CrashStore {
@@ -84,7 +84,7 @@ class QuarantineTest {
     return IntStream.rangeClosed(1, size);
   }
 
-  private void open(int nodes, boolean shared) {
+  private void open(int nodes, boolean everyNodeOwns) {
     size = nodes;
     cluster = TestCluster.unopened(nodes, config -> config);
     for (int id = 1; id <= nodes; id++) {
@@ -100,7 +100,7 @@ class QuarantineTest {
                       (context, kind) -> run(node, context, kind))
                   .withScheduling(scheduling));
     }
-    (shared ? cluster.share() : cluster).open().elect(1);
+    (everyNodeOwns ? cluster.share() : cluster).open().elect(1);
     cluster.settle();
     cluster.announceAll();
     cluster.advance(3_000);
@@ -141,7 +141,10 @@ class QuarantineTest {
     return context.sideEffect("call", String.class, _ -> body.call()).call();
   }
 
-  /** Makes progress in every process, which must not exonerate the other branch. */
+  /**
+   * A harmless branch that makes progress after every restart. The run must still be quarantined
+   * for its crashing branch.
+   */
   private static String tick(WorkflowContext context) {
     for (int i = 0; i < 200; i++) {
       context.sleep(Duration.ofMillis(300));
@@ -152,9 +155,9 @@ class QuarantineTest {
   private String kill(int node, long afterMs) throws InterruptedException {
     WorkflowEngine process = cluster.engine(node);
     var _ = pause(afterMs);
-    // Threads of a dead process are still woken here.
-    while (!fixed && cluster.engine(node) == process) {
-      dying.add(node);
+    // The test runtime also wakes threads of a crashed engine, which must not kill its successor.
+    while (!bugIsFixed && cluster.engine(node) == process) {
+      crashingNodes.add(node);
       cluster.runtime.block();
     }
     return "done";
@@ -179,7 +182,7 @@ class QuarantineTest {
     execute(new Request.Start("w", 0, id, ("\"" + kind + "\"").getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** Only the workflow's owner accepts some requests. */
+  /** Tries the request on each node, because only the workflow's owner accepts some requests. */
   private void execute(Request.Command request) {
     assertThat(
             nodes()
@@ -195,13 +198,13 @@ class QuarantineTest {
 
   /** Lets time pass, and restarts every process that dies. */
   private void supervise(long ms) {
-    for (long passed = 0; passed < ms; passed += TICK_MS) {
+    for (long elapsedMs = 0; elapsedMs < ms; elapsedMs += TICK_MS) {
       cluster.runtime.wakeAll();
       cluster.advance(TICK_MS);
-      List<Integer> dead = List.copyOf(dying);
+      List<Integer> dead = List.copyOf(crashingNodes);
       crashes += dead.size();
       dead.forEach(this::restart);
-      dying.clear();
+      crashingNodes.clear();
     }
   }
 
@@ -225,7 +228,7 @@ class QuarantineTest {
         .toList();
   }
 
-  private int quarantined() {
+  private int quarantinedRunCount() {
     return nodes().map(node -> cluster.engine(node).status().quarantinedRuns()).sum();
   }
 
@@ -247,8 +250,8 @@ class QuarantineTest {
     "branch,false",
     "branch,true"
   })
-  void theResponsibleRunIsQuarantinedAndTheOthersFinish(String kind, boolean shared) {
-    open(3, shared);
+  void theResponsibleRunIsQuarantinedAndTheOthersFinish(String kind, boolean everyNodeOwns) {
+    open(3, everyNodeOwns);
     IntStream.range(0, 12).forEach(i -> start("innocent-" + i, "slow"));
     supervise(500);
     start("poison", kind);
@@ -260,17 +263,17 @@ class QuarantineTest {
         .allMatch(
             problem ->
                 problem.contains("quarantined") && problem.contains("workflow retry poison"));
-    assertThat(quarantined()).isEqualTo(problems("poison").size());
+    assertThat(quarantinedRunCount()).isEqualTo(problems("poison").size());
     serviceIsUp = true;
     supervise(5_000);
     assertThat(IntStream.range(0, 12).mapToObj(i -> status("innocent-" + i)))
         .containsOnly(RunStatus.COMPLETED);
 
-    fixed = true;
+    bugIsFixed = true;
     release("poison");
     supervise(70_000);
     assertThat(status("poison")).isEqualTo(RunStatus.COMPLETED);
-    assertThat(quarantined()).isZero();
+    assertThat(quarantinedRunCount()).isZero();
   }
 
   @ParameterizedTest
@@ -304,7 +307,7 @@ class QuarantineTest {
     supervise(200_000);
 
     assertThat(problems("poison")).hasSize(1);
-    assertThat(quarantined()).isOne();
+    assertThat(quarantinedRunCount()).isOne();
   }
 
   @Test
@@ -314,7 +317,7 @@ class QuarantineTest {
     IntStream.range(0, 4).forEach(i -> start("poison-" + i, "effect"));
     supervise(60_000);
 
-    assertThat(quarantined()).isEqualTo(4);
+    assertThat(quarantinedRunCount()).isEqualTo(4);
     assertThat(problems("innocent")).isEmpty();
   }
 
@@ -335,13 +338,13 @@ class QuarantineTest {
     release("poison");
     supervise(10_000);
     assertThat(crashes).isEqualTo(4);
-    assertThat(quarantined()).isOne();
+    assertThat(quarantinedRunCount()).isOne();
 
     terminate("poison");
     assertThat(cluster.engine(1).healthChecks().problems()).isEmpty();
     restart(1);
     supervise(1_000);
-    assertThat(quarantined()).isZero();
+    assertThat(quarantinedRunCount()).isZero();
   }
 
   @Test
@@ -372,8 +375,8 @@ class QuarantineTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void recoveryExecutesOnlyRunsThatAreStillOpen(boolean shared) {
-    open(3, shared);
+  void recoveryExecutesOnlyRunsThatAreStillOpen(boolean everyNodeOwns) {
+    open(3, everyNodeOwns);
     List.of("before", "meanwhile", "open").forEach(id -> start(id, "timer"));
     cluster.settle();
     var _ = cluster.engine(3).makeDurable();

@@ -27,6 +27,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Runs that wait for a permit which can never be released are listed as stuck, and other waits are
  * not.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
  */
 class QueueDeadlockTest extends QueueScenarios {
   private static final QueueLimits ONE_PER_KEY = QueueLimits.NONE.withRunningPerKey(1);
@@ -34,8 +36,8 @@ class QueueDeadlockTest extends QueueScenarios {
   private static final WorkflowType<String, String> STEPS = type(QueueDeadlockTest::steps);
 
   /**
-   * The input is a step and its key, such as "child k". Whatever follows a comma is the child's
-   * input.
+   * Runs the step that the input describes: a step name and a queue key, such as "child k".
+   * Whatever follows a comma is the child's input.
    */
   private static String steps(WorkflowContext context, String input) {
     String[] parts = input.split(",", 2);
@@ -61,38 +63,38 @@ class QueueDeadlockTest extends QueueScenarios {
   }
 
   private TestCluster open(QueueLimits limits) {
-    TestCluster three = open(Format.NEWEST, STEPS);
-    putQueue(three, "q", limits);
-    return three;
+    TestCluster testCluster = open(Format.NEWEST, STEPS);
+    putQueue(testCluster, "q", limits);
+    return testCluster;
   }
 
   /**
    * Starts runs a, b, ... from pairs of key and input. All get their permits before any starts a
    * child.
    */
-  private void startAll(TestCluster three, String... keysAndInputs) {
-    changeQueue(three, "q", Kind.PAUSE);
+  private void startAll(TestCluster testCluster, String... keysAndInputs) {
+    changeQueue(testCluster, "q", Kind.PAUSE);
     for (int i = 0; i < keysAndInputs.length; i += 2) {
       accepted(
-          three,
+          testCluster,
           start(
               String.valueOf((char) ('a' + i / 2)),
               keysAndInputs[i + 1],
               QueueEntry.in("q").withKey(keysAndInputs[i])));
     }
-    changeQueue(three, "q", Kind.RESUME);
+    changeQueue(testCluster, "q", Kind.RESUME);
   }
 
   /** The stuck runs, on which every node's list and search agree. */
-  private static List<String> stuck(TestCluster three) {
+  private static List<String> stuckWorkflowIds(TestCluster testCluster) {
     RunFilter filter = RunFilter.ALL.withStuckFor(Duration.ofSeconds(1));
-    List<String> listed = ids(three.engine(1).views().list(filter).runs());
+    List<String> listed = ids(testCluster.engine(1).views().list(filter).runs());
     for (int node = 1; node <= 3; node++) {
-      EngineViews views = three.engine(node).views();
+      EngineViews views = testCluster.engine(node).views();
       Request.Search search = new Request.Search(RunSearch.ALL.withFilter(filter));
       // The first search builds the index.
       var _ = views.answer(search);
-      three.settle();
+      testCluster.settle();
       assertThat(ids(views.list(filter).runs())).isEqualTo(listed);
       assertThat(
               ids(
@@ -107,33 +109,34 @@ class QueueDeadlockTest extends QueueScenarios {
     return runs.stream().map(RunSummary::workflowId).sorted().toList();
   }
 
-  private static RunActivity activity(TestCluster three, String id) {
-    return RunActivity.foremost(three.describe(three.leader(), id).activities()).orElseThrow();
+  private static RunActivity activity(TestCluster testCluster, String id) {
+    return RunActivity.foremost(testCluster.describe(testCluster.leader(), id).activities())
+        .orElseThrow();
   }
 
   @ParameterizedTest
   @EnumSource
   void aParentThatWaitsForAChildUnderItsOwnKeyIsStuckUntilTheLimitIsRaised(Trouble trouble) {
-    TestCluster three = open(ONE_PER_KEY);
-    startAll(three, "k", "child k");
-    three.advance(2_000);
-    assertThat(stuck(three)).as("while it is awake").containsExactly("a");
-    make(trouble, three);
-    three.advance(SUSPENDED_MS);
-    assertThat(stuck(three)).as("while it is suspended").containsExactly("a");
-    assertThat(activity(three, "a").text())
+    TestCluster testCluster = open(ONE_PER_KEY);
+    startAll(testCluster, "k", "child k");
+    testCluster.advance(2_000);
+    assertThat(stuckWorkflowIds(testCluster)).as("while it is awake").containsExactly("a");
+    make(trouble, testCluster);
+    testCluster.advance(SUSPENDED_MS);
+    assertThat(stuckWorkflowIds(testCluster)).as("while it is suspended").containsExactly("a");
+    assertThat(activity(testCluster, "a").text())
         .contains("waits for child ac", "deadlock", "key \"k\" in queue \"q\"", "raise the limit");
 
-    putQueue(three, "q", ONE_PER_KEY.withRunningPerKey(2));
-    assertThat(status(three, "a")).isEqualTo(RunStatus.COMPLETED);
-    assertReplicasAgree(three);
+    putQueue(testCluster, "q", ONE_PER_KEY.withRunningPerKey(2));
+    assertThat(status(testCluster, "a")).isEqualTo(RunStatus.COMPLETED);
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void grandchildrenBranchesSideEffectsAndCyclesOfKeysDeadlockToo() {
-    TestCluster three = open(ONE_PER_KEY);
+    TestCluster testCluster = open(ONE_PER_KEY);
     startAll(
-        three,
+        testCluster,
         "1",
         "unqueued,child 1",
         "2",
@@ -146,59 +149,60 @@ class QueueDeadlockTest extends QueueScenarios {
         "child 4",
         "6",
         "unqueued,effect 6");
-    three.advance(SUSPENDED_MS);
-    assertThat(stuck(three)).containsExactly("a", "b", "c", "d", "e", "f");
+    testCluster.advance(SUSPENDED_MS);
+    assertThat(stuckWorkflowIds(testCluster)).containsExactly("a", "b", "c", "d", "e", "f");
   }
 
   @Test
   void parentsThatHoldEveryPermitOfTheQueueAreStuck() {
-    TestCluster three = open(QueueLimits.atMost(3));
-    startAll(three, "", "child", "", "child", "", "effect");
-    three.advance(SUSPENDED_MS);
-    assertThat(stuck(three)).containsExactly("a", "b", "c");
-    assertThat(activity(three, "c").error()).contains("every permit of queue \"q\"");
+    TestCluster testCluster = open(QueueLimits.atMost(3));
+    startAll(testCluster, "", "child", "", "child", "", "effect");
+    testCluster.advance(SUSPENDED_MS);
+    assertThat(stuckWorkflowIds(testCluster)).containsExactly("a", "b", "c");
+    assertThat(activity(testCluster, "c").error()).contains("every permit of queue \"q\"");
   }
 
   @Test
   void nothingIsStuckWhileOneHolderCanStillFinish() {
-    TestCluster three = open(QueueLimits.atMost(3).withRunningPerKey(2));
-    startAll(three, "k", "child k", "k", "signal", "", "child");
-    three.advance(SUSPENDED_MS);
-    assertThat(stuck(three)).isEmpty();
-    accepted(three, new Request.Signal("b", requestId(), "go", json("\"\""), false));
-    assertThat(List.of(status(three, "a"), status(three, "c"))).containsOnly(RunStatus.COMPLETED);
+    TestCluster testCluster = open(QueueLimits.atMost(3).withRunningPerKey(2));
+    startAll(testCluster, "k", "child k", "k", "signal", "", "child");
+    testCluster.advance(SUSPENDED_MS);
+    assertThat(stuckWorkflowIds(testCluster)).isEmpty();
+    accepted(testCluster, new Request.Signal("b", requestId(), "go", json("\"\""), false));
+    assertThat(List.of(status(testCluster, "a"), status(testCluster, "c")))
+        .containsOnly(RunStatus.COMPLETED);
   }
 
   @Test
   void aRunningChildAndABranchThatCanStillFinishAreNoDeadlock() {
-    TestCluster three = open(ONE_PER_KEY);
-    startAll(three, "1", "child 2,signal", "3", "race,child 3");
-    three.advance(SUSPENDED_MS);
-    assertThat(stuck(three)).isEmpty();
+    TestCluster testCluster = open(ONE_PER_KEY);
+    startAll(testCluster, "1", "child 2,signal", "3", "race,child 3");
+    testCluster.advance(SUSPENDED_MS);
+    assertThat(stuckWorkflowIds(testCluster)).isEmpty();
   }
 
   @Test
   void aParentThatWillReleaseItsPermitForALongSleepIsNotStuck() {
-    TestCluster three = open(ONE_PER_KEY.withLongSleep(Duration.ofHours(1)));
-    startAll(three, "k", "child k");
-    three.advance(2_000);
-    assertThat(stuck(three)).isEmpty();
-    three.advance(SUSPENDED_MS);
-    assertThat(status(three, "a")).isEqualTo(RunStatus.COMPLETED);
+    TestCluster testCluster = open(ONE_PER_KEY.withLongSleep(Duration.ofHours(1)));
+    startAll(testCluster, "k", "child k");
+    testCluster.advance(2_000);
+    assertThat(stuckWorkflowIds(testCluster)).isEmpty();
+    testCluster.advance(SUSPENDED_MS);
+    assertThat(status(testCluster, "a")).isEqualTo(RunStatus.COMPLETED);
   }
 
   @Test
   void aSideEffectWhoseQueueDoesNotExistIsStuckUntilTheQueueIsCreated() {
-    TestCluster three = open(Format.NEWEST, STEPS);
-    accepted(three, start("a", "effect", null));
-    three.advance(SUSPENDED_MS);
+    TestCluster testCluster = open(Format.NEWEST, STEPS);
+    accepted(testCluster, start("a", "effect", null));
+    testCluster.advance(SUSPENDED_MS);
     RunFilter filter = RunFilter.ALL.withStuckFor(Duration.ofSeconds(30));
-    assertThat(ids(three.engine(1).views().list(filter).runs())).containsExactly("a");
-    assertThat(activity(three, "a").error()).contains("there is no queue \"q\"");
-    assertThat(stuck(three)).as("on every node").containsExactly("a");
+    assertThat(ids(testCluster.engine(1).views().list(filter).runs())).containsExactly("a");
+    assertThat(activity(testCluster, "a").error()).contains("there is no queue \"q\"");
+    assertThat(stuckWorkflowIds(testCluster)).as("on every node").containsExactly("a");
 
-    putQueue(three, "q", QueueLimits.NONE);
-    three.advance(2_000);
-    assertThat(status(three, "a")).isEqualTo(RunStatus.COMPLETED);
+    putQueue(testCluster, "q", QueueLimits.NONE);
+    testCluster.advance(2_000);
+    assertThat(status(testCluster, "a")).isEqualTo(RunStatus.COMPLETED);
   }
 }

@@ -14,75 +14,88 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Helpers for tests of queues on three nodes, one of which may have an older format. Workflows are of type {@code w}. */
+/**
+ * Helpers for tests of queues on three nodes, one of which may have an older format. Workflows are
+ * of type {@code w}.
+ */
 abstract class QueueScenarios extends Scenarios {
   private int requests;
 
+  /** Starts three nodes, of which node 3 supports formats only up to {@code format}. */
   final TestCluster open(int format, WorkflowType<?, ?>... types) {
-    TestCluster three = TestCluster.unopened(3, config -> config, types);
-    three.node(3).format = format;
-    three.open();
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    assertThat(three.engine(1).views().format()).isEqualTo(format);
-    return three;
+    TestCluster testCluster = TestCluster.unopened(3, config -> config, types);
+    testCluster.node(3).format = format;
+    testCluster.open();
+    cluster.set(testCluster);
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.announceAll();
+    assertThat(testCluster.engine(1).views().format()).isEqualTo(format);
+    return testCluster;
   }
 
-  /** Restarts the old node with this release. It replays its log, and the cluster raises its format. */
-  static void upgrade(TestCluster three) {
-    three.crash(3);
-    three.node(3).format = Format.NEWEST;
-    three.restart(3);
-    three.announce(3);
-    three.settle();
-    assertThat(three.engine(1).views().format()).isEqualTo(Format.NEWEST);
+  /**
+   * Restarts the old node with this release. It replays its log, and the cluster raises its format.
+   */
+  static void upgrade(TestCluster testCluster) {
+    testCluster.crash(3);
+    testCluster.node(3).format = Format.NEWEST;
+    testCluster.restart(3);
+    testCluster.announce(3);
+    testCluster.settle();
+    assertThat(testCluster.engine(1).views().format()).isEqualTo(Format.NEWEST);
   }
 
   final String requestId() {
     return "r" + requests++;
   }
 
-  static CompletableFuture<Answer> send(TestCluster three, Request.Command command) {
-    CompletableFuture<Answer> answer = three.engine(three.leader()).requests().execute(command);
-    three.settle();
+  static CompletableFuture<Answer> send(TestCluster testCluster, Request.Command command) {
+    CompletableFuture<Answer> answer =
+        testCluster.engine(testCluster.leader()).requests().execute(command);
+    testCluster.settle();
     return answer;
   }
 
-  static void accepted(TestCluster three, Request.Command command) {
-    assertThat(send(three, command)).as(command.shown()).isCompletedWithValueMatching(any -> true);
+  /** Sends a command to the leader, and asserts that it succeeds. */
+  static void accepted(TestCluster testCluster, Request.Command command) {
+    assertThat(send(testCluster, command))
+        .as(command.shown())
+        .isCompletedWithValueMatching(any -> true);
   }
 
-  final void putQueue(TestCluster three, String name, QueueLimits limits) {
-    accepted(three, new Request.PutQueue(name, limits, false, requestId()));
+  final void putQueue(TestCluster testCluster, String name, QueueLimits limits) {
+    accepted(testCluster, new Request.PutQueue(name, limits, false, requestId()));
   }
 
-  final void changeQueue(TestCluster three, String name, Request.ChangeQueue.Kind kind) {
-    accepted(three, new Request.ChangeQueue(name, kind, requestId()));
+  final void changeQueue(TestCluster testCluster, String name, Request.ChangeQueue.Kind kind) {
+    accepted(testCluster, new Request.ChangeQueue(name, kind, requestId()));
   }
 
   final Request.StartAgain start(String id, String input, @Nullable QueueEntry entry) {
     return start(id, input, entry, Request.Start.NO_TIMEOUT, 0);
   }
 
-  final Request.StartAgain start(String id, String input, @Nullable QueueEntry entry, long timeoutMs, long delayMs) {
-    Request.Start start = new Request.Start("w", 0, id, json("\"" + input + "\""), timeoutMs, Map.of(), delayMs);
+  final Request.StartAgain start(
+      String id, String input, @Nullable QueueEntry entry, long timeoutMs, long delayMs) {
+    Request.Start start =
+        new Request.Start("w", 0, id, json("\"" + input + "\""), timeoutMs, Map.of(), delayMs);
     return new Request.StartAgain(start, requestId(), IdReuse.NEVER, "", new byte[0], false, entry);
   }
 
-  final void end(TestCluster three, String id, boolean terminate) {
-    accepted(three, new Request.Cancel(id, requestId(), "test", terminate));
+  /** Terminates or cancels a run. */
+  final void end(TestCluster testCluster, String id, boolean terminate) {
+    accepted(testCluster, new Request.Cancel(id, requestId(), "test", terminate));
   }
 
-  static RunStatus status(TestCluster three, String id) {
-    return three.describe(three.leader(), id).summary().status();
+  static RunStatus status(TestCluster testCluster, String id) {
+    return testCluster.describe(testCluster.leader(), id).summary().status();
   }
 
-  static void assertReplicasAgree(TestCluster three) {
-    assertThat(three.digests()).hasSize(3).containsOnly(three.digests().getFirst());
+  static void assertReplicasAgree(TestCluster testCluster) {
+    assertThat(testCluster.digests()).hasSize(3).containsOnly(testCluster.digests().getFirst());
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.node(node).blocked).as("blocked runs on n%s", node).isEmpty();
+      assertThat(testCluster.node(node).blocked).as("blocked runs on n%s", node).isEmpty();
     }
   }
 }

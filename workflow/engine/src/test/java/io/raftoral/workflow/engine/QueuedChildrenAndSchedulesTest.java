@@ -26,16 +26,20 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Queued child workflows and scheduled runs. */
+/**
+ * Queued child workflows and scheduled runs.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
+ */
 class QueuedChildrenAndSchedulesTest extends Scenarios {
-  private static final String Q = "q";
+  private static final String QUEUE = "q";
 
   /** The IDs of the runs whose code has started, in order. */
-  private final Set<String> begun = Collections.synchronizedSet(new LinkedHashSet<>());
+  private final Set<String> startedIds = Collections.synchronizedSet(new LinkedHashSet<>());
 
-  private int request;
+  private int nextRequestId;
 
-  /** Takes a second. */
+  /** A workflow that records its start and then sleeps for a second. */
   private final WorkflowType<String, String> leaf =
       WorkflowType.of(
           "leaf",
@@ -44,21 +48,21 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
           String.class,
           (context, input) -> {
             context
-                .sideEffect("begin", Boolean.class, effect -> begun.add(context.workflowId()))
+                .sideEffect("begin", Boolean.class, effect -> startedIds.add(context.workflowId()))
                 .call();
             context.sleep(Duration.ofSeconds(1));
             return context.workflowId();
           });
 
   private TestCluster cluster(QueueLimits limits) {
-    begun.clear();
-    TestCluster three = three(type(this::parent), leaf);
-    three.announceAll();
-    done(three, new Request.PutQueue(Q, limits, false, "r" + request++));
-    return three;
+    startedIds.clear();
+    TestCluster testCluster = three(type(this::parent), leaf);
+    testCluster.announceAll();
+    assertAccepted(testCluster, new Request.PutQueue(QUEUE, limits, false, "r" + nextRequestId++));
+    return testCluster;
   }
 
-  /** Starts three children into the queue of its input, and returns their results. */
+  /** Starts three children in the queue that the input names, and returns their results. */
   private String parent(WorkflowContext context, String queue) {
     List<ChildWorkflow<String>> children = new ArrayList<>();
     for (String id : List.of("a", "b", "c")) {
@@ -73,14 +77,16 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
     return String.join("", children.stream().map(ChildWorkflow::result).toList());
   }
 
-  private static void done(TestCluster three, Request.Command command) {
-    CompletableFuture<Answer> answer = three.engine(three.leader()).requests().execute(command);
-    three.settle();
+  private static void assertAccepted(TestCluster testCluster, Request.Command command) {
+    CompletableFuture<Answer> answer =
+        testCluster.engine(testCluster.leader()).requests().execute(command);
+    testCluster.settle();
     assertThat(answer).as(command.shown()).isCompletedWithValueMatching(any -> true);
   }
 
-  private static QueueDescription queue(TestCluster three) {
-    return ((Answer.Queues) three.engine(three.leader()).views().answer(new Request.AskQueues(Q)))
+  private static QueueDescription queue(TestCluster testCluster) {
+    return ((Answer.Queues)
+            testCluster.engine(testCluster.leader()).views().answer(new Request.AskQueues(QUEUE)))
         .queues()
         .getFirst();
   }
@@ -88,43 +94,43 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
   @Test
   void queuedChildrenRunSequentiallyDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three = cluster(QueueLimits.NONE.withRunningPerKey(1));
-      three.submit("w", "w", "\"q\"");
-      three.settle();
-      assertThat(begun).containsExactly("a");
-      assertThat(queue(three).waits())
+      TestCluster testCluster = cluster(QueueLimits.NONE.withRunningPerKey(1));
+      testCluster.submit("w", "w", "\"q\"");
+      testCluster.settle();
+      assertThat(startedIds).containsExactly("a");
+      assertThat(queue(testCluster).waits())
           .hasSize(2)
           .first()
           .satisfies(wait -> assertThat(wait.workflowId()).isEqualTo("b"));
-      make(trouble, three);
-      three.advance(1_100);
-      assertThat(begun).as("%s", trouble).containsExactly("a", "b");
-      three.advance(5_000);
-      assertThat(three.describe(three.leader(), "w").result())
+      make(trouble, testCluster);
+      testCluster.advance(1_100);
+      assertThat(startedIds).as("%s", trouble).containsExactly("a", "b");
+      testCluster.advance(5_000);
+      assertThat(testCluster.describe(testCluster.leader(), "w").result())
           .as("%s", trouble)
           .isEqualTo("\"abc\"");
-      assertThat(queue(three).running()).isZero();
-      assertThat(three.digests()).containsOnly(three.digests().getFirst());
+      assertThat(queue(testCluster).running()).isZero();
+      assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
     }
   }
 
   @Test
   void queuedChildrenEndWithTheirParentAndAMissingQueueIsReported() {
-    TestCluster three = cluster(QueueLimits.NONE.withRunningPerKey(1));
-    three.submit("w", "lost", "\"nowhere\"");
-    three.settle();
-    assertThat(three.describe(1, "lost").result())
+    TestCluster testCluster = cluster(QueueLimits.NONE.withRunningPerKey(1));
+    testCluster.submit("w", "lost", "\"nowhere\"");
+    testCluster.settle();
+    assertThat(testCluster.describe(1, "lost").result())
         .contains("UNAVAILABLE", "there is no queue", "raftoral queue put");
-    done(three, new Request.ChangeQueue(Q, Kind.DRAIN, "d"));
-    three.submit("w", "w", "\"q\"");
-    three.settle();
-    assertThat(queue(three).waiting())
-        .as("a queue that drains takes the children of what it has")
+    assertAccepted(testCluster, new Request.ChangeQueue(QUEUE, Kind.DRAIN, "d"));
+    testCluster.submit("w", "w", "\"q\"");
+    testCluster.settle();
+    assertThat(queue(testCluster).waiting())
+        .as("a draining queue still accepts the children of open runs")
         .isEqualTo(2);
-    done(three, new Request.Cancel("w", "t", "enough", true));
-    three.advance(2_000);
-    assertThat(begun).containsExactly("a");
-    assertThat(queue(three).waiting() + queue(three).running()).isZero();
+    assertAccepted(testCluster, new Request.Cancel("w", "t", "enough", true));
+    testCluster.advance(2_000);
+    assertThat(startedIds).containsExactly("a");
+    assertThat(queue(testCluster).waiting() + queue(testCluster).running()).isZero();
   }
 
   private static Schedule everySecond(OverlapPolicy overlap) {
@@ -138,12 +144,12 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
             Map.of(),
             0,
             Schedule.Progress.NONE)
-        .withQueue(QueueEntry.in(Q));
+        .withQueue(QueueEntry.in(QUEUE));
   }
 
-  private static Schedule.Progress progress(TestCluster three) {
+  private static Schedule.Progress progress(TestCluster testCluster) {
     return ((Answer.Schedules)
-            three.engine(three.leader()).views().answer(new Request.AskSchedules("s")))
+            testCluster.engine(testCluster.leader()).views().answer(new Request.AskSchedules("s")))
         .schedules()
         .getFirst()
         .progress();
@@ -151,39 +157,41 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
 
   @Test
   void scheduledRunsAreQueuedOrSkippedIfTheQueueRejectsThem() {
-    TestCluster three =
+    TestCluster testCluster =
         cluster(QueueLimits.atMost(1).withRate(1, Duration.ofSeconds(3)).withBurst(1));
-    done(three, new Request.CreateSchedule(everySecond(OverlapPolicy.ALLOW), "c"));
-    three.advance(6_500);
-    assertThat(begun).hasSizeBetween(2, 3);
-    assertThat(queue(three).waiting()).isGreaterThanOrEqualTo(3);
-    assertThat(progress(three).skipped()).isZero();
-    done(three, new Request.ChangeQueue(Q, Kind.DRAIN, "d"));
-    long started = progress(three).started();
-    three.advance(5_000);
-    assertThat(progress(three).started()).isEqualTo(started);
-    assertThat(progress(three).skipped()).isBetween(4L, 6L);
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertAccepted(testCluster, new Request.CreateSchedule(everySecond(OverlapPolicy.ALLOW), "c"));
+    testCluster.advance(6_500);
+    assertThat(startedIds).hasSizeBetween(2, 3);
+    assertThat(queue(testCluster).waiting()).isGreaterThanOrEqualTo(3);
+    assertThat(progress(testCluster).skipped()).isZero();
+    assertAccepted(testCluster, new Request.ChangeQueue(QUEUE, Kind.DRAIN, "d"));
+    long started = progress(testCluster).started();
+    testCluster.advance(5_000);
+    assertThat(progress(testCluster).started()).isEqualTo(started);
+    assertThat(progress(testCluster).skipped()).isBetween(4L, 6L);
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 
   @Test
   void purgingARunUpdatesItsScheduleInTheSameCommand() {
     for (OverlapPolicy overlap :
         List.of(OverlapPolicy.BUFFER_ONE, OverlapPolicy.BUFFER_ALL, OverlapPolicy.SKIP)) {
-      TestCluster three = cluster(QueueLimits.atMost(1));
-      done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p"));
-      done(three, new Request.CreateSchedule(everySecond(overlap), "c"));
-      three.advance(2_500);
-      done(three, new Request.ChangeQueue(Q, Kind.PURGE, "purge"));
+      TestCluster testCluster = cluster(QueueLimits.atMost(1));
+      assertAccepted(testCluster, new Request.ChangeQueue(QUEUE, Kind.PAUSE, "p"));
+      assertAccepted(testCluster, new Request.CreateSchedule(everySecond(overlap), "c"));
+      testCluster.advance(2_500);
+      assertAccepted(testCluster, new Request.ChangeQueue(QUEUE, Kind.PURGE, "purge"));
 
       // Restart one node, so that it uses stored state while the others use their caches.
-      assertThat(three.engine(3).makeDurable()).isPositive();
-      three.crash(3);
-      three.restart(3);
-      three.advance(1_000);
+      assertThat(testCluster.engine(3).makeDurable()).isPositive();
+      testCluster.crash(3);
+      testCluster.restart(3);
+      testCluster.advance(1_000);
 
-      assertThat(three.digests()).as("%s", overlap).containsOnly(three.digests().getFirst());
-      assertThat(progress(three).started()).isEqualTo(2);
+      assertThat(testCluster.digests())
+          .as("%s", overlap)
+          .containsOnly(testCluster.digests().getFirst());
+      assertThat(progress(testCluster).started()).isEqualTo(2);
     }
   }
 
@@ -192,35 +200,35 @@ class QueuedChildrenAndSchedulesTest extends Scenarios {
     for (OverlapPolicy overlap :
         List.of(OverlapPolicy.TERMINATE_OTHER, OverlapPolicy.CANCEL_OTHER)) {
       for (boolean deduplicated : new boolean[] {false, true}) {
-        TestCluster three =
+        TestCluster testCluster =
             cluster(deduplicated ? QueueLimits.NONE : QueueLimits.NONE.withWaiting(1));
-        done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p"));
-        done(
-            three,
+        assertAccepted(testCluster, new Request.ChangeQueue(QUEUE, Kind.PAUSE, "p"));
+        assertAccepted(
+            testCluster,
             new Request.CreateSchedule(
                 everySecond(overlap)
-                    .withQueue(QueueEntry.in(Q).withDeduplicationKey(deduplicated ? "d" : "")),
+                    .withQueue(QueueEntry.in(QUEUE).withDeduplicationKey(deduplicated ? "d" : "")),
                 "c"));
-        three.advance(4_500);
+        testCluster.advance(4_500);
 
-        assertThat(progress(three).skipped())
+        assertThat(progress(testCluster).skipped())
             .as("%s, deduplicated: %s", overlap, deduplicated)
             .isZero();
-        assertThat(queue(three).waiting()).isOne();
+        assertThat(queue(testCluster).waiting()).isOne();
       }
     }
   }
 
   @Test
   void aScheduleTreatsAQueuedRunAsOpen() {
-    TestCluster three = cluster(QueueLimits.atMost(1));
-    done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p"));
-    done(three, new Request.CreateSchedule(everySecond(OverlapPolicy.SKIP), "c"));
-    three.advance(5_500);
-    assertThat(progress(three).started()).isEqualTo(1);
-    assertThat(progress(three).skipped()).isGreaterThanOrEqualTo(4);
-    done(three, new Request.ChangeQueue(Q, Kind.RESUME, "r"));
-    three.advance(100);
-    assertThat(begun).hasSize(1);
+    TestCluster testCluster = cluster(QueueLimits.atMost(1));
+    assertAccepted(testCluster, new Request.ChangeQueue(QUEUE, Kind.PAUSE, "p"));
+    assertAccepted(testCluster, new Request.CreateSchedule(everySecond(OverlapPolicy.SKIP), "c"));
+    testCluster.advance(5_500);
+    assertThat(progress(testCluster).started()).isEqualTo(1);
+    assertThat(progress(testCluster).skipped()).isGreaterThanOrEqualTo(4);
+    assertAccepted(testCluster, new Request.ChangeQueue(QUEUE, Kind.RESUME, "r"));
+    testCluster.advance(100);
+    assertThat(startedIds).hasSize(1);
   }
 }

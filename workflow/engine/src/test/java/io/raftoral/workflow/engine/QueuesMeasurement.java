@@ -60,7 +60,7 @@ public final class QueuesMeasurement {
                   .call());
 
   /** Suspends runs early. With the default of ten seconds, too many would be awake at once. */
-  private static final EngineConfig.Sleep SOON = new EngineConfig.Sleep(1_000, 60_000);
+  private static final EngineConfig.Sleep SUSPEND_EARLY = new EngineConfig.Sleep(1_000, 60_000);
 
   private static final int MAX_AWAKE = 20_000;
 
@@ -72,12 +72,12 @@ public final class QueuesMeasurement {
    */
   public static void main(String[] args) throws Exception {
     int runs = args.length == 0 ? 100_000 : Integer.parseInt(args[0]);
-    boolean effects = args.length > 1 && args[1].equals("effects");
+    boolean queueEffects = args.length > 1 && args[1].equals("effects");
     Path directory = Files.createTempDirectory("queues");
     EngineConfig config =
         EngineConfig.of("m", "n1", 1)
-            .withLimits(effects ? new RunLimits(1 << 20, 50_000, 2 * runs, 10_000) : LIMITS)
-            .withSleep(SOON);
+            .withLimits(queueEffects ? new RunLimits(1 << 20, 50_000, 2 * runs, 10_000) : LIMITS)
+            .withSleep(SUSPEND_EARLY);
     try (RocksStateStore store = RocksStateStore.open(directory);
         VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1")) {
       WorkflowEngine engine =
@@ -96,25 +96,25 @@ public final class QueuesMeasurement {
                     "q", QueueLimits.atMost(100).withRunningPerKey(1), false, "put"))
             .join();
         engine.requests().execute(new Request.ChangeQueue("q", Kind.PAUSE, "pause")).join();
-        heap("heap before");
-        long began = System.nanoTime();
+        printHeapUsage("heap before");
+        long startNanos = System.nanoTime();
         long cpu = cpuNanos();
-        start(engine, runs, effects);
+        start(engine, runs, queueEffects);
         awaitThat(() -> engine.status().asleepRuns() == runs);
-        double seconds = (System.nanoTime() - began) / 1e9;
+        double seconds = (System.nanoTime() - startNanos) / 1e9;
         System.out.printf(
             "%,d runs put in, %,.0f a second, %,d µs of a processor each%n",
             runs, runs / seconds, (cpuNanos() - cpu) / runs / 1_000);
-        heap("heap with all of them waiting");
+        printHeapUsage("heap with all of them waiting");
         engine.requests().execute(new Request.ChangeQueue("q", Kind.RESUME, "resume")).join();
         Thread.sleep(Duration.ofSeconds(1));
         long before = queue(engine).begun();
         cpu = cpuNanos();
         Thread.sleep(Duration.ofSeconds(MEASURED_SECONDS));
-        long begun = Math.max(1, queue(engine).begun() - before);
+        long startedRuns = Math.max(1, queue(engine).begun() - before);
         System.out.printf(
             "%,d runs a second begin and end, 100 at a time, %,d µs of a processor each%n",
-            begun / MEASURED_SECONDS, (cpuNanos() - cpu) / begun / 1_000);
+            startedRuns / MEASURED_SECONDS, (cpuNanos() - cpu) / startedRuns / 1_000);
         engine.close();
       }
       store.flush();
@@ -132,18 +132,18 @@ public final class QueuesMeasurement {
     return engine.views().queues().getFirst();
   }
 
-  private static void start(WorkflowEngine engine, int runs, boolean effects)
+  private static void start(WorkflowEngine engine, int runs, boolean queueEffects)
       throws InterruptedException {
     Semaphore capacity = new Semaphore(MAX_PENDING_STARTS);
     for (int i = 0; i < runs; i++) {
       capacity.acquire();
-      if (effects && i % MAX_PENDING_STARTS == 0) {
+      if (queueEffects && i % MAX_PENDING_STARTS == 0) {
         awaitThat(() -> engine.status().awakeRuns() < MAX_AWAKE);
       }
       String customer = "customer-" + i % (runs / 100 + 1);
       byte[] input = ("\"" + customer + "\"").getBytes(StandardCharsets.UTF_8);
       Request.Command start =
-          effects
+          queueEffects
               ? new Request.Start("charge", 0, "order-" + i, input)
               : new Request.StartAgain(
                   new Request.Start("order", 0, "order-" + i, input),
@@ -172,7 +172,7 @@ public final class QueuesMeasurement {
     await().pollInterval(Duration.ofMillis(1)).atMost(Duration.ofMinutes(1)).until(condition);
   }
 
-  private static void heap(String what) {
+  private static void printHeapUsage(String what) {
     for (int i = 0; i < 3; i++) {
       System.gc();
     }

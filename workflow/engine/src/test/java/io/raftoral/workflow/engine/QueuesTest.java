@@ -27,24 +27,29 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Queued runs under node failures. */
+/**
+ * Queued runs under node failures.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
+ */
 class QueuesTest extends Scenarios {
-  private static final String Q = "q";
+  private static final String QUEUE = "q";
 
   /** The IDs of the runs whose code has started, in order. */
-  private final Set<String> begun = Collections.synchronizedSet(new LinkedHashSet<>());
+  private final Set<String> startedIds = Collections.synchronizedSet(new LinkedHashSet<>());
 
-  private int request;
+  private int nextRequestId;
 
   /** Returns a cluster whose runs either take a second or wait for a signal. */
   private TestCluster cluster() {
-    begun.clear();
-    TestCluster three =
+    startedIds.clear();
+    TestCluster testCluster =
         three(
             type(
                 (context, input) -> {
                   context
-                      .sideEffect("begin", Boolean.class, effect -> begun.add(context.workflowId()))
+                      .sideEffect(
+                          "begin", Boolean.class, effect -> startedIds.add(context.workflowId()))
                       .call();
                   if (input.equals("limited")) {
                     return context
@@ -59,38 +64,41 @@ class QueuesTest extends Scenarios {
                       input.startsWith("PT") ? Duration.parse(input) : Duration.ofSeconds(1));
                   return input.equals("again") ? context.continueAsNew("in") : input;
                 }));
-    three.announceAll();
-    return three;
+    testCluster.announceAll();
+    return testCluster;
   }
 
   private TestCluster cluster(QueueLimits limits) {
-    TestCluster three = cluster();
-    put(three, limits);
-    return three;
+    TestCluster testCluster = cluster();
+    setLimits(testCluster, limits);
+    return testCluster;
   }
 
-  private CompletableFuture<Answer> ask(TestCluster three, Request.Command command) {
-    CompletableFuture<Answer> answer = three.engine(three.leader()).requests().execute(command);
-    three.settle();
+  private CompletableFuture<Answer> execute(TestCluster testCluster, Request.Command command) {
+    CompletableFuture<Answer> answer =
+        testCluster.engine(testCluster.leader()).requests().execute(command);
+    testCluster.settle();
     return answer;
   }
 
-  private void done(TestCluster three, Request.Command command) {
-    assertThat(ask(three, command)).as(command.shown()).isCompletedWithValueMatching(any -> true);
+  private void assertAccepted(TestCluster testCluster, Request.Command command) {
+    assertThat(execute(testCluster, command))
+        .as(command.shown())
+        .isCompletedWithValueMatching(any -> true);
   }
 
-  private void put(TestCluster three, QueueLimits limits) {
-    done(three, new Request.PutQueue(Q, limits, false, "r" + request++));
+  private void setLimits(TestCluster testCluster, QueueLimits limits) {
+    assertAccepted(testCluster, new Request.PutQueue(QUEUE, limits, false, "r" + nextRequestId++));
   }
 
-  private void change(TestCluster three, Kind kind) {
-    done(three, new Request.ChangeQueue(Q, kind, "r" + request++));
+  private void changeQueue(TestCluster testCluster, Kind kind) {
+    assertAccepted(testCluster, new Request.ChangeQueue(QUEUE, kind, "r" + nextRequestId++));
   }
 
   private Request.StartAgain start(String id, QueueEntry entry, String input, long timeoutMs) {
     return new Request.StartAgain(
         new Request.Start("w", 0, id, json("\"" + input + "\""), timeoutMs, Map.of()),
-        "r" + request++,
+        "r" + nextRequestId++,
         IdReuse.NEVER,
         "",
         new byte[0],
@@ -98,40 +106,42 @@ class QueuesTest extends Scenarios {
         entry);
   }
 
-  private void start(TestCluster three, String id, QueueEntry entry) {
-    done(three, start(id, entry, "in", Request.Start.NO_TIMEOUT));
+  private void start(TestCluster testCluster, String id, QueueEntry entry) {
+    assertAccepted(testCluster, start(id, entry, "in", Request.Start.NO_TIMEOUT));
   }
 
-  private void startAll(TestCluster three, List<String> ids) {
-    startAll(three, ids, _ -> QueueEntry.in(Q));
+  private void startAll(TestCluster testCluster, List<String> ids) {
+    startAll(testCluster, ids, _ -> QueueEntry.in(QUEUE));
   }
 
-  private void startAll(TestCluster three, List<String> ids, Function<String, QueueEntry> entry) {
+  private void startAll(
+      TestCluster testCluster, List<String> ids, Function<String, QueueEntry> entry) {
     List<CompletableFuture<Answer>> answers =
         ids.stream()
             .map(
                 id ->
-                    three
-                        .engine(three.leader())
+                    testCluster
+                        .engine(testCluster.leader())
                         .requests()
                         .execute(start(id, entry.apply(id), "in", Request.Start.NO_TIMEOUT)))
             .toList();
-    three.settle();
+    testCluster.settle();
     assertThat(answers).allSatisfy(answer -> assertThat(answer).isCompleted());
   }
 
-  private static RunStatus status(TestCluster three, String id) {
-    return three.describe(three.leader(), id).summary().status();
+  private static RunStatus status(TestCluster testCluster, String id) {
+    return testCluster.describe(testCluster.leader(), id).summary().status();
   }
 
-  private static QueueDescription queue(TestCluster three) {
+  private static QueueDescription queue(TestCluster testCluster) {
     Answer.Queues answer =
-        (Answer.Queues) three.engine(three.leader()).views().answer(new Request.AskQueues(Q));
+        (Answer.Queues)
+            testCluster.engine(testCluster.leader()).views().answer(new Request.AskQueues(QUEUE));
     return answer.queues().getFirst();
   }
 
-  private static void assertReplicasAgree(TestCluster three) {
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+  private static void assertReplicasAgree(TestCluster testCluster) {
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
   }
 
   private static List<String> names(String prefix, int from, int to) {
@@ -141,142 +151,144 @@ class QueuesTest extends Scenarios {
   @Test
   void concurrencyLimitAndOrderHoldDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three = cluster(QueueLimits.atMost(2));
+      TestCluster testCluster = cluster(QueueLimits.atMost(2));
       for (String id : names("w", 1, 7)) {
-        start(three, id, QueueEntry.in(Q));
+        start(testCluster, id, QueueEntry.in(QUEUE));
       }
-      assertThat(begun).containsExactly("w1", "w2");
-      assertThat(queue(three))
+      assertThat(startedIds).containsExactly("w1", "w2");
+      assertThat(queue(testCluster))
           .extracting(QueueDescription::waiting, QueueDescription::running)
           .containsExactly(5L, 2L);
-      assertThat(three.describe(2, "w3").activities())
+      assertThat(testCluster.describe(2, "w3").activities())
           .singleElement()
           .satisfies(activity -> assertThat(activity.brief()).isEqualTo("waits in queue q"));
-      make(trouble, three);
-      assertThat(begun).as("%s", trouble).hasSize(2);
-      for (int more = 4; more <= 8; more += 2) {
-        three.advance(1_100);
-        assertThat(begun)
+      make(trouble, testCluster);
+      assertThat(startedIds).as("%s", trouble).hasSize(2);
+      for (int expectedStarts = 4; expectedStarts <= 8; expectedStarts += 2) {
+        testCluster.advance(1_100);
+        assertThat(startedIds)
             .as("%s", trouble)
-            .containsExactlyElementsOf(names("w", 1, Math.min(7, more)));
+            .containsExactlyElementsOf(names("w", 1, Math.min(7, expectedStarts)));
       }
-      three.advance(2_000);
+      testCluster.advance(2_000);
       for (String id : names("w", 1, 7)) {
-        assertThat(status(three, id)).isEqualTo(RunStatus.COMPLETED);
+        assertThat(status(testCluster, id)).isEqualTo(RunStatus.COMPLETED);
       }
-      assertThat(queue(three))
+      assertThat(queue(testCluster))
           .satisfies(
               queue -> {
                 assertThat(queue.waiting() + queue.running()).isZero();
                 assertThat(queue.begun()).isEqualTo(7);
                 assertThat(queue.oldest()).isNull();
               });
-      assertReplicasAgree(three);
+      assertReplicasAgree(testCluster);
     }
   }
 
   @Test
   void theReportedStartRateSurvivesNodeFailuresAndDecaysWhenIdle() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three = cluster(QueueLimits.NONE.withRate(4, Duration.ofSeconds(1)));
-      startAll(three, names("w", 1, 200));
-      three.advance(4_000);
-      assertThat(queue(three).begunPerSecond())
-          .as("while it is younger than the window")
+      TestCluster testCluster = cluster(QueueLimits.NONE.withRate(4, Duration.ofSeconds(1)));
+      startAll(testCluster, names("w", 1, 200));
+      testCluster.advance(4_000);
+      assertThat(queue(testCluster).begunPerSecond())
+          .as("while the queue is younger than the measurement window")
           .isBetween(3.0, 5.0);
-      make(trouble, three);
-      three.advance(12_000);
-      assertThat(queue(three).begunPerSecond()).as("%s", trouble).isEqualTo(4.0);
-      change(three, Kind.PAUSE);
-      three.advance(5_000);
-      assertThat(queue(three).begunPerSecond()).isBetween(1.5, 2.5);
-      three.advance(6_000);
-      assertThat(queue(three).begunPerSecond()).isZero();
-      assertReplicasAgree(three);
+      make(trouble, testCluster);
+      testCluster.advance(12_000);
+      assertThat(queue(testCluster).begunPerSecond()).as("%s", trouble).isEqualTo(4.0);
+      changeQueue(testCluster, Kind.PAUSE);
+      testCluster.advance(5_000);
+      assertThat(queue(testCluster).begunPerSecond()).isBetween(1.5, 2.5);
+      testCluster.advance(6_000);
+      assertThat(queue(testCluster).begunPerSecond()).isZero();
+      assertReplicasAgree(testCluster);
     }
   }
 
   @Test
   void runsOfOneKeyAreSequentialAndKeysAreServedRoundRobin() {
-    TestCluster three = cluster(QueueLimits.atMost(2).withRunningPerKey(1));
+    TestCluster testCluster = cluster(QueueLimits.atMost(2).withRunningPerKey(1));
     for (String id : names("a", 1, 5)) {
-      start(three, id, QueueEntry.in(Q).withKey("a"));
+      start(testCluster, id, QueueEntry.in(QUEUE).withKey("a"));
     }
     for (String id : names("b", 1, 2)) {
-      start(three, id, QueueEntry.in(Q).withKey("b"));
+      start(testCluster, id, QueueEntry.in(QUEUE).withKey("b"));
     }
-    start(three, "c1", QueueEntry.in(Q).withKey("c"));
-    assertThat(begun).containsExactly("a1", "b1");
-    three.advance(1_100);
-    assertThat(begun).as("c has waited for longest").hasSize(4).contains("c1");
-    three.advance(10_000);
-    assertThat(begun.stream().filter(id -> id.startsWith("a")))
+    start(testCluster, "c1", QueueEntry.in(QUEUE).withKey("c"));
+    assertThat(startedIds).containsExactly("a1", "b1");
+    testCluster.advance(1_100);
+    assertThat(startedIds).as("c has waited for longest").hasSize(4).contains("c1");
+    testCluster.advance(10_000);
+    assertThat(startedIds.stream().filter(id -> id.startsWith("a")))
         .containsExactlyElementsOf(names("a", 1, 5));
-    assertThat(begun.stream().filter(id -> id.startsWith("b")))
+    assertThat(startedIds.stream().filter(id -> id.startsWith("b")))
         .containsExactlyElementsOf(names("b", 1, 2));
-    assertReplicasAgree(three);
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void longQueuesWithManyKeysKeepTheirOrderDespiteRemovalsAndFailures() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three = cluster(QueueLimits.atMost(10).withRunningPerKey(1));
-      change(three, Kind.PAUSE);
-      startAll(three, names("k", 1, 90), id -> QueueEntry.in(Q).withKey(id));
-      startAll(three, names("a", 1, 90), id -> QueueEntry.in(Q).withKey("a"));
-      List<String> stay = new ArrayList<>(names("a", 1, 90));
-      for (int left = 1; left <= 88; left += left < 40 ? 1 : 7) {
-        done(three, new Request.Cancel("a" + left, "c" + left, "enough", false));
-        stay.remove("a" + left);
+      TestCluster testCluster = cluster(QueueLimits.atMost(10).withRunningPerKey(1));
+      changeQueue(testCluster, Kind.PAUSE);
+      startAll(testCluster, names("k", 1, 90), id -> QueueEntry.in(QUEUE).withKey(id));
+      startAll(testCluster, names("a", 1, 90), id -> QueueEntry.in(QUEUE).withKey("a"));
+      List<String> remainingIds = new ArrayList<>(names("a", 1, 90));
+      for (int index = 1; index <= 88; index += index < 40 ? 1 : 7) {
+        assertAccepted(testCluster, new Request.Cancel("a" + index, "c" + index, "enough", false));
+        remainingIds.remove("a" + index);
       }
-      change(three, Kind.RESUME);
-      three.advance(3_500);
-      make(trouble, three);
-      three.advance(60_000);
-      assertThat(begun.stream().filter(id -> id.startsWith("a")))
+      changeQueue(testCluster, Kind.RESUME);
+      testCluster.advance(3_500);
+      make(trouble, testCluster);
+      testCluster.advance(60_000);
+      assertThat(startedIds.stream().filter(id -> id.startsWith("a")))
           .as("%s", trouble)
-          .containsExactlyElementsOf(stay);
-      assertThat(begun.stream().filter(id -> id.startsWith("k")))
+          .containsExactlyElementsOf(remainingIds);
+      assertThat(startedIds.stream().filter(id -> id.startsWith("k")))
           .as("%s", trouble)
           .containsExactlyElementsOf(names("k", 1, 90));
-      assertReplicasAgree(three);
+      assertReplicasAgree(testCluster);
     }
   }
 
   @Test
   void highPriorityRunsGoFirstWithoutStarvingOthers() {
-    TestCluster three = cluster(QueueLimits.atMost(1));
-    start(three, "first", QueueEntry.in(Q));
-    start(three, "late", QueueEntry.in(Q).withPriority(9));
+    TestCluster testCluster = cluster(QueueLimits.atMost(1));
+    start(testCluster, "first", QueueEntry.in(QUEUE));
+    start(testCluster, "late", QueueEntry.in(QUEUE).withPriority(9));
     for (String id : names("u", 1, 20)) {
-      start(three, id, QueueEntry.in(Q).withPriority(1));
+      start(testCluster, id, QueueEntry.in(QUEUE).withPriority(1));
     }
-    three.advance(30_000);
-    List<String> order = new ArrayList<>(begun);
+    testCluster.advance(30_000);
+    List<String> order = new ArrayList<>(startedIds);
     assertThat(order.subList(0, 9))
         .containsExactly("first", "u1", "u2", "u3", "u4", "u5", "u6", "u7", "u8");
-    assertThat(order.indexOf("late")).as("each tenth place is for the eldest").isEqualTo(9);
+    assertThat(order.indexOf("late")).as("every tenth permit goes to the oldest run").isEqualTo(9);
     assertThat(order).hasSize(22);
   }
 
   @Test
   void theRateLimitHoldsDespiteNodeFailures() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three =
+      TestCluster testCluster =
           cluster(QueueLimits.NONE.withRate(10, Duration.ofSeconds(1)).withBurst(3));
-      long fromMs = three.runtime.nowMs();
+      long fromMs = testCluster.runtime.nowMs();
       for (String id : names("w", 1, 40)) {
-        start(three, id, QueueEntry.in(Q));
+        start(testCluster, id, QueueEntry.in(QUEUE));
       }
-      make(trouble, three);
+      make(trouble, testCluster);
       for (int step = 0; step < 40; step++) {
-        three.advance(100);
-        long most = 3 + 10 * (three.runtime.nowMs() - fromMs) / 1_000;
-        assertThat((long) begun.size()).as("%s", trouble).isBetween(Math.min(40, most - 3), most);
+        testCluster.advance(100);
+        long maxStarts = 3 + 10 * (testCluster.runtime.nowMs() - fromMs) / 1_000;
+        assertThat((long) startedIds.size())
+            .as("%s", trouble)
+            .isBetween(Math.min(40, maxStarts - 3), maxStarts);
       }
-      three.advance(5_000);
-      assertThat(begun).as("%s", trouble).containsExactlyElementsOf(names("w", 1, 40));
-      assertReplicasAgree(three);
+      testCluster.advance(5_000);
+      assertThat(startedIds).as("%s", trouble).containsExactlyElementsOf(names("w", 1, 40));
+      assertReplicasAgree(testCluster);
     }
   }
 
@@ -284,14 +296,14 @@ class QueuesTest extends Scenarios {
    * Exhausts a queue's rate limit, changes it, and returns the number of runs that start in the
    * next {@code ms}.
    */
-  private int begunAfterAChange(QueueLimits before, QueueLimits after, long ms) {
-    TestCluster three = cluster(before);
-    startAll(three, names("w", 1, 40));
-    int first = begun.size();
-    put(three, after);
-    three.advance(ms);
-    assertReplicasAgree(three);
-    return begun.size() - first;
+  private int startsAfterLimitChange(QueueLimits before, QueueLimits after, long ms) {
+    TestCluster testCluster = cluster(before);
+    startAll(testCluster, names("w", 1, 40));
+    int first = startedIds.size();
+    setLimits(testCluster, after);
+    testCluster.advance(ms);
+    assertReplicasAgree(testCluster);
+    return startedIds.size() - first;
   }
 
   private static QueueLimits rate(int runs, Duration period, int burst) {
@@ -302,186 +314,198 @@ class QueuesTest extends Scenarios {
   void aRateChangeAppliesImmediatelyWithoutANewBurst() {
     Duration second = Duration.ofSeconds(1);
     Duration hour = Duration.ofHours(1);
-    assertThat(begunAfterAChange(rate(1, hour, 2), rate(10, second, 2), 1_050))
-        .as("raised")
+    assertThat(startsAfterLimitChange(rate(1, hour, 2), rate(10, second, 2), 1_050))
+        .as("a higher rate")
         .isEqualTo(10);
-    assertThat(begunAfterAChange(rate(5, hour, 2), rate(5, second, 2), 1_050))
-        .as("by its period")
+    assertThat(startsAfterLimitChange(rate(5, hour, 2), rate(5, second, 2), 1_050))
+        .as("a shorter period")
         .isEqualTo(5);
-    assertThat(begunAfterAChange(rate(1, hour, 2), QueueLimits.NONE, 0)).as("gone").isEqualTo(38);
-    assertThat(begunAfterAChange(rate(100, second, 10), rate(1, second, 2), 2_500))
-        .as("lowered")
+    assertThat(startsAfterLimitChange(rate(1, hour, 2), QueueLimits.NONE, 0))
+        .as("no rate limit")
+        .isEqualTo(38);
+    assertThat(startsAfterLimitChange(rate(100, second, 10), rate(1, second, 2), 2_500))
+        .as("a lower rate")
         .isEqualTo(2);
-    assertThat(begunAfterAChange(rate(1, second, 20), rate(1, second, 1), 2_500))
+    assertThat(startsAfterLimitChange(rate(1, second, 20), rate(1, second, 1), 2_500))
         .as("a smaller burst")
         .isEqualTo(2);
-    assertThat(begunAfterAChange(rate(1, hour, 2), rate(1, hour, 5), 1_000))
+    assertThat(startsAfterLimitChange(rate(1, hour, 2), rate(1, hour, 5), 1_000))
         .as("a larger burst")
         .isEqualTo(3);
-    assertThat(begunAfterAChange(rate(1, hour, 2), rate(1, hour, 2).withRunning(9), 1_000))
-        .as("another limit")
+    assertThat(startsAfterLimitChange(rate(1, hour, 2), rate(1, hour, 2).withRunning(9), 1_000))
+        .as("a change of the concurrency limit only")
         .isZero();
-    QueueLimits most = rate(QueueLimits.MAX_RATE, Duration.ofDays(1), 3);
-    assertThat(begunAfterAChange(rate(1, Duration.ofDays(1), 3), most, 900))
-        .as("the largest numbers")
+    QueueLimits maxRate = rate(QueueLimits.MAX_RATE, Duration.ofDays(1), 3);
+    assertThat(startsAfterLimitChange(rate(1, Duration.ofDays(1), 3), maxRate, 900))
+        .as("the maximum rate")
         .isEqualTo(10);
   }
 
   @Test
   void limitsAreChangedUnderLoad() {
-    TestCluster three = cluster(QueueLimits.atMost(5));
+    TestCluster testCluster = cluster(QueueLimits.atMost(5));
     for (String id : names("w", 1, 12)) {
-      start(three, id, QueueEntry.in(Q));
+      start(testCluster, id, QueueEntry.in(QUEUE));
     }
-    assertThat(begun).hasSize(5);
-    put(three, QueueLimits.atMost(1));
-    three.advance(1_100);
-    assertThat(begun).as("five have ended, and one may run").hasSize(6);
-    put(three, QueueLimits.atMost(3));
-    assertThat(begun).hasSize(8);
-    change(three, Kind.PAUSE);
-    three.advance(5_000);
-    assertThat(begun).hasSize(8);
-    make(Trouble.ALL_RESTART, three);
-    three.advance(5_000);
-    assertThat(begun).as("also after all have died").hasSize(8);
-    change(three, Kind.RESUME);
-    assertThat(begun).hasSize(11);
-    put(three, QueueLimits.NONE);
-    assertThat(begun).hasSize(12);
-    assertReplicasAgree(three);
+    assertThat(startedIds).hasSize(5);
+    setLimits(testCluster, QueueLimits.atMost(1));
+    testCluster.advance(1_100);
+    assertThat(startedIds).as("five have ended, and one may run").hasSize(6);
+    setLimits(testCluster, QueueLimits.atMost(3));
+    assertThat(startedIds).hasSize(8);
+    changeQueue(testCluster, Kind.PAUSE);
+    testCluster.advance(5_000);
+    assertThat(startedIds).hasSize(8);
+    make(Trouble.ALL_RESTART, testCluster);
+    testCluster.advance(5_000);
+    assertThat(startedIds).as("the queue stays paused after a full restart").hasSize(8);
+    changeQueue(testCluster, Kind.RESUME);
+    assertThat(startedIds).hasSize(11);
+    setLimits(testCluster, QueueLimits.NONE);
+    assertThat(startedIds).hasSize(12);
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void operatorSettingsPersistUntilADeploymentChangesTheDeclaration() {
-    TestCluster three = cluster();
-    Request.PutQueue declared = new Request.PutQueue(Q, QueueLimits.atMost(50), true, "a");
-    done(three, declared);
-    put(three, QueueLimits.atMost(5));
-    done(three, new Request.PutQueue(Q, QueueLimits.atMost(50), true, "b"));
-    assertThat(queue(three).limits().running()).isEqualTo(5);
-    done(three, new Request.PutQueue(Q, QueueLimits.atMost(40), true, "c"));
-    assertThat(queue(three).limits().running()).isEqualTo(40);
+    TestCluster testCluster = cluster();
+    Request.PutQueue declared = new Request.PutQueue(QUEUE, QueueLimits.atMost(50), true, "a");
+    assertAccepted(testCluster, declared);
+    setLimits(testCluster, QueueLimits.atMost(5));
+    assertAccepted(testCluster, new Request.PutQueue(QUEUE, QueueLimits.atMost(50), true, "b"));
+    assertThat(queue(testCluster).limits().running()).isEqualTo(5);
+    assertAccepted(testCluster, new Request.PutQueue(QUEUE, QueueLimits.atMost(40), true, "c"));
+    assertThat(queue(testCluster).limits().running()).isEqualTo(40);
   }
 
   @Test
   void onlyOneOfTwoConflictingQueueUpdatesSucceeds() {
-    TestCluster three = cluster(QueueLimits.atMost(1));
-    String seen = queue(three).revision();
+    TestCluster testCluster = cluster(QueueLimits.atMost(1));
+    String revision = queue(testCluster).revision();
     // Both updates are proposed before either is applied.
     CompletableFuture<Answer> one =
-        three
-            .engine(three.leader())
+        testCluster
+            .engine(testCluster.leader())
             .requests()
-            .execute(new Request.PutQueue(Q, QueueLimits.atMost(2), false, "one", seen));
+            .execute(new Request.PutQueue(QUEUE, QueueLimits.atMost(2), false, "one", revision));
     CompletableFuture<Answer> other =
-        three
-            .engine(three.leader())
+        testCluster
+            .engine(testCluster.leader())
             .requests()
-            .execute(new Request.PutQueue(Q, QueueLimits.atMost(3), false, "other", seen));
-    three.settle();
+            .execute(new Request.PutQueue(QUEUE, QueueLimits.atMost(3), false, "other", revision));
+    testCluster.settle();
     assertThat(one).isCompletedWithValueMatching(Answer.Accepted.class::isInstance);
     assertThat(other).isCompletedExceptionally();
-    assertThat(queue(three).limits().running()).isEqualTo(2);
+    assertThat(queue(testCluster).limits().running()).isEqualTo(2);
 
-    done(three, new Request.PutQueue(Q, QueueLimits.atMost(2), false, "again", seen));
+    assertAccepted(
+        testCluster, new Request.PutQueue(QUEUE, QueueLimits.atMost(2), false, "again", revision));
     for (Kind kind : List.of(Kind.PAUSE, Kind.DRAIN, Kind.PURGE, Kind.DELETE)) {
-      refused(
-          three, new Request.ChangeQueue(Q, kind, "late", seen), RefusedException.Code.ID_IN_USE);
+      assertRefused(
+          testCluster,
+          new Request.ChangeQueue(QUEUE, kind, "late", revision),
+          RefusedException.Code.ID_IN_USE);
     }
-    refused(
-        three,
-        new Request.PutQueue(Q, QueueLimits.NONE, false, "new", Queues.NO_QUEUE),
+    assertRefused(
+        testCluster,
+        new Request.PutQueue(QUEUE, QueueLimits.NONE, false, "new", Queues.NO_QUEUE),
         RefusedException.Code.ID_IN_USE);
-    refused(
-        three,
-        new Request.PutQueue("gone", QueueLimits.NONE, false, "gone", seen),
+    assertRefused(
+        testCluster,
+        new Request.PutQueue("gone", QueueLimits.NONE, false, "gone", revision),
         RefusedException.Code.ID_IN_USE);
-    done(three, new Request.PutQueue("new", QueueLimits.NONE, false, "new", Queues.NO_QUEUE));
-    assertReplicasAgree(three);
+    assertAccepted(
+        testCluster, new Request.PutQueue("new", QueueLimits.NONE, false, "new", Queues.NO_QUEUE));
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void onlyConfigurationChangesAlterTheRevision() {
-    TestCluster three = cluster(QueueLimits.atMost(1));
-    String seen = queue(three).revision();
-    put(three, QueueLimits.atMost(1));
-    change(three, Kind.RESUME);
-    start(three, "w1", QueueEntry.in(Q));
-    start(three, "w2", QueueEntry.in(Q));
-    three.advance(3_000);
-    assertThat(queue(three).revision()).isEqualTo(seen);
-    done(three, new Request.ChangeQueue(Q, Kind.PAUSE, "p", seen));
-    change(three, Kind.RESUME);
-    assertThat(queue(three).revision()).as("it was paused meanwhile").isNotEqualTo(seen);
-    three.advance(1);
-    change(three, Kind.DELETE);
-    put(three, QueueLimits.atMost(1));
-    refused(
-        three, new Request.ChangeQueue(Q, Kind.PAUSE, "q", seen), RefusedException.Code.ID_IN_USE);
+    TestCluster testCluster = cluster(QueueLimits.atMost(1));
+    String revision = queue(testCluster).revision();
+    setLimits(testCluster, QueueLimits.atMost(1));
+    changeQueue(testCluster, Kind.RESUME);
+    start(testCluster, "w1", QueueEntry.in(QUEUE));
+    start(testCluster, "w2", QueueEntry.in(QUEUE));
+    testCluster.advance(3_000);
+    assertThat(queue(testCluster).revision()).isEqualTo(revision);
+    assertAccepted(testCluster, new Request.ChangeQueue(QUEUE, Kind.PAUSE, "p", revision));
+    changeQueue(testCluster, Kind.RESUME);
+    assertThat(queue(testCluster).revision()).as("it was paused meanwhile").isNotEqualTo(revision);
+    testCluster.advance(1);
+    changeQueue(testCluster, Kind.DELETE);
+    setLimits(testCluster, QueueLimits.atMost(1));
+    assertRefused(
+        testCluster,
+        new Request.ChangeQueue(QUEUE, Kind.PAUSE, "q", revision),
+        RefusedException.Code.ID_IN_USE);
   }
 
   @Test
   void aRetriedPurgeSparesRunsEnqueuedSince() {
-    TestCluster three = cluster(QueueLimits.atMost(1));
-    start(three, "first", QueueEntry.in(Q));
-    start(three, "purged", QueueEntry.in(Q));
+    TestCluster testCluster = cluster(QueueLimits.atMost(1));
+    start(testCluster, "first", QueueEntry.in(QUEUE));
+    start(testCluster, "purged", QueueEntry.in(QUEUE));
     Request.ChangeQueue purge =
-        new Request.ChangeQueue(Q, Kind.PURGE, "purge", queue(three).revision());
-    done(three, purge);
-    start(three, "later", QueueEntry.in(Q));
-    done(three, purge);
-    assertThat(status(three, "purged")).isEqualTo(RunStatus.TERMINATED);
-    assertThat(status(three, "later")).isEqualTo(RunStatus.RUNNING);
+        new Request.ChangeQueue(QUEUE, Kind.PURGE, "purge", queue(testCluster).revision());
+    assertAccepted(testCluster, purge);
+    start(testCluster, "later", QueueEntry.in(QUEUE));
+    assertAccepted(testCluster, purge);
+    assertThat(status(testCluster, "purged")).isEqualTo(RunStatus.TERMINATED);
+    assertThat(status(testCluster, "later")).isEqualTo(RunStatus.RUNNING);
   }
 
   @Test
   void aQueuedRunAcceptsRequestsAndItsTimeoutExcludesQueueTime() {
-    TestCluster three = cluster(QueueLimits.atMost(1));
-    done(three, start("first", QueueEntry.in(Q), "wait", Request.Start.NO_TIMEOUT));
-    start(three, "cancelled", QueueEntry.in(Q).withDeduplicationKey("d"));
-    start(three, "ended", QueueEntry.in(Q));
-    done(three, start("w", QueueEntry.in(Q), "wait", 10_000));
-    done(three, new Request.Cancel("cancelled", "c", "paid", false));
-    done(three, new Request.Cancel("ended", "t", "no more", true));
-    assertThat(status(three, "cancelled")).isEqualTo(RunStatus.CANCELLED);
-    assertThat(status(three, "ended")).isEqualTo(RunStatus.TERMINATED);
-    start(three, "after", QueueEntry.in(Q).withDeduplicationKey("d"));
-    three.advance(60_000);
-    send(three, "go", "s", "now", false);
-    assertThat(begun).as("a signal does not let it begin").containsExactly("first");
-    assertThat(status(three, "w")).as("its time has not begun").isEqualTo(RunStatus.RUNNING);
+    TestCluster testCluster = cluster(QueueLimits.atMost(1));
+    assertAccepted(
+        testCluster, start("first", QueueEntry.in(QUEUE), "wait", Request.Start.NO_TIMEOUT));
+    start(testCluster, "cancelled", QueueEntry.in(QUEUE).withDeduplicationKey("d"));
+    start(testCluster, "ended", QueueEntry.in(QUEUE));
+    assertAccepted(testCluster, start("w", QueueEntry.in(QUEUE), "wait", 10_000));
+    assertAccepted(testCluster, new Request.Cancel("cancelled", "c", "paid", false));
+    assertAccepted(testCluster, new Request.Cancel("ended", "t", "no more", true));
+    assertThat(status(testCluster, "cancelled")).isEqualTo(RunStatus.CANCELLED);
+    assertThat(status(testCluster, "ended")).isEqualTo(RunStatus.TERMINATED);
+    start(testCluster, "after", QueueEntry.in(QUEUE).withDeduplicationKey("d"));
+    testCluster.advance(60_000);
+    send(testCluster, "go", "s", "now", false);
+    assertThat(startedIds).as("a signal does not start a queued run").containsExactly("first");
+    assertThat(status(testCluster, "w"))
+        .as("the timeout does not count while the run is queued")
+        .isEqualTo(RunStatus.RUNNING);
 
-    done(three, new Request.Signal("first", "f", "go", json("\"x\""), false));
-    three.advance(2_000);
-    assertThat(begun).containsExactly("first", "w", "after");
-    assertThat(three.describe(1, "w").result()).isEqualTo("\"now\"");
-    assertThat(queue(three).running() + queue(three).waiting()).isZero();
+    assertAccepted(testCluster, new Request.Signal("first", "f", "go", json("\"x\""), false));
+    testCluster.advance(2_000);
+    assertThat(startedIds).containsExactly("first", "w", "after");
+    assertThat(testCluster.describe(1, "w").result()).isEqualTo("\"now\"");
+    assertThat(queue(testCluster).running() + queue(testCluster).waiting()).isZero();
 
-    done(three, start("late", QueueEntry.in(Q), "wait", 10_000));
-    three.advance(11_000);
-    assertThat(status(three, "late")).isEqualTo(RunStatus.TIMED_OUT);
-    assertThat(queue(three).running()).isZero();
-    assertReplicasAgree(three);
+    assertAccepted(testCluster, start("late", QueueEntry.in(QUEUE), "wait", 10_000));
+    testCluster.advance(11_000);
+    assertThat(status(testCluster, "late")).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(queue(testCluster).running()).isZero();
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void onlyOneRunPerDeduplicationKeyCanBeQueued() {
-    TestCluster three = cluster(QueueLimits.atMost(1));
-    start(three, "w1", QueueEntry.in(Q));
-    start(three, "w2", QueueEntry.in(Q).withDeduplicationKey("cart"));
-    refused(
-        three,
-        start("w3", QueueEntry.in(Q).withDeduplicationKey("cart"), "in", 1),
+    TestCluster testCluster = cluster(QueueLimits.atMost(1));
+    start(testCluster, "w1", QueueEntry.in(QUEUE));
+    start(testCluster, "w2", QueueEntry.in(QUEUE).withDeduplicationKey("cart"));
+    assertRefused(
+        testCluster,
+        start("w3", QueueEntry.in(QUEUE).withDeduplicationKey("cart"), "in", 1),
         RefusedException.Code.ID_IN_USE);
-    start(three, "w2", QueueEntry.in(Q).withDeduplicationKey("cart"));
-    three.advance(1_100);
-    assertThat(begun).contains("w2");
-    start(three, "w3", QueueEntry.in(Q).withDeduplicationKey("cart"));
+    start(testCluster, "w2", QueueEntry.in(QUEUE).withDeduplicationKey("cart"));
+    testCluster.advance(1_100);
+    assertThat(startedIds).contains("w2");
+    start(testCluster, "w3", QueueEntry.in(QUEUE).withDeduplicationKey("cart"));
   }
 
-  private void refused(TestCluster three, Request.Command command, RefusedException.Code code) {
-    CompletableFuture<Answer> answer = ask(three, command);
+  private void assertRefused(
+      TestCluster testCluster, Request.Command command, RefusedException.Code code) {
+    CompletableFuture<Answer> answer = execute(testCluster, command);
     assertThat(answer).isCompletedExceptionally();
     assertThat(answer.exceptionNow())
         .isInstanceOfSatisfying(
@@ -490,169 +514,190 @@ class QueuesTest extends Scenarios {
 
   @Test
   void fullDrainingOrMissingQueuesRejectStartsAndAPurgeEmptiesTheQueue() {
-    TestCluster three = cluster();
-    refused(
-        three, start("w", QueueEntry.in("none"), "in", 1), RefusedException.Code.UNKNOWN_WORKFLOW);
-    refused(
-        three,
+    TestCluster testCluster = cluster();
+    assertRefused(
+        testCluster,
+        start("w", QueueEntry.in("none"), "in", 1),
+        RefusedException.Code.UNKNOWN_WORKFLOW);
+    assertRefused(
+        testCluster,
         new Request.ChangeQueue("none", Kind.PAUSE, "p"),
         RefusedException.Code.UNKNOWN_WORKFLOW);
     for (String name : List.of("", " ", "q".repeat(101))) {
-      assertThat(ask(three, new Request.PutQueue(name, QueueLimits.NONE, false, "n")))
+      assertThat(execute(testCluster, new Request.PutQueue(name, QueueLimits.NONE, false, "n")))
           .isCompletedExceptionally();
     }
-    put(three, QueueLimits.atMost(1).withWaiting(1_200));
-    startAll(three, names("w", 0, 1_200));
-    refused(three, start("more", QueueEntry.in(Q), "in", 1), RefusedException.Code.OVERLOADED);
-    refused(three, new Request.ChangeQueue(Q, Kind.DELETE, "d"), RefusedException.Code.BAD_REQUEST);
-    change(three, Kind.PURGE);
-    three.advance(100);
-    assertThat(queue(three).waiting()).isZero();
-    assertThat(status(three, "w1")).isEqualTo(RunStatus.TERMINATED);
-    assertThat(status(three, "w1200")).isEqualTo(RunStatus.TERMINATED);
-    assertThat(status(three, "w0")).isEqualTo(RunStatus.RUNNING);
-    change(three, Kind.DRAIN);
-    refused(three, start("more", QueueEntry.in(Q), "in", 1), RefusedException.Code.OVERLOADED);
-    change(three, Kind.DELETE);
-    put(three, QueueLimits.atMost(1));
-    start(three, "more", QueueEntry.in(Q));
-    assertThat(begun)
-        .as("the one of the old queue has no place in the new one")
+    setLimits(testCluster, QueueLimits.atMost(1).withWaiting(1_200));
+    startAll(testCluster, names("w", 0, 1_200));
+    assertRefused(
+        testCluster,
+        start("more", QueueEntry.in(QUEUE), "in", 1),
+        RefusedException.Code.OVERLOADED);
+    assertRefused(
+        testCluster,
+        new Request.ChangeQueue(QUEUE, Kind.DELETE, "d"),
+        RefusedException.Code.BAD_REQUEST);
+    changeQueue(testCluster, Kind.PURGE);
+    testCluster.advance(100);
+    assertThat(queue(testCluster).waiting()).isZero();
+    assertThat(status(testCluster, "w1")).isEqualTo(RunStatus.TERMINATED);
+    assertThat(status(testCluster, "w1200")).isEqualTo(RunStatus.TERMINATED);
+    assertThat(status(testCluster, "w0")).isEqualTo(RunStatus.RUNNING);
+    changeQueue(testCluster, Kind.DRAIN);
+    assertRefused(
+        testCluster,
+        start("more", QueueEntry.in(QUEUE), "in", 1),
+        RefusedException.Code.OVERLOADED);
+    changeQueue(testCluster, Kind.DELETE);
+    setLimits(testCluster, QueueLimits.atMost(1));
+    start(testCluster, "more", QueueEntry.in(QUEUE));
+    assertThat(startedIds)
+        .as("the run of the deleted queue holds no permit in the recreated queue")
         .containsExactly("w0", "more");
-    three.advance(1_100);
-    assertThat(queue(three).running()).isZero();
-    assertReplicasAgree(three);
+    testCluster.advance(1_100);
+    assertThat(queue(testCluster).running()).isZero();
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void continueAsNewKeepsThePermitButARestartedRunIsRequeued() {
-    TestCluster three = cluster(QueueLimits.atMost(1).withRunningPerKey(1));
-    QueueEntry entry = QueueEntry.in(Q).withKey("k");
-    done(three, start("w1", entry, "again", Request.Start.NO_TIMEOUT));
-    start(three, "w2", entry);
-    three.advance(1_100);
-    assertThat(begun).containsExactly("w1");
-    assertThat(queue(three).places())
+    TestCluster testCluster = cluster(QueueLimits.atMost(1).withRunningPerKey(1));
+    QueueEntry entry = QueueEntry.in(QUEUE).withKey("k");
+    assertAccepted(testCluster, start("w1", entry, "again", Request.Start.NO_TIMEOUT));
+    start(testCluster, "w2", entry);
+    testCluster.advance(1_100);
+    assertThat(startedIds).containsExactly("w1");
+    assertThat(queue(testCluster).places())
         .singleElement()
         .satisfies(place -> assertThat(place.run()).isGreaterThan(2));
-    three.advance(1_100);
-    assertThat(begun).containsExactly("w1", "w2");
+    testCluster.advance(1_100);
+    assertThat(startedIds).containsExactly("w1", "w2");
 
-    done(three, new Request.Restart("w1", 0, 0, "again"));
-    assertThat(Objects.requireNonNull(three.describe(1, "w1").summary().activity()).kind())
+    assertAccepted(testCluster, new Request.Restart("w1", 0, 0, "again"));
+    assertThat(Objects.requireNonNull(testCluster.describe(1, "w1").summary().activity()).kind())
         .isEqualTo("queue");
-    done(three, new Request.Restart("w2", 0, 0, "again"));
-    assertThat(Objects.requireNonNull(three.describe(1, "w2").summary().activity()).kind())
-        .as("it had the place")
+    assertAccepted(testCluster, new Request.Restart("w2", 0, 0, "again"));
+    assertThat(Objects.requireNonNull(testCluster.describe(1, "w2").summary().activity()).kind())
+        .as("a run that held a permit keeps it when it is restarted")
         .isNotEqualTo("queue");
-    three.advance(5_000);
-    assertThat(status(three, "w1")).isEqualTo(RunStatus.COMPLETED);
-    assertThat(queue(three).running()).isZero();
-    assertReplicasAgree(three);
+    testCluster.advance(5_000);
+    assertThat(status(testCluster, "w1")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(queue(testCluster).running()).isZero();
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void aLongSleepReleasesThePermitIfTheQueueIsSoConfigured() {
-    for (boolean givesBack : new boolean[] {false, true}) {
-      TestCluster three =
+    for (boolean releasesPermit : new boolean[] {false, true}) {
+      TestCluster testCluster =
           cluster(
               QueueLimits.atMost(1)
                   .withRunningPerKey(1)
-                  .withLongSleep(givesBack ? Duration.ofMinutes(1) : Duration.ZERO));
-      QueueEntry entry = QueueEntry.in(Q).withKey("k");
-      done(three, start("w1", entry, "wait", Request.Start.NO_TIMEOUT));
-      start(three, "w2", entry);
-      start(three, "w3", entry);
-      three.advance(60_000);
-      assertThat(begun).containsExactlyElementsOf(names("w", 1, givesBack ? 3 : 1));
-      done(three, new Request.Signal("w1", "f", "go", json("\"x\""), false));
-      three.advance(5_000);
-      assertThat(status(three, "w1")).isEqualTo(RunStatus.COMPLETED);
-      assertThat(status(three, "w3")).isEqualTo(RunStatus.COMPLETED);
-      assertThat(queue(three))
+                  .withLongSleep(releasesPermit ? Duration.ofMinutes(1) : Duration.ZERO));
+      QueueEntry entry = QueueEntry.in(QUEUE).withKey("k");
+      assertAccepted(testCluster, start("w1", entry, "wait", Request.Start.NO_TIMEOUT));
+      start(testCluster, "w2", entry);
+      start(testCluster, "w3", entry);
+      testCluster.advance(60_000);
+      assertThat(startedIds).containsExactlyElementsOf(names("w", 1, releasesPermit ? 3 : 1));
+      assertAccepted(testCluster, new Request.Signal("w1", "f", "go", json("\"x\""), false));
+      testCluster.advance(5_000);
+      assertThat(status(testCluster, "w1")).isEqualTo(RunStatus.COMPLETED);
+      assertThat(status(testCluster, "w3")).isEqualTo(RunStatus.COMPLETED);
+      assertThat(queue(testCluster))
           .extracting(QueueDescription::waiting, QueueDescription::running, QueueDescription::begun)
           .containsExactly(0L, 0L, 3L);
-      assertReplicasAgree(three);
+      assertReplicasAgree(testCluster);
     }
   }
 
   @Test
   void theLongSleepThresholdUsesTheTotalDurationNotTheRemainder() {
     for (String sleep : List.of("PT59M59S", "PT1H", "PT1H1S")) {
-      TestCluster three = cluster(QueueLimits.atMost(1).withLongSleep(Duration.ofHours(1)));
-      done(three, start("w1", QueueEntry.in(Q), sleep, Request.Start.NO_TIMEOUT));
-      start(three, "w2", QueueEntry.in(Q));
-      three.advance(60_000);
-      assertThat(begun).as(sleep).hasSize(sleep.startsWith("PT1H") ? 2 : 1);
+      TestCluster testCluster = cluster(QueueLimits.atMost(1).withLongSleep(Duration.ofHours(1)));
+      assertAccepted(
+          testCluster, start("w1", QueueEntry.in(QUEUE), sleep, Request.Start.NO_TIMEOUT));
+      start(testCluster, "w2", QueueEntry.in(QUEUE));
+      testCluster.advance(60_000);
+      assertThat(startedIds).as(sleep).hasSize(sleep.startsWith("PT1H") ? 2 : 1);
     }
   }
 
   @Test
   void aSuspendedRunKeepsItsPermitWhileItsEffectWaitsForAnother() {
     for (Trouble trouble : Trouble.values()) {
-      TestCluster three =
+      TestCluster testCluster =
           cluster(QueueLimits.NONE.withRunningPerKey(1).withLongSleep(Duration.ofDays(30)));
-      done(three, new Request.PutQueue("bank", QueueLimits.atMost(1), false, "bank"));
-      done(three, new Request.ChangeQueue("bank", Kind.PAUSE, "pause"));
-      done(three, start("w1", QueueEntry.in(Q).withKey("k"), "limited", Request.Start.NO_TIMEOUT));
-      start(three, "w2", QueueEntry.in(Q).withKey("k"));
-      three.advance(60_000);
-      make(trouble, three);
-      three.advance(60_000);
-      assertThat(begun).as("%s", trouble).containsExactly("w1");
+      assertAccepted(
+          testCluster, new Request.PutQueue("bank", QueueLimits.atMost(1), false, "bank"));
+      assertAccepted(testCluster, new Request.ChangeQueue("bank", Kind.PAUSE, "pause"));
+      assertAccepted(
+          testCluster,
+          start("w1", QueueEntry.in(QUEUE).withKey("k"), "limited", Request.Start.NO_TIMEOUT));
+      start(testCluster, "w2", QueueEntry.in(QUEUE).withKey("k"));
+      testCluster.advance(60_000);
+      make(trouble, testCluster);
+      testCluster.advance(60_000);
+      assertThat(startedIds).as("%s", trouble).containsExactly("w1");
 
-      done(three, new Request.ChangeQueue("bank", Kind.RESUME, "resume"));
-      three.advance(120_000);
-      assertThat(status(three, "w2")).as("%s", trouble).isEqualTo(RunStatus.COMPLETED);
-      assertReplicasAgree(three);
+      assertAccepted(testCluster, new Request.ChangeQueue("bank", Kind.RESUME, "resume"));
+      testCluster.advance(120_000);
+      assertThat(status(testCluster, "w2")).as("%s", trouble).isEqualTo(RunStatus.COMPLETED);
+      assertReplicasAgree(testCluster);
     }
   }
 
   @Test
   void queuedRunsDoNotCountAsOpen() {
-    TestCluster three =
+    TestCluster testCluster =
         TestCluster.of(
             3,
             config -> config.withLimits(new RunLimits(1 << 20, 50_000, 2, 1_000)),
             type((context, input) -> context.receive("go", String.class)));
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    put(three, QueueLimits.atMost(1));
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.announceAll();
+    setLimits(testCluster, QueueLimits.atMost(1));
     for (String id : names("w", 1, 5)) {
-      start(three, id, QueueEntry.in(Q));
+      start(testCluster, id, QueueEntry.in(QUEUE));
     }
     Request.Start plain = new Request.Start("w", 0, "plain", json("\"in\""));
-    done(three, plain);
-    refused(
-        three, new Request.Start("w", 0, "more", json("\"in\"")), RefusedException.Code.OVERLOADED);
-    start(three, "w6", QueueEntry.in(Q));
+    assertAccepted(testCluster, plain);
+    assertRefused(
+        testCluster,
+        new Request.Start("w", 0, "more", json("\"in\"")),
+        RefusedException.Code.OVERLOADED);
+    start(testCluster, "w6", QueueEntry.in(QUEUE));
   }
 
   @Test
   void manyEligibleRunsStartInBatches() {
-    TestCluster three = cluster();
-    put(three, QueueLimits.NONE);
-    change(three, Kind.PAUSE);
-    startAll(three, names("w", 1, 1_300));
-    assertThat(queue(three).oldest())
-        .isBetween(Instant.EPOCH, Instant.ofEpochMilli(three.runtime.nowMs()));
-    change(three, Kind.RESUME);
-    three.advance(3_000);
-    assertThat(begun).hasSize(1_300);
-    assertReplicasAgree(three);
+    TestCluster testCluster = cluster();
+    setLimits(testCluster, QueueLimits.NONE);
+    changeQueue(testCluster, Kind.PAUSE);
+    startAll(testCluster, names("w", 1, 1_300));
+    assertThat(queue(testCluster).oldest())
+        .isBetween(Instant.EPOCH, Instant.ofEpochMilli(testCluster.runtime.nowMs()));
+    changeQueue(testCluster, Kind.RESUME);
+    testCluster.advance(3_000);
+    assertThat(startedIds).hasSize(1_300);
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void queuesAreRefusedWhileAMemberRunsAnOlderRelease() {
-    TestCluster three = three(type((context, input) -> input));
-    refused(
-        three,
-        new Request.PutQueue(Q, QueueLimits.NONE, false, "r"),
+    TestCluster testCluster = three(type((context, input) -> input));
+    assertRefused(
+        testCluster,
+        new Request.PutQueue(QUEUE, QueueLimits.NONE, false, "r"),
         RefusedException.Code.UNAVAILABLE);
-    refused(three, start("w", QueueEntry.in(Q), "in", 1), RefusedException.Code.UNAVAILABLE);
+    assertRefused(
+        testCluster, start("w", QueueEntry.in(QUEUE), "in", 1), RefusedException.Code.UNAVAILABLE);
     for (Kind kind : Kind.values()) {
-      refused(three, new Request.ChangeQueue(Q, kind, "r"), RefusedException.Code.UNAVAILABLE);
+      assertRefused(
+          testCluster,
+          new Request.ChangeQueue(QUEUE, kind, "r"),
+          RefusedException.Code.UNAVAILABLE);
     }
   }
 }

@@ -26,6 +26,7 @@ class RandomFaultsTest {
   private static final int STEPS = 120;
   private static final String OPERATIONS = "aaacclmnut";
 
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   @Test
@@ -39,24 +40,24 @@ class RandomFaultsTest {
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void theSameSeedGivesTheSameState(long seed) {
-    EngineConfig.Sleep passivation = new EngineConfig.Sleep(0, 1);
-    assertThat(run(seed, passivation)).isEqualTo(run(seed, passivation));
+    EngineConfig.Sleep sleepConfig = new EngineConfig.Sleep(0, 1);
+    assertThat(run(seed, sleepConfig)).isEqualTo(run(seed, sleepConfig));
   }
 
-  private String run(long seed, EngineConfig.Sleep passivation) {
+  private String run(long seed, EngineConfig.Sleep sleepConfig) {
     Random random = new Random(seed);
     TestCluster cluster =
-        program.on(TestCluster.of(3, config -> config.withSleep(passivation), program.type));
-    List<String> started = new ArrayList<>();
-    List<TestGroup.Held> held = new ArrayList<>();
+        program.on(TestCluster.of(3, config -> config.withSleep(sleepConfig), program.type));
+    List<String> startedIds = new ArrayList<>();
+    List<TestGroup.Held> heldProposals = new ArrayList<>();
     try {
       cluster.elect(1);
       cluster.settle();
       for (int step = 0; step < STEPS; step++) {
-        step(random, cluster, started, held);
+        step(random, cluster, startedIds, heldProposals);
       }
-      heal(cluster, held);
-      for (String id : started) {
+      heal(cluster, heldProposals);
+      for (String id : startedIds) {
         if (cluster.engine(cluster.leader()).views().describe(id) != null) {
           for (int node = 1; node <= 3; node++) {
             ProgramWorkflow.check(cluster, node, id);
@@ -65,7 +66,7 @@ class RandomFaultsTest {
       }
       assertThat(cluster.digests()).hasSize(3).containsOnly(cluster.digests().getFirst());
       for (int node = 1; node <= 3; node++) {
-        assertThat(cluster.node(node).blocked).as("nobody diverged on node %s", node).isEmpty();
+        assertThat(cluster.node(node).blocked).as("blocked runs on node %s", node).isEmpty();
       }
       return cluster.digests().getFirst();
     } catch (AssertionError | RuntimeException failed) {
@@ -74,7 +75,10 @@ class RandomFaultsTest {
   }
 
   private static void step(
-      Random random, TestCluster cluster, List<String> started, List<TestGroup.Held> held) {
+      Random random,
+      TestCluster cluster,
+      List<String> startedIds,
+      List<TestGroup.Held> heldProposals) {
     int node = 1 + random.nextInt(3);
     boolean up = cluster.node(node).engine != null;
     switch (random.nextInt(16)) {
@@ -82,14 +86,14 @@ class RandomFaultsTest {
         if (cluster.leader() != 0
             && cluster.engine(cluster.leader()).status().active()
             && !cluster.engine(cluster.leader()).status().overloaded()) {
-          String id = "w" + started.size();
-          started.add(id);
-          cluster.submit("program", id, "\"" + someProgram(random) + "\"");
+          String id = "w" + startedIds.size();
+          startedIds.add(id);
+          cluster.submit("program", id, "\"" + randomProgram(random) + "\"");
         }
       }
       case 1 -> {
         if (up && random.nextInt(3) == 0) {
-          takeHeld(cluster, held);
+          takeHeld(cluster, heldProposals);
           cluster.elect(node, random.nextInt(cluster.uncommitted() + 1));
         }
       }
@@ -120,9 +124,9 @@ class RandomFaultsTest {
                       : ProposalResult.Reason.NOT_LEADER);
       case 8, 9 -> cluster.node(node).group.mode(TestGroup.Mode.APPEND);
       case 10 -> {
-        takeHeld(cluster, held);
-        if (!held.isEmpty() && cluster.leader() != 0) {
-          cluster.release(held.remove(random.nextInt(held.size())));
+        takeHeld(cluster, heldProposals);
+        if (!heldProposals.isEmpty() && cluster.leader() != 0) {
+          cluster.release(heldProposals.remove(random.nextInt(heldProposals.size())));
         }
       }
       case 11 -> {
@@ -159,14 +163,14 @@ class RandomFaultsTest {
     }
   }
 
-  private static void takeHeld(TestCluster cluster, List<TestGroup.Held> held) {
+  private static void takeHeld(TestCluster cluster, List<TestGroup.Held> heldProposals) {
     for (int node = 1; node <= 3; node++) {
-      held.addAll(cluster.node(node).group.held());
+      heldProposals.addAll(cluster.node(node).group.held());
       cluster.node(node).group.held().clear();
     }
   }
 
-  private static String someProgram(Random random) {
+  private static String randomProgram(Random random) {
     StringBuilder text = new StringBuilder();
     int length = 1 + random.nextInt(20);
     for (int i = 0; i < length; i++) {
@@ -179,8 +183,8 @@ class RandomFaultsTest {
    * Ends all faults, restarts crashed nodes, elects a leader to resolve lost proposals, and
    * advances the clock.
    */
-  private static void heal(TestCluster cluster, List<TestGroup.Held> held) {
-    takeHeld(cluster, held);
+  private static void heal(TestCluster cluster, List<TestGroup.Held> heldProposals) {
+    takeHeld(cluster, heldProposals);
     for (int node = 1; node <= 3; node++) {
       cluster.node(node).group.mode(TestGroup.Mode.APPEND);
       cluster.node(node).group.lease(null);
@@ -189,7 +193,7 @@ class RandomFaultsTest {
       }
     }
     cluster.elect(1 + cluster.leader() % 3);
-    held.forEach(cluster::release);
+    heldProposals.forEach(cluster::release);
     cluster.advance(60_000);
   }
 }

@@ -24,118 +24,124 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 /**
- * The "Rebuild barrier" rule and overload: how threads recover from refused, rejected or lost
- * proposals.
+ * Tests how a workflow thread recovers when its proposals are refused by Raft, rejected by the
+ * applier or lost. Rebuilding a thread discards it and replays the journal. Within one term, that
+ * must wait until each of its proposals is refused or applied (the "Rebuild barrier" rule of {@code
+ * docs/spec/README.md}).
  */
 class RebuildTest {
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
-  private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
+
+  private final AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
 
   private TestCluster started(String operations) {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"" + operations + "\"");
-    return three;
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"" + operations + "\"");
+    return cluster;
   }
 
-  private static void assertInvariants(TestCluster three) {
+  private static void assertInvariants(TestCluster cluster) {
     for (int node = 1; node <= 3; node++) {
-      ProgramWorkflow.check(three, node, "w");
+      ProgramWorkflow.check(cluster, node, "w");
     }
   }
 
   @Test
   void aThreadIsNotRebuiltInATermWhileItsProposalIsInFlight() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
     // More than one batch, so that several proposals are in flight: the first is held back, the
     // others are refused.
-    three.submit("program", "w", "\"" + "c".repeat(400) + "\"");
-    three.runtime.runUntilIdle();
-    three.commit();
-    three.deliver(1);
-    three.node(1).group.mode(TestGroup.Mode.HOLD);
-    three.runtime.runUntilIdle();
-    assertThat(three.node(1).group.held()).hasSizeGreaterThan(1);
-    long computed = three.world.fresh();
-    three
+    cluster.submit("program", "w", "\"" + "c".repeat(400) + "\"");
+    cluster.runtime.runUntilIdle();
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.node(1).group.mode(TestGroup.Mode.HOLD);
+    cluster.runtime.runUntilIdle();
+    assertThat(cluster.node(1).group.held()).hasSizeGreaterThan(1);
+    long computed = cluster.world.fresh();
+    cluster
         .node(1)
         .group
         .held()
-        .subList(1, three.node(1).group.held().size())
+        .subList(1, cluster.node(1).group.held().size())
         .forEach(late -> late.listener().refused(ProposalResult.Reason.OVERLOADED, 1));
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
+    cluster.node(1).group.mode(TestGroup.Mode.APPEND);
 
-    three.advance(10_000);
-    assertThat(three.world.fresh()).as("nobody computes").isEqualTo(computed + 1);
-    assertThat(three.describe(1, "w").journal()).isEmpty();
+    cluster.advance(10_000);
+    assertThat(cluster.world.fresh())
+        .as("no rebuilt thread has computed a value")
+        .isEqualTo(computed + 1);
+    assertThat(cluster.describe(1, "w").journal()).isEmpty();
 
-    three.release(three.node(1).group.held().getFirst());
-    three.advance(10_000);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.describe(1, "w").summary().checkpoints()).isEqualTo(401);
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    cluster.release(cluster.node(1).group.held().getFirst());
+    cluster.advance(10_000);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.describe(1, "w").summary().checkpoints()).isEqualTo(401);
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void aRefusedThreadIsRebuiltInTheSameTerm() {
-    TestCluster three = started("calca");
-    three.commit();
-    three.deliver(1);
-    three.node(1).group.refuse(ProposalResult.Reason.NOT_LEADER);
-    three.advance(5_000);
-    assertThat(three.describe(1, "w").journal()).isEmpty();
+    TestCluster cluster = started("calca");
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.node(1).group.refuse(ProposalResult.Reason.NOT_LEADER);
+    cluster.advance(5_000);
+    assertThat(cluster.describe(1, "w").journal()).isEmpty();
 
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.advance(2_000);
-    assertInvariants(three);
-    assertThat(three.node(1).activations).containsExactly(1L);
+    cluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    cluster.advance(2_000);
+    assertInvariants(cluster);
+    assertThat(cluster.node(1).activations).containsExactly(1L);
   }
 
   @Test
   void aThreadWhoseProposalWasOvertakenAndRejectedIsRebuiltInTheSameTerm() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"" + "c".repeat(300) + "\"");
-    three.runtime.runUntilIdle();
-    three.commit();
-    three.deliver(1);
-    three.node(1).group.mode(TestGroup.Mode.HOLD);
-    three.runtime.runUntilIdle();
-    List<TestGroup.Held> held = List.copyOf(three.node(1).group.held());
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"" + "c".repeat(300) + "\"");
+    cluster.runtime.runUntilIdle();
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.node(1).group.mode(TestGroup.Mode.HOLD);
+    cluster.runtime.runUntilIdle();
+    List<TestGroup.Held> held = List.copyOf(cluster.node(1).group.held());
+    cluster.node(1).group.mode(TestGroup.Mode.APPEND);
 
     // The second batch arrives first and is rejected; the first one is refused after it.
-    three.release(held.get(1));
-    three.settle();
-    assertThat(three.describe(1, "w").journal()).isEmpty();
+    cluster.release(held.get(1));
+    cluster.settle();
+    assertThat(cluster.describe(1, "w").journal()).isEmpty();
     held.getFirst().listener().refused(ProposalResult.Reason.OVERLOADED, 1);
-    three.advance(2_000);
+    cluster.advance(2_000);
 
-    assertThat(three.describe(1, "w").summary().checkpoints()).isEqualTo(301);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.node(1).activations).containsExactly(1L);
+    assertThat(cluster.describe(1, "w").summary().checkpoints()).isEqualTo(301);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.node(1).activations).containsExactly(1L);
   }
 
   @Test
   void rebuildBackoffStaysShortWhileTheRunMakesProgress() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"" + "c".repeat(3_000) + "\"");
-    three.runtime.runUntilIdle();
-    three.commit();
-    three.deliver(1);
-    TestGroup group = three.node(1).group;
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"" + "c".repeat(3_000) + "\"");
+    cluster.runtime.runUntilIdle();
+    cluster.commit();
+    cluster.deliver(1);
+    TestGroup group = cluster.node(1).group;
     group.mode(TestGroup.Mode.HOLD);
-    three.runtime.runUntilIdle();
+    cluster.runtime.runUntilIdle();
     int pausesMs = 0;
     for (int thread = 1; thread <= 8; thread++) {
       while (group.held().size() < 2) {
-        three.advance(10);
+        cluster.advance(10);
         pausesMs += 10;
         assertThat(pausesMs).as("before thread %s", thread).isLessThan(500);
       }
@@ -144,24 +150,24 @@ class RebuildTest {
       held.stream()
           .skip(1)
           .forEach(next -> next.listener().refused(ProposalResult.Reason.OVERLOADED, 1));
-      three.release(held.getFirst());
-      three.settle();
+      cluster.release(held.getFirst());
+      cluster.settle();
     }
-    assertThat(three.describe(1, "w").summary().checkpoints()).isEqualTo(8);
+    assertThat(cluster.describe(1, "w").summary().checkpoints()).isEqualTo(8);
   }
 
   @Test
   void aThreadThatTheJournalContradictsIsStoppedAtOnceAndRebuilt() {
-    TestCluster three = started("la");
-    three.world.block();
-    three.settle();
-    assertThat(three.engine(1).status().effectsInFlight()).isEqualTo(1);
+    TestCluster cluster = started("la");
+    cluster.world.block();
+    cluster.settle();
+    assertThat(cluster.engine(1).status().effectsInFlight()).isEqualTo(1);
 
-    // The protocol rules this out, but the thread must detect it anyway.
-    long run = three.describe(1, "w").summary().run();
+    // Commit an outcome of another author. The protocol forbids it, but the thread must detect it.
+    long run = cluster.describe(1, "w").summary().run();
     Outcome outcome = new Outcome.EffectDone("alo", 1, new Result.Value(new byte[] {'7'}));
     List<ByteString> outcomes = List.of(ByteString.copyFrom(OutcomeCodec.encode(outcome)));
-    three
+    cluster
         .node(1)
         .group
         .propose(
@@ -176,60 +182,60 @@ class RebuildTest {
                     1,
                     outcomes)),
             ProposalListener.IGNORE);
-    three.settle();
-    assertThat(three.engine(1).status().effectsInFlight()).isZero();
+    cluster.settle();
+    assertThat(cluster.engine(1).status().effectsInFlight()).isZero();
 
-    three.world.unblock();
-    three.advance(2_000);
-    assertInvariants(three);
-    assertThat(ProgramWorkflow.result(three, 1, "w")).isEqualTo("\"7 \"");
+    cluster.world.unblock();
+    cluster.advance(2_000);
+    assertInvariants(cluster);
+    assertThat(ProgramWorkflow.result(cluster, 1, "w")).isEqualTo("\"7 \"");
   }
 
   @Test
   void overloadDelaysARunningWorkflowAndNeverFailsIt() {
-    TestCluster three = started("calma");
-    three.commit();
-    three.deliver(1);
-    three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-    three.advance(30_000);
-    int proposals = three.node(1).group.proposals();
+    TestCluster cluster = started("calma");
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+    cluster.advance(30_000);
+    int proposals = cluster.node(1).group.proposals();
     assertThat(proposals).as("tries again at a bounded rate").isBetween(3, 100);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
 
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.advance(5_000);
-    assertInvariants(three);
-    assertThat(ProgramWorkflow.result(three, 1, "w")).doesNotContain(ProgramWorkflow.UNKNOWN);
+    cluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    cluster.advance(5_000);
+    assertInvariants(cluster);
+    assertThat(ProgramWorkflow.result(cluster, 1, "w")).doesNotContain(ProgramWorkflow.UNKNOWN);
   }
 
   @Test
   void overloadRejectsNewStartsFirstAndLetsOpenRunsContinue() {
-    TestCluster three = started("calma");
-    three.commit();
-    three.deliver(1);
-    three.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-    three.settle();
-    assertThat(three.engine(1).status().overloaded()).isTrue();
+    TestCluster cluster = started("calma");
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+    cluster.settle();
+    assertThat(cluster.engine(1).status().overloaded()).isTrue();
 
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    assertThat(three.start("program", "new", "\"a\"").exceptionNow())
+    cluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    assertThat(cluster.start("program", "new", "\"a\"").exceptionNow())
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("running workflows take priority");
-    assertThat(three.engine(1).status().refusedStarts()).isEqualTo(1);
+    assertThat(cluster.engine(1).status().refusedStarts()).isEqualTo(1);
 
-    three.advance(300);
-    assertThat(three.engine(1).status().overloaded())
-        .as("once what was refused is through")
+    cluster.advance(300);
+    assertThat(cluster.engine(1).status().overloaded())
+        .as("overloaded after the refused proposals were applied")
         .isFalse();
-    three.advance(5_000);
-    assertInvariants(three);
-    three.submit("program", "new", "\"a\"");
+    cluster.advance(5_000);
+    assertInvariants(cluster);
+    cluster.submit("program", "new", "\"a\"");
   }
 
   @Test
   void proposalsRejectedForOverloadAreRetriedInOrder() {
     AtomicInteger threads = new AtomicInteger();
-    TestCluster one =
+    TestCluster cluster =
         TestCluster.of(
             1,
             WorkflowType.of(
@@ -241,41 +247,41 @@ class RebuildTest {
                   threads.incrementAndGet();
                   ReplicatedVar<Integer> n = context.replicated("n", Integer.class, 0);
                   n.set(1);
-                  cluster.get().runtime.block();
+                  currentCluster.get().runtime.block();
                   n.set(2);
                   context.commit();
                   return n.get();
                 }));
-    cluster.set(one);
-    one.elect(1);
-    one.settle();
-    one.submit("w", "w", "\"\"");
-    one.commit();
-    one.deliver(1);
-    one.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
-    one.runtime.runUntilIdle();
-    one.runLater();
-    one.runtime.wakeAll();
-    one.advance(3_000);
-    assertThat(one.describe(1, "w").journal()).isEmpty();
+    currentCluster.set(cluster);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("w", "w", "\"\"");
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+    cluster.runtime.runUntilIdle();
+    cluster.runLater();
+    cluster.runtime.wakeAll();
+    cluster.advance(3_000);
+    assertThat(cluster.describe(1, "w").journal()).isEmpty();
 
-    one.node(1).group.mode(TestGroup.Mode.APPEND);
-    one.advance(3_000);
-    assertThat(one.describe(1, "w").result()).isEqualTo("2");
+    cluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    cluster.advance(3_000);
+    assertThat(cluster.describe(1, "w").result()).isEqualTo("2");
     assertThat(threads).hasValue(1);
   }
 
   @Test
   void theNextLeaderRecoversFromALostProposal() {
-    TestCluster three = started("cacal");
-    three.commit();
-    three.deliver(1);
-    three.node(1).group.mode(TestGroup.Mode.LOSE);
-    three.advance(30_000);
-    assertThat(three.describe(1, "w").journal()).isEmpty();
+    TestCluster cluster = started("cacal");
+    cluster.commit();
+    cluster.deliver(1);
+    cluster.node(1).group.mode(TestGroup.Mode.LOSE);
+    cluster.advance(30_000);
+    assertThat(cluster.describe(1, "w").journal()).isEmpty();
 
-    three.elect(3);
-    three.settle();
-    assertInvariants(three);
+    cluster.elect(3);
+    cluster.settle();
+    assertInvariants(cluster);
   }
 }

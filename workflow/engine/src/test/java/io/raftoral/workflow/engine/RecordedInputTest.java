@@ -95,17 +95,17 @@ class RecordedInputTest {
   }
 
   /** What each attempt of an effect in the journal was called with. */
-  private static List<String> inputs(TestCluster three, String type, String how) {
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(3_000);
+  private static List<String> inputs(TestCluster cluster, String type, String how) {
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(3_000);
     byte[] input = ('"' + how + '"').getBytes(StandardCharsets.UTF_8);
-    var _ = three.engine(1).requests().execute(new Request.Start(type, 0, "w", input));
-    three.advance(2_000);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.describe(1, "w").divergences()).isEmpty();
-    return Objects.requireNonNull(three.engine(2).views().history("w", "")).entries().stream()
+    var _ = cluster.engine(1).requests().execute(new Request.Start(type, 0, "w", input));
+    cluster.advance(2_000);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.describe(1, "w").divergences()).isEmpty();
+    return Objects.requireNonNull(cluster.engine(2).views().history("w", "")).entries().stream()
         .filter(entry -> entry.kind().equals("effect"))
         .map(HistoryEntry::input)
         .toList();

@@ -19,113 +19,114 @@ import org.junit.jupiter.api.Test;
 
 /** Restarts, snapshots, and timers that outlive them. */
 class RecoveryTest {
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   private TestCluster started(String operations) {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"" + operations + "\"");
-    return three;
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"" + operations + "\"");
+    return cluster;
   }
 
-  private static void flushAll(TestCluster three) {
+  private static void flushAll(TestCluster cluster) {
     for (int node = 1; node <= 3; node++) {
-      three.engine(node).makeDurable();
+      cluster.engine(node).makeDurable();
     }
   }
 
-  private static void restartAll(TestCluster three) {
-    three.crashAll();
+  private static void restartAll(TestCluster cluster) {
+    cluster.crashAll();
     for (int node = 1; node <= 3; node++) {
-      three.restart(node);
+      cluster.restart(node);
     }
   }
 
   @Test
   void aColdStartReplaysTheJournalWithoutRunningEffects() {
-    TestCluster three = started("clmuntla");
-    three.settle();
-    int calls = three.world.calls().size();
+    TestCluster cluster = started("clmuntla");
+    cluster.settle();
+    int calls = cluster.world.calls().size();
     assertThat(calls).isEqualTo(2);
-    flushAll(three);
+    flushAll(cluster);
 
-    restartAll(three);
-    three.settle();
-    assertThat(three.engine(2).status().openRuns()).isEqualTo(1);
-    assertThat(three.world.calls()).hasSize(calls);
+    restartAll(cluster);
+    cluster.settle();
+    assertThat(cluster.engine(2).status().openRuns()).isEqualTo(1);
+    assertThat(cluster.world.calls()).hasSize(calls);
 
-    three.elect(2);
-    three.advance(ProgramWorkflow.SLEEP.toMillis());
-    assertThat(three.world.calls()).hasSize(3);
+    cluster.elect(2);
+    cluster.advance(ProgramWorkflow.SLEEP.toMillis());
+    assertThat(cluster.world.calls()).hasSize(3);
     for (int node = 1; node <= 3; node++) {
-      ProgramWorkflow.check(three, node, "w");
+      ProgramWorkflow.check(cluster, node, "w");
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void unflushedEntriesAreReappliedFromTheLog() {
-    TestCluster three = started("clt");
-    three.settle();
-    three.crash(3);
-    assertThat(three.engine(2).durableIndex()).isZero();
-    three.advance(ProgramWorkflow.SLEEP.toMillis());
+    TestCluster cluster = started("clt");
+    cluster.settle();
+    cluster.crash(3);
+    assertThat(cluster.engine(2).durableIndex()).isZero();
+    cluster.advance(ProgramWorkflow.SLEEP.toMillis());
 
-    three.restart(3);
-    assertThat(three.engine(3).applied().index()).isZero();
-    three.settle();
-    ProgramWorkflow.check(three, 3, "w");
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    cluster.restart(3);
+    assertThat(cluster.engine(3).applied().index()).isZero();
+    cluster.settle();
+    ProgramWorkflow.check(cluster, 3, "w");
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void aTimerSurvivesTheDeathOfEveryNodeFiresOnceAndNeverEarly() {
-    TestCluster three = started("t");
-    three.settle();
-    flushAll(three);
-    three.advance(400);
-    restartAll(three);
-    three.advance(300);
-    three.elect(3);
-    three.settle();
+    TestCluster cluster = started("t");
+    cluster.settle();
+    flushAll(cluster);
+    cluster.advance(400);
+    restartAll(cluster);
+    cluster.advance(300);
+    cluster.elect(3);
+    cluster.settle();
 
-    three.advance(299);
-    assertThat(three.describe(3, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    three.advance(1);
-    assertThat(three.describe(3, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.describe(3, "w").journal())
+    cluster.advance(299);
+    assertThat(cluster.describe(3, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    cluster.advance(1);
+    assertThat(cluster.describe(3, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.describe(3, "w").journal())
         .extracting(checkpoint -> checkpoint.kind())
         .containsExactly("timer-set", "timer-fired", "completed");
   }
 
   @Test
   void aTimerThatIsDueWhenTheLeaderChangesFiresOnce() {
-    TestCluster three = started("ta");
-    three.settle();
-    three.runtime.pass(ProgramWorkflow.SLEEP.toMillis());
-    // Both leaders find it due: the old one has proposed it, and the new one does so again.
-    three.runtime.runUntilIdle();
-    assertThat(three.uncommitted()).isPositive();
-    three.elect(2, three.uncommitted());
-    three.settle();
+    TestCluster cluster = started("ta");
+    cluster.settle();
+    cluster.runtime.pass(ProgramWorkflow.SLEEP.toMillis());
+    // Both leaders find the timer due, and each proposes that it has fired.
+    cluster.runtime.runUntilIdle();
+    assertThat(cluster.uncommitted()).isPositive();
+    cluster.elect(2, cluster.uncommitted());
+    cluster.settle();
 
     for (int node = 1; node <= 3; node++) {
-      ProgramWorkflow.check(three, node, "w");
+      ProgramWorkflow.check(cluster, node, "w");
     }
   }
 
   @Test
   void aTimerFollowsAClockThatJumpsAhead() {
-    TestCluster three = TestCluster.of(1, sleeper(Duration.ofDays(30)));
-    three.elect(1);
-    three.settle();
-    three.submit("sleeper", "w", "1");
-    three.settle();
+    TestCluster cluster = TestCluster.of(1, sleeper(Duration.ofDays(30)));
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("sleeper", "w", "1");
+    cluster.settle();
 
-    three.runtime.jump(Duration.ofDays(31).toMillis());
-    three.advance(60_000);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    cluster.runtime.jump(Duration.ofDays(31).toMillis());
+    cluster.advance(60_000);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 
   private static io.raftoral.workflow.WorkflowType<Integer, Integer> sleeper(Duration duration) {
@@ -142,97 +143,97 @@ class RecoveryTest {
 
   @Test
   void anInfiniteSleepDoesNotOverflow() {
-    TestCluster one = TestCluster.of(1, sleeper(Duration.ofSeconds(Long.MAX_VALUE)));
-    one.elect(1);
-    one.settle();
-    one.submit("sleeper", "w", "1");
-    one.advance(1_000_000);
-    assertThat(one.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    assertThat(one.describe(1, "w").journal()).hasSize(1);
+    TestCluster singleNode = TestCluster.of(1, sleeper(Duration.ofSeconds(Long.MAX_VALUE)));
+    singleNode.elect(1);
+    singleNode.settle();
+    singleNode.submit("sleeper", "w", "1");
+    singleNode.advance(1_000_000);
+    assertThat(singleNode.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(singleNode.describe(1, "w").journal()).hasSize(1);
   }
 
   @Test
   void aLaggingFollowerCatchesUpFromASnapshot() {
-    TestCluster three = program.on(3);
-    three.elect(1);
-    three.settle();
-    three.submit("program", "ended", "\"cl\"");
-    three.submit("program", "open", "\"" + "ca".repeat(40) + "tlm" + "\"");
-    var ended = three.engine(3).waits().awaitEnd("ended");
+    TestCluster cluster = program.on(3);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "ended", "\"cl\"");
+    cluster.submit("program", "open", "\"" + "ca".repeat(40) + "tlm" + "\"");
+    var ended = cluster.engine(3).waits().awaitEnd("ended");
     for (int round = 0; round < 20; round++) {
-      three.runtime.runUntilIdle();
-      three.runLater();
-      three.commit();
-      three.deliver(1);
-      three.deliver(2);
+      cluster.runtime.runUntilIdle();
+      cluster.runLater();
+      cluster.commit();
+      cluster.deliver(1);
+      cluster.deliver(2);
     }
-    assertThat(three.engine(3).views().describe("open")).isNull();
-    var applied = three.engine(3).waits().awaitIndex(three.engine(1).applied().index());
+    assertThat(cluster.engine(3).views().describe("open")).isNull();
+    var applied = cluster.engine(3).waits().awaitIndex(cluster.engine(1).applied().index());
     assertThat(applied).isNotDone();
 
-    three.sendSnapshot(1, 3);
+    cluster.sendSnapshot(1, 3);
     assertThat(ended).isCompleted();
     assertThat(applied).isCompleted();
-    assertThat(three.engine(3).durableIndex()).isEqualTo(three.engine(1).applied().index());
-    assertThat(three.engine(3).stateDigest()).isEqualTo(three.engine(1).stateDigest());
+    assertThat(cluster.engine(3).durableIndex()).isEqualTo(cluster.engine(1).applied().index());
+    assertThat(cluster.engine(3).stateDigest()).isEqualTo(cluster.engine(1).stateDigest());
 
-    three.crash(1);
-    three.elect(3);
-    three.advance(5_000);
-    ProgramWorkflow.check(three, 3, "open");
-    ProgramWorkflow.check(three, 2, "open");
-    assertThat(three.world.calls())
+    cluster.crash(1);
+    cluster.elect(3);
+    cluster.advance(5_000);
+    ProgramWorkflow.check(cluster, 3, "open");
+    ProgramWorkflow.check(cluster, 2, "open");
+    assertThat(cluster.world.calls())
         .extracting(call -> call.context().node())
         .containsExactly("n1", "n3", "n3");
   }
 
   @Test
   void aSnapshotAdvancesARunningWorkflowThread() {
-    TestCluster three = started("cataca");
-    three.settle();
-    three.runtime.pass(1_000);
+    TestCluster cluster = started("cataca");
+    cluster.settle();
+    cluster.runtime.pass(1_000);
     for (int round = 0; round < 10; round++) {
-      three.runtime.runUntilIdle();
-      three.commit();
-      three.deliver(1);
-      three.deliver(2);
+      cluster.runtime.runUntilIdle();
+      cluster.commit();
+      cluster.deliver(1);
+      cluster.deliver(2);
     }
-    assertThat(three.describe(3, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    three.sendSnapshot(1, 3);
-    three.settle();
-    ProgramWorkflow.check(three, 3, "w");
-    assertThat(three.engine(3).status().openRuns()).isZero();
-    assertThat(three.node(3).blocked).isEmpty();
+    assertThat(cluster.describe(3, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    cluster.sendSnapshot(1, 3);
+    cluster.settle();
+    ProgramWorkflow.check(cluster, 3, "w");
+    assertThat(cluster.engine(3).status().openRuns()).isZero();
+    assertThat(cluster.node(3).blocked).isEmpty();
   }
 
   @Test
   void stateIsFlushedAutomaticallyAfterEnoughEntries() {
-    TestCluster one =
+    TestCluster singleNode =
         program.on(TestCluster.of(1, config -> config.withFlushBytes(200), program.type));
-    one.elect(1);
-    one.settle();
-    one.submit("program", "w", "\"" + "ca".repeat(50) + "\"");
-    one.settle();
-    long durable = one.engine(1).durableIndex();
+    singleNode.elect(1);
+    singleNode.settle();
+    singleNode.submit("program", "w", "\"" + "ca".repeat(50) + "\"");
+    singleNode.settle();
+    long durable = singleNode.engine(1).durableIndex();
     assertThat(durable).isPositive();
 
-    one.crash(1);
-    one.restart(1);
-    assertThat(one.engine(1).applied().index()).isGreaterThanOrEqualTo(durable);
+    singleNode.crash(1);
+    singleNode.restart(1);
+    assertThat(singleNode.engine(1).applied().index()).isGreaterThanOrEqualTo(durable);
   }
 
   @Test
   void runsAreFoundByTheTimeOfTheirStartAndByTheirVariables() {
-    TestCluster one = program.on(1);
-    one.elect(1);
-    one.settle();
-    one.submit("program", "early", "\"ca\"");
-    one.advance(1_000);
-    Instant later = Instant.ofEpochMilli(one.runtime.nowMs());
-    one.submit("program", "late", "\"a\"");
-    one.settle();
+    TestCluster singleNode = program.on(1);
+    singleNode.elect(1);
+    singleNode.settle();
+    singleNode.submit("program", "early", "\"ca\"");
+    singleNode.advance(1_000);
+    Instant later = Instant.ofEpochMilli(singleNode.runtime.nowMs());
+    singleNode.submit("program", "late", "\"a\"");
+    singleNode.settle();
 
-    WorkflowEngine engine = one.engine(1);
+    WorkflowEngine engine = singleNode.engine(1);
     assertThat(engine.views().list(RunFilter.ALL.withStarted(later, null)).runs())
         .extracting(RunSummary::workflowId)
         .containsExactly("late");
@@ -255,17 +256,18 @@ class RecoveryTest {
   @Test
   void aHistoryIsReadPageByPageToItsEnd() {
     int positions = 2 * HistoryPage.MAX_PAGE_SIZE + 1;
-    TestCluster one = program.on(1);
-    one.elect(1);
-    one.settle();
-    one.submit("program", "w", "\"" + "n".repeat(positions - 1) + "\"");
-    one.settle();
+    TestCluster singleNode = program.on(1);
+    singleNode.elect(1);
+    singleNode.settle();
+    singleNode.submit("program", "w", "\"" + "n".repeat(positions - 1) + "\"");
+    singleNode.settle();
 
     List<HistoryEntry> entries = new ArrayList<>();
-    HistoryPage page = Objects.requireNonNull(one.engine(1).views().history("w", ""));
+    HistoryPage page = Objects.requireNonNull(singleNode.engine(1).views().history("w", ""));
     entries.addAll(page.entries());
     while (!page.nextPageToken().isEmpty()) {
-      page = Objects.requireNonNull(one.engine(1).views().history("w", page.nextPageToken()));
+      page =
+          Objects.requireNonNull(singleNode.engine(1).views().history("w", page.nextPageToken()));
       entries.addAll(page.entries());
     }
     assertThat(entries)
@@ -275,34 +277,39 @@ class RecoveryTest {
         .doesNotHaveDuplicates();
     assertThat(entries.getFirst().text()).matches("1  2023-11-14T22:13:20Z  term 1  now = .*Z");
     assertThat(entries.getLast().kind()).isEqualTo("completed");
-    assertThat(one.engine(1).views().history("other", "")).isNull();
-    assertThatThrownBy(() -> one.engine(1).views().history("w", "x"))
+    assertThat(singleNode.engine(1).views().history("other", "")).isNull();
+    assertThatThrownBy(() -> singleNode.engine(1).views().history("w", "x"))
         .hasMessageContaining("not a page token");
   }
 
   @Test
   void listingPagesThroughAllRunsAndFilters() {
-    TestCluster one = program.on(1);
-    one.elect(1);
-    one.settle();
+    TestCluster singleNode = program.on(1);
+    singleNode.elect(1);
+    singleNode.settle();
     for (int i = 0; i < 25; i++) {
-      one.submit("program", "w" + i, i % 5 == 0 ? "\"t\"" : "\"c\"");
+      singleNode.submit("program", "w" + i, i % 5 == 0 ? "\"t\"" : "\"c\"");
     }
-    one.settle();
+    singleNode.settle();
 
     java.util.List<String> ids = new java.util.ArrayList<>();
     String token = "";
     do {
-      var page = one.engine(1).views().list(new RunFilter(null, null, 10, token));
+      var page = singleNode.engine(1).views().list(new RunFilter(null, null, 10, token));
       page.runs().forEach(run -> ids.add(run.workflowId()));
       token = page.nextPageToken();
     } while (!token.isEmpty());
     assertThat(ids).hasSize(25).doesNotHaveDuplicates();
     assertThat(
-            one.engine(1).views().list(new RunFilter("program", RunStatus.RUNNING, 100, "")).runs())
+            singleNode
+                .engine(1)
+                .views()
+                .list(new RunFilter("program", RunStatus.RUNNING, 100, ""))
+                .runs())
         .hasSize(5);
-    assertThat(one.engine(1).views().list(new RunFilter("other", null, 100, "")).runs()).isEmpty();
-    assertThat(one.engine(1).status().openRuns()).isEqualTo(5);
-    assertThat(one.engine(1).status().endedRuns()).isEqualTo(20);
+    assertThat(singleNode.engine(1).views().list(new RunFilter("other", null, 100, "")).runs())
+        .isEmpty();
+    assertThat(singleNode.engine(1).status().openRuns()).isEqualTo(5);
+    assertThat(singleNode.engine(1).status().endedRuns()).isEqualTo(20);
   }
 }

@@ -22,6 +22,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Values that a run takes over from another run are encrypted with the current key, so that the old
  * key can be removed.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
  */
 class ReencryptionTest extends QueueScenarios {
   private static final EncryptionKeys OLD = EncryptionKeys.NONE.withEncrypting("k1", new byte[32]);
@@ -42,56 +44,58 @@ class ReencryptionTest extends QueueScenarios {
   private final Envelopes envelopes = Envelopes.of(AesGcm.of(keys::get));
 
   private TestCluster start(int format, WorkflowCode<String, String> code, String input) {
-    TestCluster three =
+    TestCluster testCluster =
         TestCluster.unopened(3, config -> config.withEnvelopes(envelopes), type(code), CHILD);
-    three.node(3).format = format;
-    cluster.set(three.open());
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    accepted(three, start("w", input, null));
-    return three;
+    testCluster.node(3).format = format;
+    cluster.set(testCluster.open());
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.announceAll();
+    accepted(testCluster, start("w", input, null));
+    return testCluster;
   }
 
-  private void signal(TestCluster three, String name, String value) {
-    send(three, name, requestId(), value, false);
+  private void signal(TestCluster testCluster, String name, String value) {
+    send(testCluster, name, requestId(), value, false);
   }
 
-  private static String history(TestCluster three) {
-    return Objects.requireNonNull(three.engine(three.leader()).views().history("w", ""))
+  private static String history(TestCluster testCluster) {
+    return Objects.requireNonNull(testCluster.engine(testCluster.leader()).views().history("w", ""))
         .entries()
         .toString();
   }
 
-  private void assertResult(TestCluster three, String expected) {
-    assertThat(status(three, "w")).isEqualTo(RunStatus.COMPLETED);
-    assertThat(envelopes.show(String.valueOf(three.describe(three.leader(), "w").result())))
+  private void assertResult(TestCluster testCluster, String expected) {
+    assertThat(status(testCluster, "w")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(
+            envelopes.show(
+                String.valueOf(testCluster.describe(testCluster.leader(), "w").result())))
         .isEqualTo("\"" + expected + "\"");
-    assertReplicasAgree(three);
+    assertReplicasAgree(testCluster);
   }
 
   @ParameterizedTest
   @EnumSource
   void continuingAsNewReleasesTheKeyOfTheFirstInputAndOfPendingSignals(Trouble trouble) {
-    TestCluster three = start(Format.NEWEST, LOOP, "first");
-    signal(three, "note", "kept");
-    signal(three, "next", "second");
+    TestCluster testCluster = start(Format.NEWEST, LOOP, "first");
+    signal(testCluster, "note", "kept");
+    signal(testCluster, "next", "second");
     keys.set(BOTH);
-    signal(three, "next", "last");
+    signal(testCluster, "next", "last");
     keys.set(NEW);
-    make(trouble, three);
+    make(trouble, testCluster);
 
-    accepted(three, start("w", "first", null));
-    assertThat(send(three, start("w", "other", null)).exceptionNow())
+    accepted(testCluster, start("w", "first", null));
+    assertThat(send(testCluster, start("w", "other", null)).exceptionNow())
         .hasMessageContaining("with another input");
-    signal(three, "go", "was ");
-    assertResult(three, "was kept");
+    signal(testCluster, "go", "was ");
+    assertResult(testCluster, "was kept");
   }
 
   @Test
   void aLargeInboxIsReencryptedOverSeveralContinuations() {
     String large = "x".repeat(900_000);
-    TestCluster three =
+    TestCluster testCluster =
         start(
             Format.NEWEST,
             (context, input) -> {
@@ -106,51 +110,53 @@ class ReencryptionTest extends QueueScenarios {
             },
             "first");
     for (int i = 0; i < 4; i++) {
-      signal(three, "note", large);
+      signal(testCluster, "note", large);
     }
     keys.set(BOTH);
-    signal(three, "next", "second");
-    signal(three, "next", "last");
+    signal(testCluster, "next", "second");
+    signal(testCluster, "next", "last");
     keys.set(NEW);
-    signal(three, "go", "!");
-    assertResult(three, "3600001");
+    signal(testCluster, "go", "!");
+    assertResult(testCluster, "3600001");
   }
 
   @Test
   void aFirstInputWhoseKeyIsLostDoesNotBlockTheContinuation() {
-    TestCluster three = start(Format.NEWEST, LOOP, "first");
+    TestCluster testCluster = start(Format.NEWEST, LOOP, "first");
     keys.set(NEW);
-    signal(three, "next", "last");
-    signal(three, "go", "a");
-    signal(three, "note", "b");
-    assertThat(envelopes.show(String.valueOf(three.describe(1, "w").result()))).isEqualTo("\"ab\"");
+    signal(testCluster, "next", "last");
+    signal(testCluster, "go", "a");
+    signal(testCluster, "note", "b");
+    assertThat(envelopes.show(String.valueOf(testCluster.describe(1, "w").result())))
+        .isEqualTo("\"ab\"");
   }
 
   @Test
   void aMixedClusterKeepsTheOldKeyUntilItIsUpgraded() {
-    TestCluster three = start(Format.THIRD, LOOP, "first");
-    signal(three, "note", "kept");
+    TestCluster testCluster = start(Format.THIRD, LOOP, "first");
+    signal(testCluster, "note", "kept");
     keys.set(BOTH);
-    signal(three, "next", "second");
-    accepted(three, new Request.Restart("w", 0, 0, requestId()));
-    assertReplicasAgree(three);
+    signal(testCluster, "next", "second");
+    accepted(testCluster, new Request.Restart("w", 0, 0, requestId()));
+    assertReplicasAgree(testCluster);
     keys.set(NEW);
-    assertThat(send(three, start("w", "first", null)).exceptionNow()).hasMessageContaining("k1");
+    assertThat(send(testCluster, start("w", "first", null)).exceptionNow())
+        .hasMessageContaining("k1");
 
     keys.set(BOTH);
-    upgrade(three);
-    signal(three, "next", "last");
+    upgrade(testCluster);
+    signal(testCluster, "next", "last");
     keys.set(NEW);
-    accepted(three, start("w", "first", null));
-    signal(three, "go", "was ");
-    assertResult(three, "was kept");
+    accepted(testCluster, start("w", "first", null));
+    signal(testCluster, "go", "was ");
+    assertResult(testCluster, "was kept");
   }
 
   @ParameterizedTest
   @EnumSource
   void aRestartReleasesTheKeyOfTheInputTheJournalAndTheSignals(Trouble trouble) {
     AtomicInteger calls = new AtomicInteger();
-    TestCluster three =
+    TestCluster testCluster =
         start(
             Format.NEWEST,
             (context, input) -> {
@@ -169,23 +175,23 @@ class ReencryptionTest extends QueueScenarios {
                   + context.receive("pending", String.class);
             },
             "first");
-    signal(three, "kept", "-kept");
-    signal(three, "again", "-again");
-    signal(three, "pending", "-pending");
+    signal(testCluster, "kept", "-kept");
+    signal(testCluster, "again", "-again");
+    signal(testCluster, "pending", "-pending");
     keys.set(BOTH);
-    accepted(three, new Request.Restart("w", 2, 0, requestId()));
+    accepted(testCluster, new Request.Restart("w", 2, 0, requestId()));
     keys.set(NEW);
-    make(trouble, three);
+    make(trouble, testCluster);
 
-    assertThat(history(three)).contains("encrypted(k2:").doesNotContain("encrypted(k1:");
-    accepted(three, start("w", "first", null));
-    signal(three, "go", "-go");
-    assertResult(three, "in-effect1-kept-again-go-pending");
+    assertThat(history(testCluster)).contains("encrypted(k2:").doesNotContain("encrypted(k1:");
+    accepted(testCluster, start("w", "first", null));
+    signal(testCluster, "go", "-go");
+    assertResult(testCluster, "in-effect1-kept-again-go-pending");
   }
 
   @Test
   void signalsAndResultsOfChildrenAreRecordedWithTheCurrentKey() {
-    TestCluster three =
+    TestCluster testCluster =
         start(
             Format.NEWEST,
             (context, input) -> {
@@ -195,11 +201,11 @@ class ReencryptionTest extends QueueScenarios {
                   + child.result();
             },
             "in");
-    signal(three, "note", "b");
+    signal(testCluster, "note", "b");
     keys.set(BOTH);
-    signal(three, "go", "a");
-    assertResult(three, "abdone");
-    assertThat(Objects.requireNonNull(three.engine(1).views().history("w", "")).entries())
+    signal(testCluster, "go", "a");
+    assertResult(testCluster, "abdone");
+    assertThat(Objects.requireNonNull(testCluster.engine(1).views().history("w", "")).entries())
         .filteredOn(entry -> entry.kind().equals("signal") || entry.kind().equals("child-end"))
         .hasSize(3)
         .allSatisfy(entry -> assertThat(entry.toString()).contains("encrypted(k2:"));
@@ -207,7 +213,7 @@ class ReencryptionTest extends QueueScenarios {
 
   @Test
   void reusingTheIdOfAFinishedChildUsesTheCurrentKeyOnceItsParentHasFinished() {
-    TestCluster three =
+    TestCluster testCluster =
         start(
             Format.NEWEST,
             (context, input) ->
@@ -215,25 +221,25 @@ class ReencryptionTest extends QueueScenarios {
                     + context.receive("go", String.class),
             "in");
     keys.set(BOTH);
-    long awaited = three.describe(1, "child").summary().run();
-    accepted(three, reuseChildId());
-    assertThat(three.describe(1, "child").summary().run())
+    long awaited = testCluster.describe(1, "child").summary().run();
+    accepted(testCluster, reuseChildId());
+    assertThat(testCluster.describe(1, "child").summary().run())
         .as("while the parent is open")
         .isEqualTo(awaited);
 
-    signal(three, "go", "!");
+    signal(testCluster, "go", "!");
     // An unrelated run under the parent's ID does not await the child.
     accepted(
-        three,
+        testCluster,
         new Request.StartAgain(
             new Request.Start(CHILD.name(), 0, "w", json("\"wait\"")),
             requestId(),
             IdReuse.IF_ENDED,
             "",
             new byte[0]));
-    accepted(three, reuseChildId());
-    assertThat(three.describe(1, "child").summary().run()).isGreaterThan(awaited);
-    assertThat(three.describe(1, "child").input()).startsWith("encrypted(k2:");
+    accepted(testCluster, reuseChildId());
+    assertThat(testCluster.describe(1, "child").summary().run()).isGreaterThan(awaited);
+    assertThat(testCluster.describe(1, "child").input()).startsWith("encrypted(k2:");
   }
 
   private Request.StartAgain reuseChildId() {
@@ -249,22 +255,22 @@ class ReencryptionTest extends QueueScenarios {
 
   /** Starts a run with this input, removes the input's key, and lets the run continue as new. */
   private TestCluster continueWithoutTheInputsKey(Class<?> firstBuild, String input) {
-    TestCluster one =
+    TestCluster singleNode =
         TestCluster.unopened(1, config -> config.withEnvelopes(envelopes), batches(firstBuild));
-    cluster.set(one.open());
-    one.elect(1);
-    one.settle();
-    one.announceAll();
-    accepted(one, new Request.Start("w", 0, "w", json(input)));
-    one.crash(1);
-    one.node(1).registered = List.of(batches(Batch.class));
-    one.restart(1);
-    one.elect(1);
-    one.settle();
-    one.announceAll();
+    cluster.set(singleNode.open());
+    singleNode.elect(1);
+    singleNode.settle();
+    singleNode.announceAll();
+    accepted(singleNode, new Request.Start("w", 0, "w", json(input)));
+    singleNode.crash(1);
+    singleNode.node(1).registered = List.of(batches(Batch.class));
+    singleNode.restart(1);
+    singleNode.elect(1);
+    singleNode.settle();
+    singleNode.announceAll();
     keys.set(NEW);
-    signal(one, "next", "");
-    return one;
+    signal(singleNode, "next", "");
+    return singleNode;
   }
 
   private static <T> WorkflowType<T, String> batches(Class<T> inputType) {
@@ -279,14 +285,15 @@ class ReencryptionTest extends QueueScenarios {
 
   @Test
   void anInputWithUnknownPropertiesNeedsItsKeyToContinueAsNew() {
-    TestCluster one = continueWithoutTheInputsKey(Batch.class, "{\"number\":1,\"tenant\":\"a\"}");
-    assertThat(one.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    assertThat(one.describe(1, "w").problem()).contains("k1");
+    TestCluster singleNode =
+        continueWithoutTheInputsKey(Batch.class, "{\"number\":1,\"tenant\":\"a\"}");
+    assertThat(singleNode.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(singleNode.describe(1, "w").problem()).contains("k1");
 
     keys.set(BOTH);
-    one.advance(60_000);
-    assertThat(one.describe(1, "w").input()).startsWith("encrypted(k2:");
-    assertThat(envelopes.show(one.describe(1, "w").input()))
+    singleNode.advance(60_000);
+    assertThat(singleNode.describe(1, "w").input()).startsWith("encrypted(k2:");
+    assertThat(envelopes.show(singleNode.describe(1, "w").input()))
         .isEqualTo("{\"number\":2,\"retries\":0,\"tenant\":\"a\"}");
   }
 
@@ -294,8 +301,8 @@ class ReencryptionTest extends QueueScenarios {
 
   @Test
   void anInputWhoseClassHasGainedAPropertyContinuesWithoutItsKey() {
-    TestCluster one = continueWithoutTheInputsKey(FirstBatch.class, "{\"number\":1}");
-    assertThat(envelopes.show(one.describe(1, "w").input()))
+    TestCluster singleNode = continueWithoutTheInputsKey(FirstBatch.class, "{\"number\":1}");
+    assertThat(envelopes.show(singleNode.describe(1, "w").input()))
         .isEqualTo("{\"number\":2,\"retries\":0}");
   }
 }

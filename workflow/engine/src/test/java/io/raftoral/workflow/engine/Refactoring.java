@@ -82,20 +82,21 @@ enum Refactoring {
   NARROW_NUMBER(Harm.FLOW, "not an integer", "double rate", "int rate", "1.5", "1"),
   RENAME_FIELD(Harm.FLOW, "diverged", "kept", "saved");
 
+  /** How a refactoring can break the runs that an earlier build started. */
   enum Harm {
     NONE,
-    /** Only a run that has passed the edited code reveals it. */
+    /** The edit breaks replay, which only a run that has passed the edited code reveals. */
     FLOW,
     /**
-     * It changes the meaning of a stored value, which must be detected even without the replay
-     * check.
+     * The edit changes the meaning of a stored value, which must be detected even without the
+     * replay check.
      */
     VALUE
   }
 
   final Harm harm;
 
-  /** A part of the message with which the build is stopped. */
+  /** A part of the message with which the replay check rejects the refactored build. */
   final String message;
 
   /** Alternating search and replacement strings. */
@@ -108,8 +109,8 @@ enum Refactoring {
   }
 
   /**
-   * Returns the edited code, or the same if an earlier edit has changed the text that this one
-   * needs.
+   * Returns the edited code, or {@code code} unchanged if an earlier refactoring has removed a
+   * search string.
    */
   GeneratedCheckout applyTo(GeneratedCheckout code) {
     String source = code.source();

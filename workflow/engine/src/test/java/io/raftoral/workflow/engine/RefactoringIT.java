@@ -13,7 +13,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The property of {@link RefactoringTest}, for random workflows, refactorings and stored data. */
+/**
+ * Checks that a refactored build is either rejected or harms no run, as {@link RefactoringTest}
+ * does, but for random workflows, refactorings and stored data.
+ */
 class RefactoringIT {
   static IntStream seeds() {
     return IntStream.rangeClosed(1, Integer.getInteger("refactoring.seeds", 300));

@@ -25,6 +25,7 @@ final class RefactoringScenario {
   static final String INPUT =
       "['ann','bob',{'cents':500,'speed':'FAST','items':[{'sku':'tea'}],'buyer':{'name':'Ann'},'unused':'x'}]";
 
+  /** What the cluster holds before the deployment: open runs, a queued run or a schedule. */
   enum Stored {
     OPEN,
     QUEUED,
@@ -32,14 +33,14 @@ final class RefactoringScenario {
   }
 
   final DeployedCluster cluster;
-  private final List<String> world = new ArrayList<>();
+  private final List<String> externalCalls = new ArrayList<>();
   private final List<String> ids = new ArrayList<>();
   private final Set<Stored> stored;
-  private boolean released;
+  private boolean pendingRunsStarted;
 
   RefactoringScenario(Class<?> build, OwnersMode owners, Set<Stored> stored) {
     this.stored = stored;
-    cluster = new DeployedCluster(owners, DeployedCluster.build(build, world));
+    cluster = new DeployedCluster(owners, DeployedCluster.build(build, externalCalls));
     for (int stage = 0; stored.contains(Stored.OPEN) && stage < GeneratedCheckout.STAGES; stage++) {
       String id = "open-" + stage;
       cluster.start(id, INPUT);
@@ -89,23 +90,26 @@ final class RefactoringScenario {
     cluster.signal(id, "address", "{'city':'Rome'}");
   }
 
-  /** Replaces one node after another. Returns the problem of the node that stays gated, or null. */
+  /**
+   * Replaces one node after another. Stops at the first node that the replay check keeps unready
+   * and returns its problem, or returns null if all nodes pass.
+   */
   @Nullable String rollOut(Class<?> build, ReplayCheck check) {
-    TestCluster three = cluster.three;
+    TestCluster testCluster = cluster.three;
     for (int node = 3; node >= 1; node--) {
-      three.engine(node).makeDurable();
-      three.crash(node);
-      three.node(node).registered = List.of(DeployedCluster.build(build, world));
-      three.node(node).replayCheck = check;
-      three.restart(node);
-      if (three.leader() == 0) {
-        three.elect(node % 3 + 1);
+      testCluster.engine(node).makeDurable();
+      testCluster.crash(node);
+      testCluster.node(node).registered = List.of(DeployedCluster.build(build, externalCalls));
+      testCluster.node(node).replayCheck = check;
+      testCluster.restart(node);
+      if (testCluster.leader() == 0) {
+        testCluster.elect(node % 3 + 1);
       }
-      three.settle();
-      three.announce(node);
-      three.advance(3_000);
-      if (three.engine(node).replayGate().withholdsReadiness()) {
-        return String.valueOf(three.engine(node).replayGate().problem());
+      testCluster.settle();
+      testCluster.announce(node);
+      testCluster.advance(3_000);
+      if (testCluster.engine(node).replayGate().withholdsReadiness()) {
+        return String.valueOf(testCluster.engine(node).replayGate().problem());
       }
     }
     return null;
@@ -116,12 +120,12 @@ final class RefactoringScenario {
    * run.
    */
   List<String> finish() {
-    if (!released && stored.contains(Stored.QUEUED)) {
+    if (!pendingRunsStarted && stored.contains(Stored.QUEUED)) {
       cluster.execute(
           new Request.ChangeQueue(
               "orders", Request.ChangeQueue.Kind.RESUME, cluster.nextRequestId()));
     }
-    if (!released && stored.contains(Stored.SCHEDULED)) {
+    if (!pendingRunsStarted && stored.contains(Stored.SCHEDULED)) {
       cluster.execute(
           new Request.ChangeSchedule(
               "yearly",
@@ -133,9 +137,9 @@ final class RefactoringScenario {
       ids.add("yearly@1970-01-01T00:00:01Z");
     }
     for (String id : ids) {
-      // These are rejected if the run has finished, or if the deployed build uses the other name.
+      // A signal is rejected if the run has finished, or if the build uses the other signal name.
       for (String name :
-          id.startsWith("yearly") && !released
+          id.startsWith("yearly") && !pendingRunsStarted
               ? List.of("address", "destination")
               : List.<String>of()) {
         if (!cluster
@@ -156,8 +160,8 @@ final class RefactoringScenario {
                 new Request.Signal(id, cluster.nextRequestId(), "advance", json("null"), false));
       }
     }
-    released = true;
-    return world.stream()
+    pendingRunsStarted = true;
+    return externalCalls.stream()
         .sorted(Comparator.comparing(call -> call.substring(0, call.indexOf(' '))))
         .toList();
   }

@@ -19,9 +19,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * A refactored build is either stopped, or finishes every run with the external calls that the old
- * build would have made. Harmless builds pass. {@link RefactoringIT} tries more workflows and
- * combinations.
+ * A refactored build is either stopped by the replay check during its rollout, or finishes every
+ * run with the external calls that the old build would have made. Harmless builds pass. {@link
+ * RefactoringIT} tries more workflows and combinations.
  */
 class RefactoringTest {
   private static final Set<Stored> ALL = EnumSet.allOf(Stored.class);
@@ -45,7 +45,9 @@ class RefactoringTest {
     original = Original.generate(new Random(1), Scheduling.COOPERATIVE, ALL, directory);
   }
 
-  /** Checks the property for one refactoring, combined with random harmless ones. */
+  /**
+   * Deploys one refactoring, combined with random harmless ones, and asserts that it harms no run.
+   */
   static void check(Original original, Refactoring refactoring, Random random, Path directory) {
     GeneratedCheckout code = refactoring.applyTo(original.code());
     assertThat(code).isNotEqualTo(original.code());
@@ -89,33 +91,34 @@ class RefactoringTest {
     check(original, refactoring, new Random(refactoring.name().hashCode()), directory);
   }
 
-  private static Class<?> after(Refactoring refactoring) {
+  private static Class<?> compileWith(Refactoring refactoring) {
     return refactoring.applyTo(original.code()).compile(directory);
   }
 
-  private static RefactoringScenario with(Stored... stored) {
+  private static RefactoringScenario scenarioWith(Stored... stored) {
     return new RefactoringScenario(original.build(), OwnersMode.LEADER, Set.of(stored));
   }
 
   @ParameterizedTest
   @EnumSource(names = {"RENAME_ENUM_CONSTANT", "RENAME_INPUT_PROPERTY"})
   void aScheduleAloneStopsABuild(Refactoring refactoring) {
-    assertThat(with(Stored.SCHEDULED).rollOut(after(refactoring), ReplayCheck.ENFORCE))
+    assertThat(
+            scenarioWith(Stored.SCHEDULED).rollOut(compileWith(refactoring), ReplayCheck.ENFORCE))
         .contains("schedule yearly", refactoring.message);
   }
 
   @Test
   void aPendingSignalAloneStopsTheRenameOfItsHandler() {
     assertThat(
-            with(Stored.QUEUED)
-                .rollOut(after(Refactoring.RENAME_SIGNAL_HANDLER), ReplayCheck.ENFORCE))
+            scenarioWith(Stored.QUEUED)
+                .rollOut(compileWith(Refactoring.RENAME_SIGNAL_HANDLER), ReplayCheck.ENFORCE))
         .contains("@Signal(name = \"withdraw\")");
   }
 
   @Test
-  void runsThatStartAfterASwapUseTheNewOrder() {
-    Class<?> swapped = after(Refactoring.SWAP_PARAMETERS);
-    RefactoringScenario scenario = with();
+  void runsThatStartAfterAParameterSwapUseTheNewOrder() {
+    Class<?> swapped = compileWith(Refactoring.SWAP_PARAMETERS);
+    RefactoringScenario scenario = scenarioWith();
     assertThat(scenario.rollOut(swapped, ReplayCheck.ENFORCE)).contains("type checkout");
     assertThat(scenario.rollOut(swapped, ReplayCheck.OFF)).isNull();
 
@@ -126,7 +129,7 @@ class RefactoringTest {
 
   @Test
   void requestsWithOldNamesAreRejectedAfterARollout() {
-    RefactoringScenario scenario = with();
+    RefactoringScenario scenario = scenarioWith();
     Class<?> renamed =
         Refactoring.RENAME_SIGNAL_HANDLER
             .applyTo(Refactoring.RENAME_INPUT_PROPERTY.applyTo(original.code()))
@@ -174,7 +177,7 @@ class RefactoringTest {
 
   @Test
   void aPendingSignalStopsABuildWhoseHandlerGainsAParameter() {
-    RefactoringScenario scenario = with(Stored.QUEUED);
+    RefactoringScenario scenario = scenarioWith(Stored.QUEUED);
     scenario.cluster.signal("queued", "advance", "null");
     GeneratedCheckout changed =
         new GeneratedCheckout(original.code().source().replace("advance()", "advance(String by)"));

@@ -28,7 +28,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The replay check in virtual time. Tests with a parameter run without and with {@code
+ * Tests the replay check, in which a starting node replays the open runs before it takes work. A
+ * run that fails to replay is a regression if another node, the witness, can replay it. A node with
+ * a regression is gated: it takes no work. The canary is the first node to get a new build.
+ *
+ * <p>Time is virtual. Tests with the parameter {@code everyNode} run without and with {@code
  * Owners.EVERY_NODE}.
  */
 class ReplayGateTest {
@@ -40,14 +44,16 @@ class ReplayGateTest {
   private static final long WITNESS_LOST_MS = 12_000;
 
   /** The names of the builds that executed side effects, in order. */
-  private final List<String> executed = new ArrayList<>();
+  private final List<String> executingBuilds = new ArrayList<>();
 
   private final WorkflowType<String, String> old = order("old", () -> "charge");
   private final WorkflowType<String, String> compatible = order("compatible", () -> "charge");
   private final WorkflowType<String, String> incompatible = order("incompatible", () -> "debit");
   private final TestCluster cluster = TestCluster.unopened(3, config -> config, old);
 
-  /** Every type that this returns is a build of its own. */
+  /**
+   * Returns a workflow type that counts as a separate build, because it has its own fingerprint.
+   */
   private WorkflowType<String, String> order(String build, Supplier<String> firstStep) {
     return WorkflowType.of(
         "order",
@@ -55,7 +61,9 @@ class ReplayGateTest {
         String.class,
         String.class,
         (context, _) -> {
-          context.sideEffect(firstStep.get(), Boolean.class, _ -> executed.add(build)).call();
+          context
+              .sideEffect(firstStep.get(), Boolean.class, _ -> executingBuilds.add(build))
+              .call();
           return context.receive("paid", String.class);
         });
   }
@@ -73,7 +81,7 @@ class ReplayGateTest {
     IntStream.range(0, RUNS).forEach(i -> start("order-" + i));
     cluster.advance(30_000);
     assertThat(cluster.engine(3).status().asleepRuns()).isEqualTo(RUNS);
-    executed.clear();
+    executingBuilds.clear();
   }
 
   private void start(String id) {
@@ -126,7 +134,7 @@ class ReplayGateTest {
     return !cluster.engine(node).replayGate().withholdsReadiness();
   }
 
-  private void assertOpen(int node) {
+  private void assertGateOpen(int node) {
     assertThat(build(node).gated()).as("n%s is gated", node).isFalse();
     assertThat(isReady(node)).isTrue();
   }
@@ -159,7 +167,7 @@ class ReplayGateTest {
                 assertThat(problem.message())
                     .contains("18 runs", "order-0", "debit", "accept-build n3"));
     assertNewOrdersComplete();
-    assertThat(executed).containsOnly("old");
+    assertThat(executingBuilds).containsOnly("old");
     assertThat(cluster.engine(3).status().share()).isZero();
   }
 
@@ -170,7 +178,7 @@ class ReplayGateTest {
     var before = cluster.describe(1, "order-0");
     deploy(3, incompatible);
 
-    assertThat(executed).isEmpty();
+    assertThat(executingBuilds).isEmpty();
     assertThat(cluster.describe(1, "order-0")).isEqualTo(before);
     assertThat(cluster.engine(3).status().asleepRuns()).isEqualTo(RUNS);
     assertThat(cluster.engine(3).status().divergences()).isZero();
@@ -183,7 +191,7 @@ class ReplayGateTest {
     startWithSleepingOrders(everyNode);
     for (int node = 3; node >= 1; node--) {
       deploy(node, compatible);
-      assertOpen(node);
+      assertGateOpen(node);
       assertThat(build(node).replayCheck()).isEqualTo(BuildStatus.PASSED);
       assertThat(build(node).checkedRuns()).isEqualTo(RUNS);
       assertThat(cluster.engine(node).healthChecks().problems()).isEmpty();
@@ -192,10 +200,10 @@ class ReplayGateTest {
   }
 
   @Test
-  void reportFindsTheSameRegressionsButDoesNotGate() {
+  void reportModeFindsTheSameRegressionsButDoesNotGate() {
     startWithSleepingOrders(true);
     deploy(3, ReplayCheck.REPORT, incompatible);
-    assertOpen(3);
+    assertGateOpen(3);
     assertThat(build(3).regressions()).isEqualTo(RUNS);
     assertThat(cluster.engine(3).status().share()).isPositive();
   }
@@ -211,7 +219,7 @@ class ReplayGateTest {
   void aRestartWithTheSameBuildPasses() {
     startWithSleepingOrders(false);
     deploy(3, old);
-    assertOpen(3);
+    assertGateOpen(3);
     assertThat(build(3).replayCheck()).isEqualTo(BuildStatus.PASSED);
   }
 
@@ -228,7 +236,7 @@ class ReplayGateTest {
     cluster.elect(1);
     cluster.advance(100);
     start("during");
-    assertThat(executed).containsExactly("old");
+    assertThat(executingBuilds).containsExactly("old");
   }
 
   @ParameterizedTest
@@ -242,7 +250,7 @@ class ReplayGateTest {
     cluster.announceAll();
     cluster.advance(CHECK_MS);
 
-    IntStream.rangeClosed(1, 3).forEach(this::assertOpen);
+    IntStream.rangeClosed(1, 3).forEach(this::assertGateOpen);
     assertThat(build(2).blockedRuns()).isEqualTo(RUNS);
     assertNewOrdersComplete();
   }
@@ -263,8 +271,8 @@ class ReplayGateTest {
     }
 
     cluster.advance(WITNESS_LOST_MS);
-    assertOpen(2);
-    assertOpen(3);
+    assertGateOpen(2);
+    assertGateOpen(3);
     assertNewOrdersComplete();
   }
 
@@ -278,7 +286,7 @@ class ReplayGateTest {
     cluster.settle();
     cluster.announceAll();
     cluster.advance(WITNESS_LOST_MS);
-    assertOpen(2);
+    assertGateOpen(2);
     assertNewOrdersComplete();
   }
 
@@ -301,7 +309,7 @@ class ReplayGateTest {
     deploy(3, incompatible);
     deploy(2, incompatible);
     cluster.advance(WITNESS_LOST_MS);
-    assertOpen(3);
+    assertGateOpen(3);
   }
 
   @ParameterizedTest
@@ -312,7 +320,7 @@ class ReplayGateTest {
     start("newer");
     deploy(3, old);
     assertThat(build(3).regressions()).isEqualTo(1);
-    assertOpen(3);
+    assertGateOpen(3);
   }
 
   @ParameterizedTest
@@ -324,7 +332,7 @@ class ReplayGateTest {
     deploy(3, order("fix", () -> "debit"));
     assertThat(build(3).blockedRuns()).isEqualTo(RUNS);
     assertThat(build(3).regressions()).isZero();
-    assertOpen(3);
+    assertGateOpen(3);
   }
 
   @Test
@@ -334,7 +342,7 @@ class ReplayGateTest {
     cluster.engine(3).replayGate().accept();
     deploy(2, incompatible);
     for (int node : List.of(2, 3)) {
-      assertOpen(node);
+      assertGateOpen(node);
       assertThat(build(node).replayCheck()).isEqualTo(BuildStatus.ACCEPTED);
     }
   }
@@ -347,7 +355,7 @@ class ReplayGateTest {
     cluster.advance(WITNESS_LOST_MS);
     assertThat(build(3).gated()).isTrue();
     cluster.advance(30_000);
-    assertOpen(3);
+    assertGateOpen(3);
     assertThat(cluster.engine(3).healthChecks().problems()).isEmpty();
   }
 
@@ -359,7 +367,7 @@ class ReplayGateTest {
     assertThat(build(3).gated()).isTrue();
     down.set(false);
     cluster.advance(WITNESS_LOST_MS);
-    assertOpen(3);
+    assertGateOpen(3);
   }
 
   @Test
@@ -367,7 +375,7 @@ class ReplayGateTest {
     startWithSleepingOrders(true);
     IntStream.range(0, RUNS).forEach(i -> pay("order-" + i));
     deploy(3, incompatible);
-    assertOpen(3);
+    assertGateOpen(3);
     assertThat(cluster.engine(3).status().share()).isPositive();
 
     IntStream.range(0, 6).forEach(i -> start("later-" + i));
@@ -445,7 +453,7 @@ class ReplayGateTest {
         WorkflowType.of("locking", 1, String.class, String.class, (_, _) -> ""));
 
     assertThat(build(3).blockedRuns()).isEqualTo(1);
-    assertOpen(3);
+    assertGateOpen(3);
   }
 
   @Test
@@ -471,7 +479,7 @@ class ReplayGateTest {
       cluster.advance(20);
     }
 
-    assertOpen(3);
+    assertGateOpen(3);
     assertThat(build(3).checkedRuns()).isEqualTo(RUNS + 100);
   }
 
@@ -598,7 +606,7 @@ class ReplayGateTest {
 
     cluster.engine(3).replayGate().accept();
     cluster.advance(100);
-    assertOpen(3);
+    assertGateOpen(3);
   }
 
   @ParameterizedTest

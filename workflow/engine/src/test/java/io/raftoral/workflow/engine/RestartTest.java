@@ -65,7 +65,7 @@ class RestartTest {
             return charge + String.join("", both) + child.result() + signal;
           });
 
-  private TestCluster failed(int nodes) {
+  private TestCluster clusterWithFailedRun(int nodes) {
     TestCluster cluster = TestCluster.of(nodes, order, PART);
     cluster.elect(1);
     cluster.settle();
@@ -78,7 +78,7 @@ class RestartTest {
 
   private static void signal(TestCluster cluster) {
     byte[] value = "\"s\"".getBytes(StandardCharsets.UTF_8);
-    done(
+    awaitSuccess(
         cluster,
         cluster
             .engine(cluster.leader())
@@ -87,7 +87,7 @@ class RestartTest {
     cluster.settle();
   }
 
-  private static void done(TestCluster cluster, CompletableFuture<?> future) {
+  private static void awaitSuccess(TestCluster cluster, CompletableFuture<?> future) {
     cluster.settle();
     if (future.isCompletedExceptionally()) {
       throw (RuntimeException) future.exceptionNow();
@@ -96,7 +96,7 @@ class RestartTest {
   }
 
   private void restart(TestCluster cluster, long position) {
-    done(
+    awaitSuccess(
         cluster,
         cluster
             .engine(cluster.leader())
@@ -104,7 +104,7 @@ class RestartTest {
             .execute(new Request.Restart("w", position, 0, "restart-" + ++requests)));
   }
 
-  private static List<String> kinds(TestCluster cluster) {
+  private static List<String> mainBranchEntryKinds(TestCluster cluster) {
     return Objects.requireNonNull(cluster.engine(1).views().history("w", "")).entries().stream()
         .filter(entry -> entry.branch().isEmpty())
         .map(HistoryEntry::kind)
@@ -116,13 +116,15 @@ class RestartTest {
     for (int nodes : new int[] {1, 3}) {
       charges.set(0);
       broken.set(true);
-      TestCluster cluster = failed(nodes);
-      List<String> kinds = kinds(cluster);
+      TestCluster cluster = clusterWithFailedRun(nodes);
+      List<String> kinds = mainBranchEntryKinds(cluster);
       broken.set(false);
-      assertThat(refusal(cluster, kinds.size())).isEqualTo(RefusedException.Code.BAD_REQUEST);
+      assertThat(restartRefusalCode(cluster, kinds.size()))
+          .isEqualTo(RefusedException.Code.BAD_REQUEST);
       for (int position = kinds.size() - 1; position >= 0; position--) {
         if (position > 0 && kinds.get(position - 1).startsWith("fork")) {
-          assertThat(refusal(cluster, position)).isEqualTo(RefusedException.Code.BAD_REQUEST);
+          assertThat(restartRefusalCode(cluster, position))
+              .isEqualTo(RefusedException.Code.BAD_REQUEST);
           continue;
         }
         restart(cluster, position);
@@ -141,7 +143,7 @@ class RestartTest {
     }
   }
 
-  private RefusedException.Code refusal(TestCluster cluster, int position) {
+  private RefusedException.Code restartRefusalCode(TestCluster cluster, int position) {
     try {
       restart(cluster, position);
     } catch (RefusedException refused) {
@@ -153,17 +155,17 @@ class RestartTest {
   @Test
   void aCallerKeepsWaitingWhenTheWorkflowIsRestarted() {
     broken.set(false);
-    TestCluster three = TestCluster.of(3, order, PART);
-    three.elect(1);
-    three.settle();
-    three.submit("order", "w", "\"in\"");
-    three.advance(12_000);
-    CompletableFuture<RunEnd> end = three.engine(3).waits().awaitEnd("w");
+    TestCluster cluster = TestCluster.of(3, order, PART);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("order", "w", "\"in\"");
+    cluster.advance(12_000);
+    CompletableFuture<RunEnd> end = cluster.engine(3).waits().awaitEnd("w");
 
-    restart(three, 2);
-    three.advance(12_000);
+    restart(cluster, 2);
+    cluster.advance(12_000);
     assertThat(end).isNotDone();
-    signal(three);
+    signal(cluster);
     assertThat(end).isDone();
     assertThat(end.join().result()).isEqualTo("\"1abc!s\"");
   }
@@ -171,32 +173,32 @@ class RestartTest {
   @Test
   void aSignalSentDuringARestartIsNotLost() {
     broken.set(false);
-    TestCluster three = TestCluster.of(3, order, PART);
-    three.elect(1);
-    three.settle();
-    three.submit("order", "w", "\"in\"");
-    three.advance(12_000);
-    TestGroup group = three.node(1).group;
+    TestCluster cluster = TestCluster.of(3, order, PART);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("order", "w", "\"in\"");
+    cluster.advance(12_000);
+    TestGroup group = cluster.node(1).group;
     group.mode(TestGroup.Mode.HOLD);
     CompletableFuture<?> late =
-        three.engine(1).requests().execute(new Request.Restart("w", 2, 0, "late"));
+        cluster.engine(1).requests().execute(new Request.Restart("w", 2, 0, "late"));
     group.mode(TestGroup.Mode.APPEND);
-    signal(three);
+    signal(cluster);
 
-    three.release(group.held().getFirst());
-    three.advance(12_000);
+    cluster.release(group.held().getFirst());
+    cluster.advance(12_000);
     assertThat(late).isCompletedExceptionally();
-    restart(three, 2);
-    three.advance(12_000);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"1abc!s\"");
+    restart(cluster, 2);
+    cluster.advance(12_000);
+    assertThat(cluster.describe(2, "w").result()).isEqualTo("\"1abc!s\"");
   }
 
   @Test
   void aRestartThatIsSentTwiceHappensOnce() {
-    TestCluster one = failed(1);
+    TestCluster one = clusterWithFailedRun(1);
     broken.set(false);
     for (int i = 0; i < 2; i++) {
-      done(one, one.engine(1).requests().execute(new Request.Restart("w", 3, 0, "same")));
+      awaitSuccess(one, one.engine(1).requests().execute(new Request.Restart("w", 3, 0, "same")));
       one.advance(12_000);
     }
     assertThat(one.engine(1).views().list(RunFilter.ALL.withStarted(null, null)).runs())
@@ -227,39 +229,39 @@ class RestartTest {
               context.startChild(slow, "two", "long");
               return one.result();
             });
-    TestCluster three = TestCluster.of(3, slow, parent);
-    three.elect(1);
-    three.settle();
-    three.submit("parent", "w", "\"\"");
-    three.advance(10_000);
-    long child = three.describe(1, "one").summary().run();
-    restart(three, 2);
-    assertThat(three.describe(1, "one").summary().status()).isEqualTo(RunStatus.RUNNING);
-    three.advance(30_000);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"x\"");
-    assertThat(three.describe(2, "one").summary().run()).isEqualTo(child);
-    assertThat(three.describe(2, "two").summary().status()).isEqualTo(RunStatus.TERMINATED);
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    TestCluster cluster = TestCluster.of(3, slow, parent);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("parent", "w", "\"\"");
+    cluster.advance(10_000);
+    long child = cluster.describe(1, "one").summary().run();
+    restart(cluster, 2);
+    assertThat(cluster.describe(1, "one").summary().status()).isEqualTo(RunStatus.RUNNING);
+    cluster.advance(30_000);
+    assertThat(cluster.describe(2, "w").result()).isEqualTo("\"x\"");
+    assertThat(cluster.describe(2, "one").summary().run()).isEqualTo(child);
+    assertThat(cluster.describe(2, "two").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void aRestartSurvivesTheLeaderThatMadeItAndACrashOfAllNodes() {
-    TestCluster three = failed(3);
+    TestCluster cluster = clusterWithFailedRun(3);
     broken.set(false);
-    restart(three, 3);
-    three.crash(1);
-    three.elect(2);
-    three.settle();
-    three.crash(2);
-    three.crash(3);
-    three.restart(2);
-    three.restart(3);
-    three.elect(3);
-    three.advance(12_000);
-    assertThat(three.describe(3, "w").result()).isEqualTo("\"1abc!s\"");
-    three.restart(1);
-    three.sendSnapshot(3, 1);
-    assertThat(three.describe(1, "w").result()).isEqualTo("\"1abc!s\"");
+    restart(cluster, 3);
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.settle();
+    cluster.crash(2);
+    cluster.crash(3);
+    cluster.restart(2);
+    cluster.restart(3);
+    cluster.elect(3);
+    cluster.advance(12_000);
+    assertThat(cluster.describe(3, "w").result()).isEqualTo("\"1abc!s\"");
+    cluster.restart(1);
+    cluster.sendSnapshot(3, 1);
+    assertThat(cluster.describe(1, "w").result()).isEqualTo("\"1abc!s\"");
     assertThat(charges).hasValue(1);
   }
 
@@ -277,27 +279,28 @@ class RestartTest {
                   .<String>all(List.of(() -> context.receive("go", String.class)))
                   .getFirst();
             });
-    TestCluster three = TestCluster.of(3, listener);
-    three.elect(1);
-    three.settle();
-    three.submit("listener", "w", "\"\"");
-    three.settle();
+    TestCluster cluster = TestCluster.of(3, listener);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("listener", "w", "\"\"");
+    cluster.settle();
     for (String signal : List.of("hello", "go")) {
       var sent =
-          three
+          cluster
               .engine(1)
               .requests()
               .execute(
                   new Request.Signal(
                       "w", signal, signal, "\"x\"".getBytes(StandardCharsets.UTF_8), false));
-      three.settle();
+      cluster.settle();
       assertThat(sent).isCompleted();
     }
-    assertThat(kinds(three)).containsExactly("fork-all", "signal", "join", "completed");
-    assertThat(refusal(three, 1)).isEqualTo(RefusedException.Code.BAD_REQUEST);
-    assertThat(refusal(three, 2)).isEqualTo(RefusedException.Code.BAD_REQUEST);
-    restart(three, 3);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"x\"");
+    assertThat(mainBranchEntryKinds(cluster))
+        .containsExactly("fork-all", "signal", "join", "completed");
+    assertThat(restartRefusalCode(cluster, 1)).isEqualTo(RefusedException.Code.BAD_REQUEST);
+    assertThat(restartRefusalCode(cluster, 2)).isEqualTo(RefusedException.Code.BAD_REQUEST);
+    restart(cluster, 3);
+    assertThat(cluster.describe(2, "w").result()).isEqualTo("\"x\"");
   }
 
   @Test
@@ -317,38 +320,41 @@ class RestartTest {
               context.receive("end", String.class);
               return seen.get() + context.poll("word", String.class).orElse(".");
             });
-    for (boolean drops : new boolean[] {false, true}) {
-      TestCluster three = TestCluster.of(3, sum);
-      three.elect(1);
-      three.settle();
-      three.submit("sum", "w", "\"\"");
-      three.advance(2_000);
-      send(three, "word", "r1", "one", false);
-      send(three, "add", "r2", "two", true);
-      send(three, "word", "r3", "three", false);
-      done(
-          three,
-          three
-              .engine(three.leader())
+    for (boolean dropSignals : new boolean[] {false, true}) {
+      TestCluster cluster = TestCluster.of(3, sum);
+      cluster.elect(1);
+      cluster.settle();
+      cluster.submit("sum", "w", "\"\"");
+      cluster.advance(2_000);
+      send(cluster, "word", "r1", "one", false);
+      send(cluster, "add", "r2", "two", true);
+      send(cluster, "word", "r3", "three", false);
+      awaitSuccess(
+          cluster,
+          cluster
+              .engine(cluster.leader())
               .requests()
               .execute(
-                  new Request.Restart("w", 1, 0, "restart", Request.Command.ANY_RUN, "", drops)));
-      three.advance(2_000);
-      send(three, "word", "r1", "one", false);
-      send(three, "end", "r4", "", false);
-      if (drops) {
-        assertThat(three.describe(2, "w").signals()).isEmpty();
+                  new Request.Restart(
+                      "w", 1, 0, "restart", Request.Command.ANY_RUN, "", dropSignals)));
+      cluster.advance(2_000);
+      send(cluster, "word", "r1", "one", false);
+      send(cluster, "end", "r4", "", false);
+      if (dropSignals) {
+        assertThat(cluster.describe(2, "w").signals()).isEmpty();
       }
-      String expected = drops ? "\"three.\"" : "\"twoonethree\"";
-      assertThat(three.describe(2, "w").result()).as("drops: %s", drops).isEqualTo(expected);
-      assertThat(three.digests()).containsOnly(three.digests().getFirst());
+      String expected = dropSignals ? "\"three.\"" : "\"twoonethree\"";
+      assertThat(cluster.describe(2, "w").result())
+          .as("drops: %s", dropSignals)
+          .isEqualTo(expected);
+      assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
     }
   }
 
   private static void send(
       TestCluster cluster, String name, String requestId, String value, boolean update) {
     byte[] json = ("\"" + value + "\"").getBytes(StandardCharsets.UTF_8);
-    done(
+    awaitSuccess(
         cluster,
         cluster
             .engine(cluster.leader())

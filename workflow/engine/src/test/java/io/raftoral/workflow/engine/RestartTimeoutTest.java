@@ -14,15 +14,22 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A restarted run gets the full timeout of its start again. */
+/**
+ * A restarted run gets the full timeout of its start again.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
+ */
 class RestartTimeoutTest extends QueueScenarios {
   private static final long MINUTE = 60_000;
   private static final long TIMEOUT = 10 * MINUTE;
   private static final QueueEntry QUEUE = QueueEntry.in("q");
 
-  /** Its runs never finish. With the input "continue", they first continue as new after four minutes. */
+  /**
+   * Starts a cluster whose runs never finish. With the input "continue", they first continue as new
+   * after four minutes.
+   */
   private TestCluster open(int format) {
-    TestCluster three =
+    TestCluster testCluster =
         open(
             format,
             type(
@@ -33,92 +40,94 @@ class RestartTimeoutTest extends QueueScenarios {
                   }
                   return context.receive("never", String.class);
                 }));
-    putQueue(three, "q", QueueLimits.atMost(1));
-    return three;
+    putQueue(testCluster, "q", QueueLimits.atMost(1));
+    return testCluster;
   }
 
-  private void restart(TestCluster three, long position) {
-    accepted(three, new Request.Restart("w", position, 0, requestId()));
+  private void restart(TestCluster testCluster, long position) {
+    accepted(testCluster, new Request.Restart("w", position, 0, requestId()));
   }
 
-  private static void assertTimesOutAfter(TestCluster three, long ms) {
-    three.advance(ms - 5_000);
-    assertThat(status(three, "w")).as("shortly before the deadline").isEqualTo(RunStatus.RUNNING);
-    three.advance(10_000);
-    assertThat(status(three, "w")).isEqualTo(RunStatus.TIMED_OUT);
-    assertReplicasAgree(three);
+  private static void assertTimesOutAfter(TestCluster testCluster, long ms) {
+    testCluster.advance(ms - 5_000);
+    assertThat(status(testCluster, "w"))
+        .as("shortly before the deadline")
+        .isEqualTo(RunStatus.RUNNING);
+    testCluster.advance(10_000);
+    assertThat(status(testCluster, "w")).isEqualTo(RunStatus.TIMED_OUT);
+    assertReplicasAgree(testCluster);
   }
 
   @ParameterizedTest
   @EnumSource
   void aRestartedRunTimesOutAndReleasesItsPermit(Trouble trouble) {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "wait", QUEUE, TIMEOUT, 0));
-    accepted(three, start("next", "wait", QUEUE));
-    three.advance(7 * MINUTE);
-    restart(three, 0);
-    make(trouble, three);
-    assertTimesOutAfter(three, TIMEOUT);
-    assertThat(three.describe(1, "next").activities().getFirst().kind()).isEqualTo("signal");
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "wait", QUEUE, TIMEOUT, 0));
+    accepted(testCluster, start("next", "wait", QUEUE));
+    testCluster.advance(7 * MINUTE);
+    restart(testCluster, 0);
+    make(trouble, testCluster);
+    assertTimesOutAfter(testCluster, TIMEOUT);
+    assertThat(testCluster.describe(1, "next").activities().getFirst().kind()).isEqualTo("signal");
   }
 
   @Test
   void aRunThatTimedOutGetsItsFullTimeoutAgain() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "continue", null, TIMEOUT, 0));
-    assertTimesOutAfter(three, TIMEOUT);
-    restart(three, 0);
-    assertTimesOutAfter(three, TIMEOUT);
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "continue", null, TIMEOUT, 0));
+    assertTimesOutAfter(testCluster, TIMEOUT);
+    restart(testCluster, 0);
+    assertTimesOutAfter(testCluster, TIMEOUT);
   }
 
   @Test
   void timeInTheQueueDoesNotCount() {
-    TestCluster three = open(Format.NEWEST);
-    changeQueue(three, "q", Kind.PAUSE);
-    accepted(three, start("w", "wait", QUEUE, TIMEOUT, 0));
-    restart(three, 0);
-    three.advance(2 * TIMEOUT);
-    changeQueue(three, "q", Kind.RESUME);
-    assertTimesOutAfter(three, TIMEOUT);
+    TestCluster testCluster = open(Format.NEWEST);
+    changeQueue(testCluster, "q", Kind.PAUSE);
+    accepted(testCluster, start("w", "wait", QUEUE, TIMEOUT, 0));
+    restart(testCluster, 0);
+    testCluster.advance(2 * TIMEOUT);
+    changeQueue(testCluster, "q", Kind.RESUME);
+    assertTimesOutAfter(testCluster, TIMEOUT);
   }
 
   @Test
   void theRestOfAStartDelayDoesNotCount() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "wait", null, TIMEOUT, 30 * MINUTE));
-    three.advance(5 * MINUTE);
-    restart(three, 1);
-    assertTimesOutAfter(three, 25 * MINUTE + TIMEOUT);
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "wait", null, TIMEOUT, 30 * MINUTE));
+    testCluster.advance(5 * MINUTE);
+    restart(testCluster, 1);
+    assertTimesOutAfter(testCluster, 25 * MINUTE + TIMEOUT);
   }
 
   @Test
   void aRunWithoutATimeoutGetsNone() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "wait", QUEUE));
-    restart(three, 0);
-    three.advance(3 * TIMEOUT);
-    assertThat(status(three, "w")).isEqualTo(RunStatus.RUNNING);
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "wait", QUEUE));
+    restart(testCluster, 0);
+    testCluster.advance(3 * TIMEOUT);
+    assertThat(status(testCluster, "w")).isEqualTo(RunStatus.RUNNING);
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theTimeoutOfARunFromBeforeTheUpgradeIsRecovered(boolean queued) {
-    TestCluster three = open(Format.THIRD);
-    accepted(three, start("w", "continue", queued ? QUEUE : null, TIMEOUT, 0));
-    three.advance(6 * MINUTE);
-    upgrade(three);
-    restart(three, 0);
-    assertTimesOutAfter(three, TIMEOUT);
+    TestCluster testCluster = open(Format.THIRD);
+    accepted(testCluster, start("w", "continue", queued ? QUEUE : null, TIMEOUT, 0));
+    testCluster.advance(6 * MINUTE);
+    upgrade(testCluster);
+    restart(testCluster, 0);
+    assertTimesOutAfter(testCluster, TIMEOUT);
   }
 
   @Test
   void aMixedClusterRestartsAsTheOlderReleaseDoesAlsoWhenItsLogIsReplayed() {
-    TestCluster three = open(Format.THIRD);
-    accepted(three, start("w", "wait", null, TIMEOUT, 0));
-    restart(three, 0);
-    upgrade(three);
-    three.advance(2 * TIMEOUT);
-    assertThat(status(three, "w")).isEqualTo(RunStatus.RUNNING);
-    assertReplicasAgree(three);
+    TestCluster testCluster = open(Format.THIRD);
+    accepted(testCluster, start("w", "wait", null, TIMEOUT, 0));
+    restart(testCluster, 0);
+    upgrade(testCluster);
+    testCluster.advance(2 * TIMEOUT);
+    assertThat(status(testCluster, "w")).isEqualTo(RunStatus.RUNNING);
+    assertReplicasAgree(testCluster);
   }
 }

@@ -36,63 +36,63 @@ class RestartedParentsTest {
           });
 
   private static TestCluster started(WorkflowCode<String, String> code) {
-    TestCluster three =
+    TestCluster cluster =
         TestCluster.of(
             3, config -> config.withRetentionMs(RETENTION_MS), Scenarios.type(code), CHILD);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    return three;
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    return cluster;
   }
 
-  private static void request(TestCluster three, Request.Command request) {
-    CompletableFuture<?> answer = three.engine(three.leader()).requests().execute(request);
-    three.settle();
+  private static void request(TestCluster cluster, Request.Command request) {
+    CompletableFuture<?> answer = cluster.engine(cluster.leader()).requests().execute(request);
+    cluster.settle();
     assertThat(answer).isCompletedWithValueMatching(value -> true);
   }
 
-  private static void signal(TestCluster three, String id, String name) {
-    request(three, new Request.Signal(id, name + id, name, Scenarios.json("\"!\""), false));
+  private static void signal(TestCluster cluster, String id, String name) {
+    request(cluster, new Request.Signal(id, name + id, name, Scenarios.json("\"!\""), false));
   }
 
-  private static void submit(TestCluster three, String type, String id, String input) {
-    three.submit(type, id, input);
-    three.settle();
+  private static void submit(TestCluster cluster, String type, String id, String input) {
+    cluster.submit(type, id, input);
+    cluster.settle();
   }
 
-  private static void restart(TestCluster three, long position, String requestId) {
-    request(three, new Request.Restart("w", position, 0, requestId));
-    three.settle();
+  private static void restart(TestCluster cluster, long position, String requestId) {
+    request(cluster, new Request.Restart("w", position, 0, requestId));
+    cluster.settle();
   }
 
-  private static String result(TestCluster three, String id) {
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
-    assertThat(three.describe(2, id).summary().status())
-        .as("%s", three.describe(2, id))
+  private static String result(TestCluster cluster, String id) {
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
+    assertThat(cluster.describe(2, id).summary().status())
+        .as("%s", cluster.describe(2, id))
         .isEqualTo(RunStatus.COMPLETED);
-    return Objects.requireNonNull(three.describe(2, id).result());
+    return Objects.requireNonNull(cluster.describe(2, id).result());
   }
 
   @Test
   void aRestartedParentDoesNotReplaceAnUnrelatedRunWithItsChildsId() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) -> {
               context.receive("on", String.class);
               context.startChild(CHILD, "x", "x");
               return "";
             });
-    submit(three, "child", "x", "\"y\"");
-    String before = result(three, "x");
-    submit(three, "w", "w", "\"in\"");
-    restart(three, 0, "again");
-    signal(three, "w", "on");
-    assertThat(result(three, "x")).isEqualTo(before);
+    submit(cluster, "child", "x", "\"y\"");
+    String before = result(cluster, "x");
+    submit(cluster, "w", "w", "\"in\"");
+    restart(cluster, 0, "again");
+    signal(cluster, "w", "on");
+    assertThat(result(cluster, "x")).isEqualTo(before);
   }
 
   @Test
   void aRepeatedChildRunsOnceMoreWithANewResult() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) -> {
               if (input.equals("in")) {
@@ -103,16 +103,16 @@ class RestartedParentsTest {
               context.receive("on", String.class);
               return first + second;
             });
-    submit(three, "w", "w", "\"in\"");
-    String before = result(three, "x");
-    restart(three, 0, "again");
-    String after = result(three, "x");
-    signal(three, "w", "on");
+    submit(cluster, "w", "w", "\"in\"");
+    String before = result(cluster, "x");
+    restart(cluster, 0, "again");
+    String after = result(cluster, "x");
+    signal(cluster, "w", "on");
     assertThat(after).isNotEqualTo(before);
-    assertThat(result(three, "w")).isEqualTo((after + after).replace("\"\"", ""));
+    assertThat(result(cluster, "w")).isEqualTo((after + after).replace("\"\"", ""));
   }
 
-  /** Starts a child, and waits for it as soon as it is told to. */
+  /** Starts a child, and awaits its result after receiving the signal "on". */
   private static final WorkflowCode<String, String> WAITING =
       (context, input) -> {
         ChildWorkflow<String> child = context.startChild(CHILD, "open", "wait");
@@ -120,54 +120,56 @@ class RestartedParentsTest {
         return child.result();
       };
 
-  private static void keepsItsChild(int restarts) {
-    TestCluster three = started(WAITING);
-    submit(three, "w", "w", "\"in\"");
+  private static void assertChildResultArrives(int restarts) {
+    TestCluster cluster = started(WAITING);
+    submit(cluster, "w", "w", "\"in\"");
     for (int i = 0; i < restarts; i++) {
-      restart(three, 1, "again" + i);
+      restart(cluster, 1, "again" + i);
     }
-    three.advance(5 * RETENTION_MS);
-    signal(three, "w", "on");
-    signal(three, "open", "go");
-    assertThat(result(three, "w")).isEqualTo("\"!\"");
+    cluster.advance(5 * RETENTION_MS);
+    signal(cluster, "w", "on");
+    signal(cluster, "open", "go");
+    assertThat(result(cluster, "w")).isEqualTo("\"!\"");
   }
 
   @Test
   void childResultsArriveLongAfterARestart() {
-    keepsItsChild(1);
+    assertChildResultArrives(1);
   }
 
   @Test
   void childResultsArriveLongAfterSeveralRestarts() {
-    keepsItsChild(3);
+    assertChildResultArrives(3);
   }
 
   @Test
   void childrenAreClosedLongAfterARestart() {
-    TestCluster three = started(WAITING);
-    submit(three, "w", "w", "\"in\"");
-    restart(three, 1, "again");
-    restart(three, 1, "once more");
-    three.advance(5 * RETENTION_MS);
-    request(three, new Request.Cancel("w", "end", "enough", true));
-    assertThat(three.describe(1, "open").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    TestCluster cluster = started(WAITING);
+    submit(cluster, "w", "w", "\"in\"");
+    restart(cluster, 1, "again");
+    restart(cluster, 1, "once more");
+    cluster.advance(5 * RETENTION_MS);
+    request(cluster, new Request.Cancel("w", "end", "enough", true));
+    assertThat(cluster.describe(1, "open").summary().status()).isEqualTo(RunStatus.TERMINATED);
   }
 
   @Test
   void childResultsArriveAfterTheOriginalParentsRetentionExpires() {
-    TestCluster three =
+    TestCluster cluster =
         started(
             (context, input) ->
                 context.startChild(CHILD, context.randomUuid().toString(), "nap").result());
-    submit(three, "w", "w", "\"in\"");
-    three.advance(RETENTION_MS * 9 / 10);
-    restart(three, 0, "again");
-    three.advance(RETENTION_MS / 2);
-    assertThat(result(three, "w")).isEqualTo("\"rested\"");
-    restart(three, 0, "once more");
-    three.advance(2_000);
-    assertThat(result(three, "w")).isEqualTo("\"rested\"");
-    three.advance(4 * RETENTION_MS);
-    assertThat(three.engine(2).status().endedRuns()).as("nothing stays for ever").isZero();
+    submit(cluster, "w", "w", "\"in\"");
+    cluster.advance(RETENTION_MS * 9 / 10);
+    restart(cluster, 0, "again");
+    cluster.advance(RETENTION_MS / 2);
+    assertThat(result(cluster, "w")).isEqualTo("\"rested\"");
+    restart(cluster, 0, "once more");
+    cluster.advance(2_000);
+    assertThat(result(cluster, "w")).isEqualTo("\"rested\"");
+    cluster.advance(4 * RETENTION_MS);
+    assertThat(cluster.engine(2).status().endedRuns())
+        .as("finished runs after the retention period")
+        .isZero();
   }
 }

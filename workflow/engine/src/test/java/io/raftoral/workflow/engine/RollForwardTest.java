@@ -9,7 +9,10 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs that used a complete rollout block after its rollback, and finish after a roll forward. */
+/**
+ * Runs that started on a fully deployed new build block when that build is rolled back, and finish
+ * when it is deployed again. A "marked" build calls {@code changed} or {@code version}.
+ */
 class RollForwardTest {
   private static final WorkflowType<String, String> UNMARKED =
       WorkflowType.of("order", 1, String.class, String.class, (context, _) -> ship(context, 0));

@@ -11,7 +11,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** How the replicas apply the deletion of one run. */
+/**
+ * How the replicas apply the deletion of one run.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
+ */
 class RunDeletionTest extends QueueScenarios {
   private TestCluster open(int format) {
     return open(
@@ -19,104 +23,114 @@ class RunDeletionTest extends QueueScenarios {
         type(
             (context, input) ->
                 switch (input) {
-                  case "parent" -> context.startChild(CHILD, "child", "done").result() + context.receive("go", String.class);
+                  case "parent" ->
+                      context.startChild(CHILD, "child", "done").result()
+                          + context.receive("go", String.class);
                   case "continue" -> context.continueAsNew("wait");
-                  case "hand on" -> context.continueAsNew("wait", ContinueOptions.DEFAULT.withChildren());
+                  case "hand on" ->
+                      context.continueAsNew("wait", ContinueOptions.DEFAULT.withChildren());
                   case "wait" -> context.receive("go", String.class);
                   default -> input;
                 }),
         CHILD);
   }
 
-  private static long latest(TestCluster three, String id) {
-    return three.describe(three.leader(), id).summary().run();
+  private static long latest(TestCluster testCluster, String id) {
+    return testCluster.describe(testCluster.leader(), id).summary().run();
   }
 
   private Request.Delete delete(String id, long run) {
     return new Request.Delete(id, run, requestId());
   }
 
-  private static void assertRefused(TestCluster three, Request.Delete request, String... parts) {
-    assertThat(send(three, request).exceptionNow())
-        .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
+  private static void assertRefused(
+      TestCluster testCluster, Request.Delete request, String... parts) {
+    assertThat(send(testCluster, request).exceptionNow())
+        .isInstanceOfSatisfying(
+            RefusedException.class,
+            refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
         .hasMessageContainingAll(parts);
   }
 
-  private static void assertGone(TestCluster three, String id) {
+  private static void assertGone(TestCluster testCluster, String id) {
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.engine(node).views().describe(id)).as("on n%s", node).isNull();
+      assertThat(testCluster.engine(node).views().describe(id)).as("on n%s", node).isNull();
     }
-    assertReplicasAgree(three);
+    assertReplicasAgree(testCluster);
   }
 
   @ParameterizedTest
   @EnumSource
   void aRepeatedDeletionLeavesALaterRunOfTheIdAlone(Trouble trouble) {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "first", null));
-    Request.Delete request = delete("w", latest(three, "w"));
-    accepted(three, request);
-    make(trouble, three);
-    assertGone(three, "w");
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "first", null));
+    Request.Delete request = delete("w", latest(testCluster, "w"));
+    accepted(testCluster, request);
+    make(trouble, testCluster);
+    assertGone(testCluster, "w");
 
-    accepted(three, start("w", "second", null));
-    accepted(three, request);
-    assertThat(three.describe(three.leader(), "w").result()).isEqualTo("\"second\"");
-    assertReplicasAgree(three);
+    accepted(testCluster, start("w", "second", null));
+    accepted(testCluster, request);
+    assertThat(testCluster.describe(testCluster.leader(), "w").result()).isEqualTo("\"second\"");
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void theNumberOfAnotherWorkflowsRunDeletesNothing() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "first", null));
-    accepted(three, delete("other", latest(three, "w")));
-    assertThat(status(three, "w")).isEqualTo(RunStatus.COMPLETED);
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "first", null));
+    accepted(testCluster, delete("other", latest(testCluster, "w")));
+    assertThat(status(testCluster, "w")).isEqualTo(RunStatus.COMPLETED);
   }
 
   @Test
   void anOpenRunAndTheChildOfAnOpenParentAreKept() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "parent", null));
-    assertRefused(three, delete("w", latest(three, "w")), "still open", "terminate");
-    assertRefused(three, delete("child", latest(three, "child")), "its parent is open");
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "parent", null));
+    assertRefused(testCluster, delete("w", latest(testCluster, "w")), "still open", "terminate");
+    assertRefused(testCluster, delete("child", latest(testCluster, "child")), "its parent is open");
 
-    send(three, "go", requestId(), "!", false);
-    accepted(three, delete("w", latest(three, "w")));
-    accepted(three, delete("child", latest(three, "child")));
-    assertGone(three, "w");
-    assertGone(three, "child");
+    send(testCluster, "go", requestId(), "!", false);
+    accepted(testCluster, delete("w", latest(testCluster, "w")));
+    accepted(testCluster, delete("child", latest(testCluster, "child")));
+    assertGone(testCluster, "w");
+    assertGone(testCluster, "child");
   }
 
   @Test
   void aRunThatContinuedAsNewIsDeletedWhileItsSuccessorRuns() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "continue", null));
-    accepted(three, delete("w", latest(three, "w") - 1));
-    make(Trouble.ALL_RESTART, three);
-    send(three, "go", requestId(), "!", false);
-    assertThat(three.describe(1, "w").result()).isEqualTo("\"!\"");
-    assertReplicasAgree(three);
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "continue", null));
+    accepted(testCluster, delete("w", latest(testCluster, "w") - 1));
+    make(Trouble.ALL_RESTART, testCluster);
+    send(testCluster, "go", requestId(), "!", false);
+    assertThat(testCluster.describe(1, "w").result()).isEqualTo("\"!\"");
+    assertReplicasAgree(testCluster);
   }
 
   @Test
   void aRunThatHandedOnItsChildrenIsKeptUntilItsSuccessorIsDeleted() {
-    TestCluster three = open(Format.NEWEST);
-    accepted(three, start("w", "hand on", null));
-    long successor = latest(three, "w");
-    assertRefused(three, delete("w", successor - 1), "took over its children", "delete the latest run first");
-    end(three, "w", true);
-    accepted(three, delete("w", successor));
-    accepted(three, delete("w", successor - 1));
-    assertGone(three, "w");
+    TestCluster testCluster = open(Format.NEWEST);
+    accepted(testCluster, start("w", "hand on", null));
+    long successor = latest(testCluster, "w");
+    assertRefused(
+        testCluster,
+        delete("w", successor - 1),
+        "took over its children",
+        "delete the latest run first");
+    end(testCluster, "w", true);
+    accepted(testCluster, delete("w", successor));
+    accepted(testCluster, delete("w", successor - 1));
+    assertGone(testCluster, "w");
   }
 
   @Test
   void aMixedClusterRefusesAndNamesTheOlderMember() {
-    TestCluster three = open(Format.THIRD);
-    accepted(three, start("w", "first", null));
-    assertRefused(three, delete("w", latest(three, "w")), "newer release", "n3");
-    upgrade(three);
-    accepted(three, delete("w", latest(three, "w")));
-    assertGone(three, "w");
+    TestCluster testCluster = open(Format.THIRD);
+    accepted(testCluster, start("w", "first", null));
+    assertRefused(testCluster, delete("w", latest(testCluster, "w")), "newer release", "n3");
+    upgrade(testCluster);
+    accepted(testCluster, delete("w", latest(testCluster, "w")));
+    assertGone(testCluster, "w");
   }
 }

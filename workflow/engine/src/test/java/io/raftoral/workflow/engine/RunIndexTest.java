@@ -20,12 +20,15 @@ import org.junit.jupiter.api.Test;
 class RunIndexTest {
   private static final long RETENTION_MS = 10_000;
 
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
-  private final TestCluster three =
+
+  private final TestCluster cluster =
       program.on(TestCluster.of(3, config -> config.withRetentionMs(RETENTION_MS), program.type));
 
   private RunMatches search(int node, RunSearch search) {
-    return ((Answer.Matches) three.engine(node).views().answer(new Request.Search(search))).page();
+    return ((Answer.Matches) cluster.engine(node).views().answer(new Request.Search(search)))
+        .page();
   }
 
   private List<String> ids(int node) {
@@ -37,29 +40,29 @@ class RunIndexTest {
 
   /** Lists the stored runs without using the index. */
   private List<String> stored(int node) {
-    return three.engine(node).views().list(RunFilter.ALL).runs().stream()
+    return cluster.engine(node).views().list(RunFilter.ALL).runs().stream()
         .map(RunSummary::workflowId)
         .toList();
   }
 
   @Test
   void runsStartedBeforeAndAfterIndexCreationAreFoundUntilRemoved() {
-    three.elect(1);
-    three.settle();
-    three.submit("program", "a", "\"a\"");
-    three.submit("program", "open", "\"" + "t".repeat(60) + "\"");
-    three.settle();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "a", "\"a\"");
+    cluster.submit("program", "open", "\"" + "t".repeat(60) + "\"");
+    cluster.settle();
     for (int node = 1; node <= 3; node++) {
       assertThat(ids(node)).containsExactly("a", "open");
     }
-    three.submit("program", "b", "\"a\"");
-    three.settle();
+    cluster.submit("program", "b", "\"a\"");
+    cluster.settle();
     for (int node = 1; node <= 3; node++) {
       assertThat(ids(node)).containsExactly("a", "open", "b");
       assertThat(search(node, RunSearch.ALL.withStatuses(Set.of(RunStatus.COMPLETED))).total())
           .isEqualTo(2);
     }
-    three.advance(3 * RETENTION_MS);
+    cluster.advance(3 * RETENTION_MS);
     for (int node = 1; node <= 3; node++) {
       assertThat(ids(node)).containsExactly("open").isEqualTo(stored(node));
     }
@@ -67,14 +70,14 @@ class RunIndexTest {
 
   @Test
   void runCountsAreAvailableOnEveryNode() {
-    three.elect(1);
-    three.settle();
-    three.submit("program", "a", "\"a\"");
-    three.settle();
-    three.advance(1_000);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "a", "\"a\"");
+    cluster.settle();
+    cluster.advance(1_000);
     for (int node = 1; node <= 3; node++) {
       RunStatistics statistics =
-          ((Answer.Statistics) three.engine(node).views().answer(new Request.AskStatistics(60)))
+          ((Answer.Statistics) cluster.engine(node).views().answer(new Request.AskStatistics(60)))
               .statistics();
       assertThat(statistics.seconds().stream().mapToInt(RunStatistics.Second::starts).sum())
           .isEqualTo(1);
@@ -93,18 +96,18 @@ class RunIndexTest {
 
   @Test
   void runsRecordTheReleaseThatFinishedThem() {
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(3_000);
-    three.submit("program", "a", "\"a\"");
-    three.submit("program", "open", "\"" + "t".repeat(60) + "\"");
-    three.settle();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(3_000);
+    cluster.submit("program", "a", "\"a\"");
+    cluster.submit("program", "open", "\"" + "t".repeat(60) + "\"");
+    cluster.settle();
     String release = '"' + CodeRelease.of(program.type.code()) + '"';
     // Check both runs that were loaded from the state and one that is indexed later.
     assertThat(releases(2)).containsExactlyInAnyOrder(release + " 1", " 1");
-    three.submit("program", "b", "\"a\"");
-    three.settle();
+    cluster.submit("program", "b", "\"a\"");
+    cluster.settle();
     assertThat(releases(2)).containsExactly(release + " 2", " 1");
     RunFilter ofRelease = RunFilter.ALL.where(RunSearch.RELEASE, Comparison.EQUAL, release);
     assertThat(search(2, RunSearch.ALL.withFilter(ofRelease)).total()).isEqualTo(2);
@@ -116,10 +119,10 @@ class RunIndexTest {
 
   @Test
   void variableConditionsAreEvaluatedAgainstStoredState() {
-    three.elect(1);
-    three.settle();
-    three.submit("program", "a", "\"a\"");
-    three.settle();
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "a", "\"a\"");
+    cluster.settle();
     RunMatches page =
         search(1, RunSearch.ALL.withFilter(RunFilter.ALL.where("nothing", Comparison.EQUAL, "1")));
     assertThat(page.matches()).isEmpty();

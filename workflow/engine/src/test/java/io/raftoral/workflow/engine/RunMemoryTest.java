@@ -31,53 +31,60 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs stay within the memory budget of each node, and all of them finish. */
+/**
+ * Runs stay within the memory budget of each node, and all of them finish.
+ *
+ * <p>{@link Scenarios#make} injects a leader crash, a full restart or a snapshot installation.
+ */
 class RunMemoryTest extends Scenarios {
   private static final int BUDGET_BYTES = 400_000;
-  private static final String LARGE = "x".repeat(20_000);
+  private static final String LARGE_VALUE = "x".repeat(20_000);
 
-  /** Their values together are three times the budget. */
+  /** The number of runs to start. Their large values add up to three times the budget. */
   private static final int RUNS = 60;
 
-  /** How many runs with a large value fit into the budget, at twice its size each. */
-  private static final int FITTING = BUDGET_BYTES / (2 * LARGE.length());
+  /** How many runs with a large value fit into the budget, which charges twice the value's size. */
+  private static final int RUNS_IN_BUDGET = BUDGET_BYTES / (2 * LARGE_VALUE.length());
 
   private static final RetryPolicy EVERY_SECOND =
       RetryPolicy.exponential(1_000, Duration.ofSeconds(1)).withMaxBackoff(Duration.ofSeconds(1));
 
   /** The IDs for which the service has answered, once for each call. */
-  private final List<String> served = new ArrayList<>();
+  private final List<String> servedIds = new ArrayList<>();
 
-  /** The contexts of the incarnations that are in workflow code, on all nodes together. */
+  /**
+   * The contexts of the replicas that are currently inside workflow code, on all nodes together.
+   */
   private final Set<WorkflowContext> executing = new HashSet<>();
 
-  private int mostExecuting;
+  private int maxExecuting;
   private boolean serviceIsUp;
-  private int request;
+  private int nextRequestId;
 
-  private TestCluster cluster(boolean shared, WorkflowCode<String, String> code) {
-    return cluster(shared, BUDGET_BYTES, code);
+  private TestCluster cluster(boolean everyNodeOwns, WorkflowCode<String, String> code) {
+    return cluster(everyNodeOwns, BUDGET_BYTES, code);
   }
 
-  private TestCluster cluster(boolean shared, long budgetBytes, WorkflowCode<String, String> code) {
-    TestCluster three =
+  private TestCluster cluster(
+      boolean everyNodeOwns, long budgetBytes, WorkflowCode<String, String> code) {
+    TestCluster testCluster =
         TestCluster.unopened(
             3,
             config -> config.withLimits(config.limits().withMaxRunMemoryBytes(budgetBytes)),
-            type(counted(code)),
+            type(trackExecutions(code)),
             CHILD);
-    cluster.set((shared ? three.share() : three).open());
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(3_000);
-    return three;
+    cluster.set((everyNodeOwns ? testCluster.share() : testCluster).open());
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.announceAll();
+    testCluster.advance(3_000);
+    return testCluster;
   }
 
-  private WorkflowCode<String, String> counted(WorkflowCode<String, String> code) {
+  private WorkflowCode<String, String> trackExecutions(WorkflowCode<String, String> code) {
     return (context, input) -> {
       executing.add(context);
-      mostExecuting = Math.max(mostExecuting, executing.size());
+      maxExecuting = Math.max(maxExecuting, executing.size());
       try {
         return code.run(context, input);
       } finally {
@@ -95,7 +102,7 @@ class RunMemoryTest extends Scenarios {
               if (!serviceIsUp) {
                 throw new ConnectException("the service is down");
               }
-              served.add(effect.workflowId());
+              servedIds.add(effect.workflowId());
               return "" + input.length();
             })
         .withRetry(EVERY_SECOND)
@@ -109,7 +116,7 @@ class RunMemoryTest extends Scenarios {
             "call",
             String.class,
             effect -> {
-              served.add(effect.workflowId());
+              servedIds.add(effect.workflowId());
               while (!serviceIsUp) {
                 cluster.get().runtime.block();
               }
@@ -119,20 +126,23 @@ class RunMemoryTest extends Scenarios {
   }
 
   /** Sends a request to the node that carries it out. */
-  private static CompletableFuture<Answer> ask(TestCluster three, Request.Command command) {
-    WorkflowEngine leader = three.engine(three.leader());
+  private static CompletableFuture<Answer> execute(
+      TestCluster testCluster, Request.Command command) {
+    WorkflowEngine leader = testCluster.engine(testCluster.leader());
     var owner =
         leader.requests().isForOwner(command)
             ? leader.ownership().owners().owner(leader.requests().ownerSlot(command))
             : null;
     CompletableFuture<Answer> answer =
-        (owner == null ? leader : three.engine((int) owner.node())).requests().execute(command);
-    three.advance(2);
+        (owner == null ? leader : testCluster.engine((int) owner.node()))
+            .requests()
+            .execute(command);
+    testCluster.advance(2);
     return answer;
   }
 
-  private static void done(TestCluster three, Request.Command command) {
-    assertThat(ask(three, command)).as(command.shown()).isCompleted();
+  private static void assertAccepted(TestCluster testCluster, Request.Command command) {
+    assertThat(execute(testCluster, command)).as(command.shown()).isCompleted();
   }
 
   private static Request.Start start(String id, String input) {
@@ -143,83 +153,85 @@ class RunMemoryTest extends Scenarios {
     return IntStream.range(0, RUNS).mapToObj(i -> "w" + i).toList();
   }
 
-  private static void startAll(TestCluster three, String input) {
-    ids().forEach(id -> done(three, start(id, input)));
+  private static void startAll(TestCluster testCluster, String input) {
+    ids().forEach(id -> assertAccepted(testCluster, start(id, input)));
   }
 
-  private void signalAll(TestCluster three, String value) {
+  private void signalAll(TestCluster testCluster, String value) {
     ids()
         .forEach(
             id ->
-                done(
-                    three,
-                    new Request.Signal(id, "r" + request++, "go", json('"' + value + '"'), false)));
+                assertAccepted(
+                    testCluster,
+                    new Request.Signal(
+                        id, "r" + nextRequestId++, "go", json('"' + value + '"'), false)));
   }
 
-  private static RunMemory.Usage usage(TestCluster three, int node) {
-    return three.engine(node).status().memory();
+  private static RunMemory.Usage usage(TestCluster testCluster, int node) {
+    return testCluster.engine(node).status().memory();
   }
 
-  private static void assertWithinBudget(TestCluster three) {
+  private static void assertWithinBudget(TestCluster testCluster) {
     for (int node = 1; node <= 3; node++) {
-      assertThat(usage(three, node).usedBytes())
+      assertThat(usage(testCluster, node).usedBytes())
           .as("used on n%s", node)
           .isLessThanOrEqualTo(BUDGET_BYTES);
-      assertThat(usage(three, node).loadedRuns())
+      assertThat(usage(testCluster, node).loadedRuns())
           .as("loaded on n%s", node)
-          .isLessThanOrEqualTo(FITTING);
+          .isLessThanOrEqualTo(RUNS_IN_BUDGET);
     }
   }
 
-  private void assertDrains(TestCluster three) {
+  private void assertDrains(TestCluster testCluster) {
     serviceIsUp = true;
-    three.runtime.wakeAll();
-    three.advance(5_000);
+    testCluster.runtime.wakeAll();
+    testCluster.advance(5_000);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.engine(node).status().openRuns()).as("open on n%s", node).isZero();
-      assertThat(usage(three, node).usedBytes()).as("used on n%s", node).isZero();
-      assertThat(three.node(node).blocked).isEmpty();
+      assertThat(testCluster.engine(node).status().openRuns()).as("open on n%s", node).isZero();
+      assertThat(usage(testCluster, node).usedBytes()).as("used on n%s", node).isZero();
+      assertThat(testCluster.node(node).blocked).isEmpty();
     }
-    assertThat(three.digests()).hasSize(3).containsOnly(three.digests().getFirst());
+    assertThat(testCluster.digests()).hasSize(3).containsOnly(testCluster.digests().getFirst());
   }
 
-  private void assertAllServedOnce(TestCluster three) {
-    assertDrains(three);
-    assertThat(served).containsExactlyInAnyOrderElementsOf(ids());
+  private void assertAllServedOnce(TestCluster testCluster) {
+    assertDrains(testCluster);
+    assertThat(servedIds).containsExactlyInAnyOrderElementsOf(ids());
     ids()
         .forEach(
             id ->
-                assertThat(three.describe(1, id).result()).isEqualTo("\"" + LARGE.length() + "\""));
+                assertThat(testCluster.describe(1, id).result())
+                    .isEqualTo("\"" + LARGE_VALUE.length() + "\""));
   }
 
   @ParameterizedTest(name = "every node owns runs: {0}")
   @ValueSource(booleans = {false, true})
-  void aBacklogOfLargeInputsStaysWithinTheBudgetAndDrains(boolean shared) {
-    TestCluster three = cluster(shared, this::callService);
-    startAll(three, LARGE);
-    three.advance(2_500);
+  void aBacklogOfLargeInputsStaysWithinTheBudgetAndDrains(boolean everyNodeOwns) {
+    TestCluster testCluster = cluster(everyNodeOwns, this::callService);
+    startAll(testCluster, LARGE_VALUE);
+    testCluster.advance(2_500);
 
-    assertWithinBudget(three);
-    assertThat(mostExecuting).isLessThanOrEqualTo(3 * FITTING);
-    assertAllServedOnce(three);
+    assertWithinBudget(testCluster);
+    assertThat(maxExecuting).isLessThanOrEqualTo(3 * RUNS_IN_BUDGET);
+    assertAllServedOnce(testCluster);
   }
 
   @ParameterizedTest
   @EnumSource(names = {"LEADER_CRASHES", "ALL_RESTART", "SNAPSHOT"})
   void theBudgetHoldsDuringRecoveryAndFailover(Trouble trouble) {
-    TestCluster three = cluster(false, this::callService);
-    startAll(three, LARGE);
-    assertThat(usage(three, 2).evictedShadows()).isGreaterThan(RUNS - FITTING);
+    TestCluster testCluster = cluster(false, this::callService);
+    startAll(testCluster, LARGE_VALUE);
+    assertThat(usage(testCluster, 2).evictedShadows()).isGreaterThan(RUNS - RUNS_IN_BUDGET);
 
     // Threads of killed nodes never unwind.
     executing.clear();
-    mostExecuting = 0;
-    make(trouble, three);
-    three.advance(1_500);
+    maxExecuting = 0;
+    make(trouble, testCluster);
+    testCluster.advance(1_500);
 
-    assertWithinBudget(three);
-    assertThat(mostExecuting).isLessThanOrEqualTo(3 * FITTING);
-    assertAllServedOnce(three);
+    assertWithinBudget(testCluster);
+    assertThat(maxExecuting).isLessThanOrEqualTo(3 * RUNS_IN_BUDGET);
+    assertAllServedOnce(testCluster);
   }
 
   enum LargeValue {
@@ -232,7 +244,7 @@ class RunMemoryTest extends Scenarios {
   @ParameterizedTest
   @EnumSource
   void valuesReceivedAfterTheStartCountAgainstTheBudget(LargeValue source) {
-    TestCluster three =
+    TestCluster testCluster =
         cluster(
             false,
             (context, input) -> {
@@ -240,46 +252,50 @@ class RunMemoryTest extends Scenarios {
               String value =
                   switch (source) {
                     case SIGNAL -> signal;
-                    case VARIABLE -> context.replicated("v", String.class, "").update(_ -> LARGE);
+                    case VARIABLE ->
+                        context.replicated("v", String.class, "").update(_ -> LARGE_VALUE);
                     case EFFECT_RESULT ->
-                        context.sideEffect("load", String.class, _ -> LARGE).call();
+                        context.sideEffect("load", String.class, _ -> LARGE_VALUE).call();
                     case CHILD_RESULT ->
-                        context.startChild(CHILD, context.workflowId() + "/c", LARGE).result();
+                        context
+                            .startChild(CHILD, context.workflowId() + "/c", LARGE_VALUE)
+                            .result();
                   };
               return callService(context, value);
             });
-    startAll(three, "");
-    signalAll(three, source == LargeValue.SIGNAL ? LARGE : "");
-    three.advance(100);
-    assertWithinBudget(three);
+    startAll(testCluster, "");
+    signalAll(testCluster, source == LargeValue.SIGNAL ? LARGE_VALUE : "");
+    testCluster.advance(100);
+    assertWithinBudget(testCluster);
 
     // After a restart the sizes are unknown until the journals are replayed.
-    make(Trouble.ALL_RESTART, three);
-    three.advance(500);
-    assertWithinBudget(three);
-    assertAllServedOnce(three);
+    make(Trouble.ALL_RESTART, testCluster);
+    testCluster.advance(500);
+    assertWithinBudget(testCluster);
+    assertAllServedOnce(testCluster);
   }
 
   @Test
   void aVariableThatIsAssignedRepeatedlyCountsOnce() {
-    TestCluster three =
+    TestCluster testCluster =
         cluster(
             false,
             (context, input) -> {
               var variable = context.replicated("v", String.class, "");
-              IntStream.range(0, 30).forEach(i -> variable.set(LARGE + i));
+              IntStream.range(0, 30).forEach(i -> variable.set(LARGE_VALUE + i));
               return context.receive("go", String.class);
             });
-    done(three, start("w", ""));
-    three.advance(100);
+    assertAccepted(testCluster, start("w", ""));
+    testCluster.advance(100);
 
-    assertThat(usage(three, 1).usedBytes()).isBetween(2L * LARGE.length(), 3L * LARGE.length());
-    assertThat(usage(three, 1).evictions()).isZero();
+    assertThat(usage(testCluster, 1).usedBytes())
+        .isBetween(2L * LARGE_VALUE.length(), 3L * LARGE_VALUE.length());
+    assertThat(usage(testCluster, 1).evictions()).isZero();
   }
 
   @Test
   void aSuspendedRunWithBranchesStaysSuspendedUntilItIsSignalled() {
-    TestCluster three =
+    TestCluster testCluster =
         cluster(
             false,
             (context, input) -> {
@@ -288,168 +304,181 @@ class RunMemoryTest extends Scenarios {
               var _ = context.all(branches);
               return callService(context, input);
             });
-    startAll(three, LARGE);
-    three.advance(100);
-    long evictions = usage(three, 1).evictions();
-    three.advance(2_000);
+    startAll(testCluster, LARGE_VALUE);
+    testCluster.advance(100);
+    long evictions = usage(testCluster, 1).evictions();
+    testCluster.advance(2_000);
 
-    assertThat(usage(three, 1).evictions()).isEqualTo(evictions);
-    assertThat(usage(three, 1).suspendedRuns()).isGreaterThanOrEqualTo(RUNS - FITTING);
-    signalAll(three, "");
-    assertAllServedOnce(three);
+    assertThat(usage(testCluster, 1).evictions()).isEqualTo(evictions);
+    assertThat(usage(testCluster, 1).suspendedRuns()).isGreaterThanOrEqualTo(RUNS - RUNS_IN_BUDGET);
+    signalAll(testCluster, "");
+    assertAllServedOnce(testCluster);
   }
 
   @Test
   void suspendedRunsFallAsleepAndAreLoadedWithinTheBudgetWhenAllWakeAtOnce() {
-    TestCluster three =
+    TestCluster testCluster =
         cluster(
             false,
             (context, input) -> {
               context.sleep(Duration.ofMinutes(2));
               return callService(context, input);
             });
-    startAll(three, LARGE);
-    three.advance(30_000);
-    assertThat(three.engine(1).status().asleepRuns()).isEqualTo(RUNS);
-    assertThat(usage(three, 1).usedBytes()).isZero();
-    assertThat(three.describe(2, "w0").activities())
+    startAll(testCluster, LARGE_VALUE);
+    testCluster.advance(30_000);
+    assertThat(testCluster.engine(1).status().asleepRuns()).isEqualTo(RUNS);
+    assertThat(usage(testCluster, 1).usedBytes()).isZero();
+    assertThat(testCluster.describe(2, "w0").activities())
         .extracting(RunActivity::kind)
         .containsExactly("timer");
 
-    three.advance(91_000);
-    assertThat(three.engine(1).status().asleepRuns()).isZero();
-    assertThat(mostExecuting).isLessThanOrEqualTo(3 * FITTING);
-    assertAllServedOnce(three);
+    testCluster.advance(91_000);
+    assertThat(testCluster.engine(1).status().asleepRuns()).isZero();
+    assertThat(maxExecuting).isLessThanOrEqualTo(3 * RUNS_IN_BUDGET);
+    assertAllServedOnce(testCluster);
   }
 
   @ParameterizedTest(name = "every node owns runs: {0}")
   @ValueSource(booleans = {false, true})
-  void runsThatWaitForAPermitSleepEarlyAndKeepTheirOrder(boolean shared) {
-    TestCluster three =
+  void runsThatWaitForAPermitSleepEarlyAndKeepTheirOrder(boolean everyNodeOwns) {
+    TestCluster testCluster =
         cluster(
-            shared,
+            everyNodeOwns,
             (context, input) ->
                 context
                     .sideEffect(
                         "call",
                         String.class,
-                        effect -> served.add(effect.workflowId()) ? "" + input.length() : "")
+                        effect -> servedIds.add(effect.workflowId()) ? "" + input.length() : "")
                     .withLimit("q")
                     .call());
-    done(three, new Request.PutQueue("q", QueueLimits.atMost(1), false, "put"));
-    done(three, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.PAUSE, "pause"));
+    assertAccepted(testCluster, new Request.PutQueue("q", QueueLimits.atMost(1), false, "put"));
+    assertAccepted(
+        testCluster, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.PAUSE, "pause"));
     for (String id : ids()) {
-      done(three, start(id, LARGE));
-      three.advance(50);
+      assertAccepted(testCluster, start(id, LARGE_VALUE));
+      testCluster.advance(50);
     }
 
-    assertWithinBudget(three);
-    assertThat(three.engine(1).status().asleepRuns()).isGreaterThanOrEqualTo(RUNS - 3 * FITTING);
-    done(three, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.RESUME, "resume"));
-    assertAllServedOnce(three);
-    assertThat(served).isEqualTo(ids());
+    assertWithinBudget(testCluster);
+    assertThat(testCluster.engine(1).status().asleepRuns())
+        .isGreaterThanOrEqualTo(RUNS - 3 * RUNS_IN_BUDGET);
+    assertAccepted(
+        testCluster, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.RESUME, "resume"));
+    assertAllServedOnce(testCluster);
+    assertThat(servedIds).isEqualTo(ids());
   }
 
   @Test
   void queuedStartsThatBeginAtOnceKeepTheirInputsAndStayWithinTheBudget() {
-    TestCluster three = cluster(false, this::callService);
-    done(three, new Request.PutQueue("q", QueueLimits.NONE, false, "put"));
-    done(three, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.PAUSE, "pause"));
+    TestCluster testCluster = cluster(false, this::callService);
+    assertAccepted(testCluster, new Request.PutQueue("q", QueueLimits.NONE, false, "put"));
+    assertAccepted(
+        testCluster, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.PAUSE, "pause"));
     for (String id : ids()) {
       Request.Start withTimeout =
-          new Request.Start("w", 0, id, json('"' + LARGE + '"'), 60_000, Map.of());
-      done(
-          three,
+          new Request.Start("w", 0, id, json('"' + LARGE_VALUE + '"'), 60_000, Map.of());
+      assertAccepted(
+          testCluster,
           new Request.StartAgain(
               withTimeout,
-              "r" + request++,
+              "r" + nextRequestId++,
               IdReuse.NEVER,
               "",
               new byte[0],
               false,
               QueueEntry.in("q")));
     }
-    done(three, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.RESUME, "resume"));
-    three.advance(500);
+    assertAccepted(
+        testCluster, new Request.ChangeQueue("q", Request.ChangeQueue.Kind.RESUME, "resume"));
+    testCluster.advance(500);
 
-    assertThat(mostExecuting).isLessThanOrEqualTo(3 * FITTING);
-    assertAllServedOnce(three);
+    assertThat(maxExecuting).isLessThanOrEqualTo(3 * RUNS_IN_BUDGET);
+    assertAllServedOnce(testCluster);
   }
 
   @Test
   void effectsInFlightAreNotInterruptedAndOtherTypesStillRun() {
-    TestCluster three = cluster(false, this::hangingCall);
-    startAll(three, LARGE);
-    three.advance(500);
+    TestCluster testCluster = cluster(false, this::hangingCall);
+    startAll(testCluster, LARGE_VALUE);
+    testCluster.advance(500);
 
-    assertThat(served).hasSizeBetween(1, FITTING);
-    assertThat(usage(three, 1).queuedRuns()).isEqualTo(RUNS - served.size());
-    assertThat(three.describe(1, ids().getLast()).activities())
+    assertThat(servedIds).hasSizeBetween(1, RUNS_IN_BUDGET);
+    assertThat(usage(testCluster, 1).queuedRuns()).isEqualTo(RUNS - servedIds.size());
+    assertThat(testCluster.describe(1, ids().getLast()).activities())
         .extracting(RunActivity::kind)
         .containsExactly("memory");
-    done(three, new Request.Start("child", 0, "other", json("\"in\"")));
-    assertThat(three.describe(1, "other").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertAllServedOnce(three);
+    assertAccepted(testCluster, new Request.Start("child", 0, "other", json("\"in\"")));
+    assertThat(testCluster.describe(1, "other").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertAllServedOnce(testCluster);
   }
 
   @Test
   void aSuspendedRunShowsItsFailingEffectAndCanBeCancelledOrTimeOut() {
-    TestCluster three = cluster(false, this::callService);
-    done(three, new Request.Start("w", 0, "limited", json('"' + LARGE + '"'), 700, Map.of()));
-    startAll(three, LARGE);
+    TestCluster testCluster = cluster(false, this::callService);
+    assertAccepted(
+        testCluster,
+        new Request.Start("w", 0, "limited", json('"' + LARGE_VALUE + '"'), 700, Map.of()));
+    startAll(testCluster, LARGE_VALUE);
 
-    assertThat(three.describe(1, "w0").activities())
+    assertThat(testCluster.describe(1, "w0").activities())
         .singleElement()
         .satisfies(retry -> assertThat(retry.error()).contains("the service is down"))
         .satisfies(retry -> assertThat(retry.node()).as("no node has threads for it").isEmpty());
-    done(three, new Request.Cancel("w0", "cancel", "enough", false));
-    three.advance(700);
-    assertThat(three.describe(1, "w0").summary().status()).isEqualTo(RunStatus.CANCELLED);
-    assertThat(three.describe(1, "limited").summary().status()).isEqualTo(RunStatus.TIMED_OUT);
-    assertDrains(three);
+    assertAccepted(testCluster, new Request.Cancel("w0", "cancel", "enough", false));
+    testCluster.advance(700);
+    assertThat(testCluster.describe(1, "w0").summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(testCluster.describe(1, "limited").summary().status())
+        .isEqualTo(RunStatus.TIMED_OUT);
+    assertDrains(testCluster);
   }
 
   @Test
   void evictedShadowsAreLoadedAgainWhenMemoryIsFree() {
-    TestCluster three = cluster(false, (context, input) -> context.receive("go", String.class));
-    startAll(three, LARGE);
+    TestCluster testCluster =
+        cluster(false, (context, input) -> context.receive("go", String.class));
+    startAll(testCluster, LARGE_VALUE);
     String last = ids().getLast();
-    assertThat(three.engine(2).views().replica(last).state()).isEqualTo(RunReplica.State.COLD);
+    assertThat(testCluster.engine(2).views().replica(last).state())
+        .isEqualTo(RunReplica.State.COLD);
 
-    ids().subList(0, RUNS - 1).forEach(id -> done(three, new Request.Cancel(id, "end", "", true)));
-    assertThat(three.engine(2).views().replica(last).state()).isEqualTo(RunReplica.State.SHADOW);
+    ids()
+        .subList(0, RUNS - 1)
+        .forEach(id -> assertAccepted(testCluster, new Request.Cancel(id, "end", "", true)));
+    assertThat(testCluster.engine(2).views().replica(last).state())
+        .isEqualTo(RunReplica.State.SHADOW);
   }
 
   @Test
   void aRunLargerThanTheBudgetFinishesAndKeepsItsInputAcrossRestartsAndContinuations() {
     serviceIsUp = true;
-    TestCluster three =
+    TestCluster testCluster =
         cluster(
             false,
             10_000,
             (context, input) -> {
               context.sleep(Duration.ofSeconds(1));
               return input.startsWith("again")
-                  ? context.continueAsNew(LARGE)
+                  ? context.continueAsNew(LARGE_VALUE)
                   : callService(context, input);
             });
-    done(three, start("w", "again" + LARGE));
-    done(three, new Request.Restart("w", 0, 0, "restart"));
-    three.advance(1_500);
-    done(three, start("w", "again" + LARGE));
+    assertAccepted(testCluster, start("w", "again" + LARGE_VALUE));
+    assertAccepted(testCluster, new Request.Restart("w", 0, 0, "restart"));
+    testCluster.advance(1_500);
+    assertAccepted(testCluster, start("w", "again" + LARGE_VALUE));
 
-    assertDrains(three);
-    assertThat(three.describe(1, "w").result()).isEqualTo("\"" + LARGE.length() + "\"");
+    assertDrains(testCluster);
+    assertThat(testCluster.describe(1, "w").result()).isEqualTo("\"" + LARGE_VALUE.length() + "\"");
   }
 
   @ParameterizedTest(name = "every node owns runs: {0}")
   @ValueSource(booleans = {false, true})
-  void startsAreRejectedAsRetryableOnlyWhenEvictionNoLongerHelps(boolean shared) {
-    TestCluster three = cluster(shared, 100_000, this::callService);
+  void startsAreRejectedAsRetryableOnlyWhenEvictionNoLongerHelps(boolean everyNodeOwns) {
+    TestCluster testCluster = cluster(everyNodeOwns, 100_000, this::callService);
     int accepted = 0;
-    CompletableFuture<Answer> answer = ask(three, start("w0", LARGE));
+    CompletableFuture<Answer> answer = execute(testCluster, start("w0", LARGE_VALUE));
     while (!answer.isCompletedExceptionally() && accepted < 1_000) {
-      answer = ask(three, start("w" + ++accepted, LARGE));
+      answer = execute(testCluster, start("w" + ++accepted, LARGE_VALUE));
     }
 
     assertThat(accepted).isBetween(30, 100);
@@ -458,15 +487,15 @@ class RunMemoryTest extends Scenarios {
             RefusedException.class,
             refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED))
         .hasMessageContaining("maxRunMemoryBytes");
-    assertDrains(three);
-    assertThat(served).hasSize(accepted);
-    done(three, start("w" + accepted, LARGE));
+    assertDrains(testCluster);
+    assertThat(servedIds).hasSize(accepted);
+    assertAccepted(testCluster, start("w" + accepted, LARGE_VALUE));
   }
 
   @Test
   void sleepingRunsAreWokenOnlyAsFastAsTheBudgetAllows() {
     int budgetBytes = 30_000;
-    TestCluster three =
+    TestCluster testCluster =
         cluster(
             false,
             budgetBytes,
@@ -474,18 +503,18 @@ class RunMemoryTest extends Scenarios {
               context.sleepUntil(Instant.ofEpochMilli(Long.parseLong(input)));
               return callService(context, input);
             });
-    long dueMs = three.runtime.nowMs() + 300_000;
+    long dueMs = testCluster.runtime.nowMs() + 300_000;
     for (int run = 0; run < RUNS; run++) {
-      done(three, start("w" + run, "" + dueMs));
-      three.advance(run % 10 == 9 ? 25_000 : 0);
+      assertAccepted(testCluster, start("w" + run, "" + dueMs));
+      testCluster.advance(run % 10 == 9 ? 25_000 : 0);
     }
-    assertThat(three.engine(1).status().asleepRuns()).isEqualTo(RUNS);
+    assertThat(testCluster.engine(1).status().asleepRuns()).isEqualTo(RUNS);
 
-    three.advance(dueMs - three.runtime.nowMs() + 3_000);
-    assertThat(three.engine(1).status().awakeRuns()).isBetween(10, 40);
+    testCluster.advance(dueMs - testCluster.runtime.nowMs() + 3_000);
+    assertThat(testCluster.engine(1).status().awakeRuns()).isBetween(10, 40);
     serviceIsUp = true;
-    three.advance(5_000);
-    assertDrains(three);
-    assertThat(served).containsExactlyInAnyOrderElementsOf(ids());
+    testCluster.advance(5_000);
+    assertDrains(testCluster);
+    assertThat(servedIds).containsExactlyInAnyOrderElementsOf(ids());
   }
 }

@@ -22,25 +22,25 @@ import org.junit.jupiter.api.Test;
 class SagaLimitsTest {
   private static final long HOUR = 3_600_000;
 
-  private TestCluster three = TestCluster.of(1);
+  private TestCluster cluster = TestCluster.of(1);
 
-  private void start(WorkflowCode<String, String> code, boolean announced, long timeoutMs) {
+  private void start(WorkflowCode<String, String> code, boolean newestFormat, long timeoutMs) {
     WorkflowType<String, String> type = WorkflowType.of("w", 1, String.class, String.class, code);
-    three =
+    cluster =
         TestCluster.of(3, config -> config.withLimits(RunLimits.DEFAULT.withMaxJournal(100)), type);
-    three.elect(1);
-    three.settle();
-    if (announced) {
-      three.announceAll();
+    cluster.elect(1);
+    cluster.settle();
+    if (newestFormat) {
+      cluster.announceAll();
     }
     CompletableFuture<Answer> start =
-        three
+        cluster
             .engine(1)
             .requests()
             .execute(
                 new Request.Start(
                     "w", 0, "w", "\"in\"".getBytes(StandardCharsets.UTF_8), timeoutMs));
-    three.settle();
+    cluster.settle();
     assertThat(start).isCompleted();
   }
 
@@ -50,7 +50,7 @@ class SagaLimitsTest {
             name,
             String.class,
             effect -> {
-              three.world.call(effect);
+              cluster.world.call(effect);
               return name;
             })
         .call();
@@ -58,26 +58,26 @@ class SagaLimitsTest {
 
   /** Names of the effects that ran, in order. */
   private List<String> calls() {
-    return three.world.calls().stream().map(call -> call.context().effect()).toList();
+    return cluster.world.calls().stream().map(call -> call.context().effect()).toList();
   }
 
-  private void endsAs(RunStatus status, Class<?> failure) {
+  private void assertRunEnded(RunStatus status, Class<?> failure) {
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.node(node).blocked).isEmpty();
-      assertThat(three.describe(node, "w").summary().status())
+      assertThat(cluster.node(node).blocked).isEmpty();
+      assertThat(cluster.describe(node, "w").summary().status())
           .as("on node %s", node)
           .isEqualTo(status);
-      assertThat(three.describe(node, "w").failureType()).isEqualTo(failure.getName());
+      assertThat(cluster.describe(node, "w").failureType()).isEqualTo(failure.getName());
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 
-  private String charge(WorkflowContext context, Duration then) {
+  private String charge(WorkflowContext context, Duration sleepDuration) {
     return context.saga(
         saga -> {
           saga.compensateWith(() -> call(context, "refund"));
           call(context, "charge");
-          context.sleep(then);
+          context.sleep(sleepDuration);
           return "done";
         });
   }
@@ -85,36 +85,36 @@ class SagaLimitsTest {
   @Test
   void anOpenSagaIsCompensatedWhenTheRunTimesOut() {
     start((context, input) -> charge(context, Duration.ofDays(1)), true, 10_000);
-    three.advance(9_000);
+    cluster.advance(9_000);
     assertThat(calls()).containsExactly("charge");
-    three.advance(2_000);
+    cluster.advance(2_000);
     assertThat(calls()).containsExactly("charge", "refund");
-    endsAs(RunStatus.TIMED_OUT, TimeoutException.class);
+    assertRunEnded(RunStatus.TIMED_OUT, TimeoutException.class);
   }
 
   @Test
   void aSuspendedRunsSagaIsCompensatedWhenTheRunTimesOut() {
     start((context, input) -> charge(context, Duration.ofDays(1)), true, 10 * HOUR);
-    three.advance(9 * HOUR);
-    assertThat(three.engine(1).status().asleepRuns()).isEqualTo(1);
-    three.advance(HOUR + 2_000);
+    cluster.advance(9 * HOUR);
+    assertThat(cluster.engine(1).status().asleepRuns()).isEqualTo(1);
+    cluster.advance(HOUR + 2_000);
     assertThat(calls()).containsExactly("charge", "refund");
-    endsAs(RunStatus.TIMED_OUT, TimeoutException.class);
+    assertRunEnded(RunStatus.TIMED_OUT, TimeoutException.class);
   }
 
   @Test
   void aNewLeaderCompensatesTheSagaOfATimedOutRun() {
     start((context, input) -> charge(context, Duration.ofDays(1)), true, 10_000);
-    three.advance(9_000);
-    three.crash(1);
-    three.runtime.pass(5_000);
-    three.elect(2);
-    three.settle();
-    three.advance(2_000);
-    three.restart(1);
-    three.settle();
+    cluster.advance(9_000);
+    cluster.crash(1);
+    cluster.runtime.pass(5_000);
+    cluster.elect(2);
+    cluster.settle();
+    cluster.advance(2_000);
+    cluster.restart(1);
+    cluster.settle();
     assertThat(calls()).containsExactly("charge", "refund");
-    endsAs(RunStatus.TIMED_OUT, TimeoutException.class);
+    assertRunEnded(RunStatus.TIMED_OUT, TimeoutException.class);
   }
 
   @Test
@@ -130,11 +130,11 @@ class SagaLimitsTest {
         },
         true,
         10_000);
-    three.advance(HOUR);
+    cluster.advance(HOUR);
     assertThat(calls()).containsExactly("charge", "refund");
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    three.advance(20_000);
-    endsAs(RunStatus.TIMED_OUT, TimeoutException.class);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    cluster.advance(20_000);
+    assertRunEnded(RunStatus.TIMED_OUT, TimeoutException.class);
   }
 
   @Test
@@ -150,9 +150,9 @@ class SagaLimitsTest {
         },
         true,
         10_000);
-    three.advance(10_100);
+    cluster.advance(10_100);
     assertThat(calls()).containsExactly("charge");
-    endsAs(RunStatus.TIMED_OUT, TimeoutException.class);
+    assertRunEnded(RunStatus.TIMED_OUT, TimeoutException.class);
   }
 
   @Test
@@ -162,25 +162,25 @@ class SagaLimitsTest {
         (context, input) -> {
           // Simulate a long computation that does not call the engine.
           while (!released[0]) {
-            three.runtime.park();
+            cluster.runtime.park();
           }
           return "too late";
         },
         true,
         10_000);
-    three.advance(20_000);
-    endsAs(RunStatus.TIMED_OUT, TimeoutException.class);
+    cluster.advance(20_000);
+    assertRunEnded(RunStatus.TIMED_OUT, TimeoutException.class);
   }
 
   @Test
   void aRunOfTheFirstFormatEndsAtOnce() {
     start((context, input) -> charge(context, Duration.ofDays(1)), false, 10_000);
-    three.advance(10_100);
+    cluster.advance(10_100);
     assertThat(calls()).containsExactly("charge");
-    endsAs(RunStatus.TIMED_OUT, TimeoutException.class);
+    assertRunEnded(RunStatus.TIMED_OUT, TimeoutException.class);
   }
 
-  private String endless(WorkflowContext context) {
+  private String endlessSaga(WorkflowContext context) {
     return context.saga(
         saga -> {
           while (true) {
@@ -192,12 +192,12 @@ class SagaLimitsTest {
 
   @Test
   void aSagaIsCompensatedWhenItsJournalIsFull() {
-    start((context, input) -> endless(context), true, HOUR);
+    start((context, input) -> endlessSaga(context), true, HOUR);
     assertThat(calls().stream().filter("charge"::equals)).hasSize(98);
     assertThat(calls().stream().filter("refund"::equals))
-        .as("with the one that did not happen")
+        .as("refunds, including one for the charge that exceeded the limit")
         .hasSize(99);
-    endsAs(RunStatus.FAILED, LimitExceededException.class);
+    assertRunEnded(RunStatus.FAILED, LimitExceededException.class);
   }
 
   @Test
@@ -212,11 +212,11 @@ class SagaLimitsTest {
                           call(context, "refund");
                         }
                       });
-                  return endless(context);
+                  return endlessSaga(context);
                 }),
         true,
         HOUR);
     assertThat(calls()).hasSizeLessThan(200);
-    endsAs(RunStatus.FAILED, LimitExceededException.class);
+    assertRunEnded(RunStatus.FAILED, LimitExceededException.class);
   }
 }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests a basic workflow: a retry loop with replicated state around an external call. */
 class SampleProgramTest {
-  private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
+  private final AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
 
   private final WorkflowType<Integer, String> program =
       WorkflowType.of(
@@ -35,7 +35,7 @@ class SampleProgramTest {
                             "call",
                             String.class,
                             effect -> {
-                              cluster.get().world.call(effect);
+                              currentCluster.get().world.call(effect);
                               if (attempt <= failures) {
                                 throw new IOException("no answer to request " + attempt);
                               }
@@ -52,25 +52,27 @@ class SampleProgramTest {
 
   @Test
   void theLoopRunsUntilTheCallSucceeds() {
-    TestCluster three = TestCluster.of(3, program);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
+    TestCluster cluster = TestCluster.of(3, program);
+    currentCluster.set(cluster);
+    cluster.elect(1);
+    cluster.settle();
 
-    CompletableFuture<Answer> started = three.start("call-api", "w", "2");
-    CompletableFuture<RunEnd> endOnFollower = three.engine(3).waits().awaitEnd("w");
-    three.settle();
+    CompletableFuture<Answer> started = cluster.start("call-api", "w", "2");
+    CompletableFuture<RunEnd> endOnFollower = cluster.engine(3).waits().awaitEnd("w");
+    cluster.settle();
 
     assertThat(started).isCompleted();
     assertThat(endOnFollower)
         .isCompletedWithValueMatching(end -> "\"answer 3\"".equals(end.result()));
-    assertThat(three.world.calls()).hasSize(3).allMatch(call -> call.context().node().equals("n1"));
+    assertThat(cluster.world.calls())
+        .hasSize(3)
+        .allMatch(call -> call.context().node().equals("n1"));
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.variables(node, "w"))
+      assertThat(cluster.variables(node, "w"))
           .containsEntry("retry_count", "3")
           .containsEntry("result", "\"answer 3\"");
-      assertThat(three.describe(node, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+      assertThat(cluster.describe(node, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
     }
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    assertThat(cluster.digests()).containsOnly(cluster.digests().getFirst());
   }
 }

@@ -32,18 +32,20 @@ abstract class Scenarios {
             return input + signal;
           });
 
+  /** The most recently started cluster, for side effects that are defined before it exists. */
   final AtomicReference<TestCluster> cluster = new AtomicReference<>();
 
   static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
     return WorkflowType.of("w", 1, String.class, String.class, code);
   }
 
+  /** Starts a three-node cluster with node 1 as its leader. */
   TestCluster three(WorkflowType<?, ?>... types) {
-    TestCluster three = TestCluster.of(3, types);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    return three;
+    TestCluster testCluster = TestCluster.of(3, types);
+    cluster.set(testCluster);
+    testCluster.elect(1);
+    testCluster.settle();
+    return testCluster;
   }
 
   /**
@@ -51,20 +53,21 @@ abstract class Scenarios {
    * shared}, every node owns workflows.
    */
   final TestCluster announced(boolean shared, WorkflowType<?, ?> type) {
-    TestCluster three = shared ? TestCluster.shared(3, type) : TestCluster.of(3, type);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(1_000);
-    return three;
+    TestCluster testCluster = shared ? TestCluster.shared(3, type) : TestCluster.of(3, type);
+    cluster.set(testCluster);
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.announceAll();
+    testCluster.advance(1_000);
+    return testCluster;
   }
 
+  /** Starts a three-node cluster and a run of {@code code} with the ID "w" and the input "in". */
   final TestCluster started(WorkflowCode<String, String> code) {
-    TestCluster three = three(type(code), CHILD);
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    return three;
+    TestCluster testCluster = three(type(code), CHILD);
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    return testCluster;
   }
 
   /** The faults that can be injected between a scenario's steps. */
@@ -75,33 +78,34 @@ abstract class Scenarios {
     SNAPSHOT
   }
 
-  static void make(Trouble trouble, TestCluster three) {
-    three.settle();
-    int leader = three.leader();
+  /** Injects a fault, and lets the cluster recover from it. */
+  static void make(Trouble trouble, TestCluster testCluster) {
+    testCluster.settle();
+    int leader = testCluster.leader();
     switch (trouble) {
       case NONE -> {}
       case LEADER_CRASHES -> {
-        three.crash(leader);
-        three.elect(1 + leader % 3);
-        three.settle();
-        three.restart(leader);
+        testCluster.crash(leader);
+        testCluster.elect(1 + leader % 3);
+        testCluster.settle();
+        testCluster.restart(leader);
       }
       case ALL_RESTART -> {
-        three.crashAll();
+        testCluster.crashAll();
         for (int node = 1; node <= 3; node++) {
-          three.restart(node);
+          testCluster.restart(node);
         }
-        three.elect(1 + leader % 3);
+        testCluster.elect(1 + leader % 3);
       }
       case SNAPSHOT -> {
-        int behind = 1 + leader % 3;
-        three.crash(behind);
-        three.restart(behind);
-        three.sendSnapshot(leader, behind);
-        three.elect(behind);
+        int laggingNode = 1 + leader % 3;
+        testCluster.crash(laggingNode);
+        testCluster.restart(laggingNode);
+        testCluster.sendSnapshot(leader, laggingNode);
+        testCluster.elect(laggingNode);
       }
     }
-    three.advance(50);
+    testCluster.advance(50);
   }
 
   /**
@@ -111,50 +115,54 @@ abstract class Scenarios {
   final void everywhere(
       WorkflowCode<String, String> code, String result, Consumer<TestCluster>... steps) {
     for (Trouble trouble : Trouble.values()) {
-      for (int at = 0; at <= steps.length; at++) {
-        TestCluster three = started(code);
+      for (int faultStep = 0; faultStep <= steps.length; faultStep++) {
+        TestCluster testCluster = started(code);
         for (int step = 0; step <= steps.length; step++) {
-          if (step == at) {
-            make(trouble, three);
+          if (step == faultStep) {
+            make(trouble, testCluster);
           }
           if (step < steps.length) {
-            steps[step].accept(three);
-            three.settle();
+            steps[step].accept(testCluster);
+            testCluster.settle();
           }
         }
-        three.advance(120_000);
+        testCluster.advance(120_000);
         for (int node = 1; node <= 3; node++) {
-          assertThat(three.describe(node, "w").result())
-              .as("%s before step %s, on n%s: %s", trouble, at, node, three.describe(node, "w"))
+          assertThat(testCluster.describe(node, "w").result())
+              .as(
+                  "%s before step %s, on n%s: %s",
+                  trouble, faultStep, node, testCluster.describe(node, "w"))
               .isEqualTo("\"" + result + "\"");
-          assertThat(three.node(node).blocked)
-              .as("%s before step %s, on n%s", trouble, at, node)
+          assertThat(testCluster.node(node).blocked)
+              .as("%s before step %s, on n%s", trouble, faultStep, node)
               .isEmpty();
         }
-        assertThat(three.digests()).hasSize(3).containsOnly(three.digests().getFirst());
+        assertThat(testCluster.digests()).hasSize(3).containsOnly(testCluster.digests().getFirst());
       }
     }
   }
 
   static Consumer<TestCluster> signal(String name, String requestId, String value) {
-    return three -> send(three, name, requestId, value, false);
+    return testCluster -> send(testCluster, name, requestId, value, false);
   }
 
-  static void send(TestCluster three, String name, String requestId, String value, boolean update) {
-    CompletableFuture<?> sent = sent(three, name, requestId, value, update);
+  static void send(
+      TestCluster testCluster, String name, String requestId, String value, boolean update) {
+    CompletableFuture<?> sent = sent(testCluster, name, requestId, value, update);
     if (sent.isCompletedExceptionally()) {
       throw new AssertionError(sent.exceptionNow());
     }
   }
 
+  /** Sends a signal or update to workflow "w", and returns the response. */
   static CompletableFuture<?> sent(
-      TestCluster three, String name, String requestId, String value, boolean update) {
+      TestCluster testCluster, String name, String requestId, String value, boolean update) {
     CompletableFuture<?> sent =
-        three
-            .engine(three.leader())
+        testCluster
+            .engine(testCluster.leader())
             .requests()
             .execute(new Request.Signal("w", requestId, name, json("\"" + value + "\""), update));
-    three.settle();
+    testCluster.settle();
     return sent;
   }
 
@@ -168,6 +176,7 @@ abstract class Scenarios {
         : ((Result.Failure) result).type();
   }
 
+  /** Returns a branch that waits for a signal, and returns the signal's name and value. */
   static Callable<String> waitsFor(WorkflowContext context, String signal) {
     return () -> {
       String own = context.replicated("v" + signal, String.class, "").update(before -> signal);

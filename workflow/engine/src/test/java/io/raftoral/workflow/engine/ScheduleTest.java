@@ -43,10 +43,10 @@ class ScheduleTest {
             return seconds;
           });
 
-  private int request;
+  private int nextRequestId;
 
   /** The expected revision that is sent with each change. */
-  private String seen = "";
+  private String expectedRevision = "";
 
   private static TestCluster cluster(int nodes) {
     return cluster(nodes, config -> config);
@@ -61,7 +61,7 @@ class ScheduleTest {
     return cluster;
   }
 
-  private static Schedule timed(ScheduleTiming timing) {
+  private static Schedule scheduleWith(ScheduleTiming timing) {
     Schedule every = everyMinute(OverlapPolicy.ALLOW, 1);
     return new Schedule(
         "s",
@@ -89,12 +89,12 @@ class ScheduleTest {
   }
 
   private void create(TestCluster cluster, Schedule schedule) {
-    done(
+    awaitSuccess(
         cluster,
         cluster
             .engine(cluster.leader())
             .requests()
-            .execute(new Request.CreateSchedule(schedule, "r" + request++)));
+            .execute(new Request.CreateSchedule(schedule, "r" + nextRequestId++)));
   }
 
   private void change(TestCluster cluster, String id, ChangeSchedule.Kind kind) {
@@ -103,11 +103,12 @@ class ScheduleTest {
 
   private void change(
       TestCluster cluster, String id, ChangeSchedule.Kind kind, long fromMs, long toMs) {
-    ChangeSchedule change = new ChangeSchedule(id, kind, fromMs, toMs, "r" + request++, seen);
-    done(cluster, cluster.engine(cluster.leader()).requests().execute(change));
+    ChangeSchedule change =
+        new ChangeSchedule(id, kind, fromMs, toMs, "r" + nextRequestId++, expectedRevision);
+    awaitSuccess(cluster, cluster.engine(cluster.leader()).requests().execute(change));
   }
 
-  private static void done(TestCluster cluster, CompletableFuture<?> future) {
+  private static void awaitSuccess(TestCluster cluster, CompletableFuture<?> future) {
     cluster.settle();
     if (future.isCompletedExceptionally()) {
       throw (RuntimeException) future.exceptionNow();
@@ -123,10 +124,10 @@ class ScheduleTest {
   }
 
   private static Schedule.Progress progress(TestCluster cluster) {
-    return known(cluster).progress();
+    return storedSchedule(cluster).progress();
   }
 
-  private static Schedule known(TestCluster cluster) {
+  private static Schedule storedSchedule(TestCluster cluster) {
     return Objects.requireNonNull(cluster.engine(cluster.leader()).views().schedule("s"));
   }
 
@@ -156,7 +157,7 @@ class ScheduleTest {
 
   @Test
   void aScheduleTracksRecentOutcomesAndTheLeaderCountsFailures() {
-    WorkflowType<Integer, Integer> fails =
+    WorkflowType<Integer, Integer> failingType =
         WorkflowType.of(
             "sleeper",
             1,
@@ -168,28 +169,32 @@ class ScheduleTest {
               }
               return input;
             });
-    TestCluster three = TestCluster.of(3, config -> config, fails);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(5 * MINUTE - three.runtime.nowMs() % (5 * MINUTE) + 1);
-    create(three, everyMinute(OverlapPolicy.SKIP, 1));
+    TestCluster cluster = TestCluster.of(3, config -> config, failingType);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    cluster.advance(5 * MINUTE - cluster.runtime.nowMs() % (5 * MINUTE) + 1);
+    create(cluster, everyMinute(OverlapPolicy.SKIP, 1));
 
-    three.advance(MINUTE);
-    assertThat(progress(three).ends())
+    cluster.advance(MINUTE);
+    assertThat(progress(cluster).ends())
         .extracting(Schedule.End::status)
         .containsExactly(RunStatus.FAILED);
-    assertThat(three.engine(1).status().failingSchedules()).as("once is no habit").isZero();
-    three.advance(MINUTE);
-    assertThat(three.engine(1).status().failingSchedules()).isEqualTo(1);
-    assertThat(three.engine(2).status().failingSchedules()).as("it follows").isZero();
+    assertThat(cluster.engine(1).status().failingSchedules())
+        .as("one failed run does not make a schedule failing")
+        .isZero();
+    cluster.advance(MINUTE);
+    assertThat(cluster.engine(1).status().failingSchedules()).isEqualTo(1);
+    assertThat(cluster.engine(2).status().failingSchedules())
+        .as("a follower counts no failing schedules")
+        .isZero();
 
-    three.elect(2);
-    three.advance(2 * MINUTE);
-    assertThat(three.engine(2).status().failingSchedules()).isEqualTo(1);
-    three.advance(MINUTE);
-    assertThat(three.engine(2).status().failingSchedules()).isZero();
-    assertThat(progress(three).ends())
+    cluster.elect(2);
+    cluster.advance(2 * MINUTE);
+    assertThat(cluster.engine(2).status().failingSchedules()).isEqualTo(1);
+    cluster.advance(MINUTE);
+    assertThat(cluster.engine(2).status().failingSchedules()).isZero();
+    assertThat(progress(cluster).ends())
         .extracting(Schedule.End::status)
         .containsExactly(
             RunStatus.COMPLETED,
@@ -197,14 +202,14 @@ class ScheduleTest {
             RunStatus.FAILED,
             RunStatus.FAILED,
             RunStatus.FAILED);
-    three.advance(20 * MINUTE);
-    assertThat(progress(three).ends()).hasSize(10);
-    assertReplicasAgree(three);
+    cluster.advance(20 * MINUTE);
+    assertThat(progress(cluster).ends()).hasSize(10);
+    assertReplicasAgree(cluster);
   }
 
   @Test
   void scheduledRunsInheritHeadersOnceAllMembersSupportThem() {
-    TestCluster three = cluster(3);
+    TestCluster cluster = cluster(3);
     Schedule plain = everyMinute(OverlapPolicy.SKIP, 1);
     Schedule schedule =
         new Schedule(
@@ -217,18 +222,18 @@ class ScheduleTest {
             Map.of("tenant", "blue"),
             0,
             Schedule.Progress.NONE);
-    assertThatThrownBy(() -> create(three, schedule))
+    assertThatThrownBy(() -> create(cluster, schedule))
         .hasMessageContaining("creating schedule \"s\" with headers");
 
-    three.announceAll();
-    create(three, schedule);
-    assertThatThrownBy(() -> create(three, plain))
-        .as("one without headers")
+    cluster.announceAll();
+    create(cluster, schedule);
+    assertThatThrownBy(() -> create(cluster, plain))
+        .as("the same schedule without headers")
         .hasMessageContaining("already exists; replace it");
-    three.advance(MINUTE);
-    String run = runs(three).getFirst().workflowId();
-    assertThat(three.describe(2, run).headers()).isEqualTo(schedule.headers());
-    assertReplicasAgree(three);
+    cluster.advance(MINUTE);
+    String run = runs(cluster).getFirst().workflowId();
+    assertThat(cluster.describe(2, run).headers()).isEqualTo(schedule.headers());
+    assertReplicasAgree(cluster);
   }
 
   @Test
@@ -236,67 +241,67 @@ class ScheduleTest {
     // Vary how many of the fire time's log entries survive the leader's crash.
     for (int kept = 0; kept <= 3; kept++) {
       for (boolean late : new boolean[] {false, true}) {
-        TestCluster three = cluster(3);
-        create(three, everyMinute(OverlapPolicy.SKIP, 1));
-        three.runtime.pass(MINUTE);
-        three.runtime.runUntilIdle();
-        three.runLater();
-        int uncommitted = three.uncommitted();
-        three.crash(1);
+        TestCluster cluster = cluster(3);
+        create(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+        cluster.runtime.pass(MINUTE);
+        cluster.runtime.runUntilIdle();
+        cluster.runLater();
+        int uncommitted = cluster.uncommitted();
+        cluster.crash(1);
         if (late) {
-          three.runtime.pass(5_000);
+          cluster.runtime.pass(5_000);
         }
-        three.elect(2, Math.min(kept, uncommitted));
-        three.settle();
-        three.advance(MINUTE / 2);
+        cluster.elect(2, Math.min(kept, uncommitted));
+        cluster.settle();
+        cluster.advance(MINUTE / 2);
 
-        assertThat(runs(three)).as("kept %s, late %s", kept, late).hasSize(1);
-        assertThat(progress(three).started()).isEqualTo(1);
-        three.restart(1);
-        three.advance(MINUTE);
-        assertThat(runs(three)).hasSize(2);
-        assertReplicasAgree(three);
+        assertThat(runs(cluster)).as("kept %s, late %s", kept, late).hasSize(1);
+        assertThat(progress(cluster).started()).isEqualTo(1);
+        cluster.restart(1);
+        cluster.advance(MINUTE);
+        assertThat(runs(cluster)).hasSize(2);
+        assertReplicasAgree(cluster);
       }
     }
   }
 
   @Test
   void fireTimesMissedInAnOutageAreCaughtUpWithinLimits() {
-    TestCluster three = cluster(3);
-    create(three, everyMinute(OverlapPolicy.BUFFER_ALL, 1));
-    three.engine(1).makeDurable();
-    three.engine(2).makeDurable();
-    three.engine(3).makeDurable();
-    three.crashAll();
-    three.runtime.pass(60 * MINUTE);
-    three.restart(1);
-    three.restart(2);
-    three.restart(3);
-    three.elect(3);
-    three.advance(MINUTE / 2);
+    TestCluster cluster = cluster(3);
+    create(cluster, everyMinute(OverlapPolicy.BUFFER_ALL, 1));
+    cluster.engine(1).makeDurable();
+    cluster.engine(2).makeDurable();
+    cluster.engine(3).makeDurable();
+    cluster.crashAll();
+    cluster.runtime.pass(60 * MINUTE);
+    cluster.restart(1);
+    cluster.restart(2);
+    cluster.restart(3);
+    cluster.elect(3);
+    cluster.advance(MINUTE / 2);
 
-    assertThat(progress(three).started()).isBetween(10L, 11L);
-    assertThat(progress(three).waiting()).isEmpty();
-    assertThat(progress(three).skipped()).isEqualTo(1);
-    assertReplicasAgree(three);
+    assertThat(progress(cluster).started()).isBetween(10L, 11L);
+    assertThat(progress(cluster).waiting()).isEmpty();
+    assertThat(progress(cluster).skipped()).isEqualTo(1);
+    assertReplicasAgree(cluster);
   }
 
   @Test
   void fireTimesOutsideTheCatchUpWindowAreCounted() {
     ScheduleTiming eachMinute = ScheduleTiming.cron("* * * * *", ZoneId.of("UTC"));
     for (ScheduleTiming timing : List.of(ScheduleTiming.every(Duration.ofMinutes(1)), eachMinute)) {
-      TestCluster one = cluster(1);
-      one.announceAll();
-      create(one, timed(timing));
-      one.engine(1).makeDurable();
-      one.crashAll();
-      one.runtime.pass(60 * MINUTE);
-      one.restart(1);
-      one.elect(1);
-      one.advance(MINUTE / 2);
+      TestCluster singleNode = cluster(1);
+      singleNode.announceAll();
+      create(singleNode, scheduleWith(timing));
+      singleNode.engine(1).makeDurable();
+      singleNode.crashAll();
+      singleNode.runtime.pass(60 * MINUTE);
+      singleNode.restart(1);
+      singleNode.elect(1);
+      singleNode.advance(MINUTE / 2);
 
-      assertThat(progress(one).started()).isEqualTo(10);
-      assertThat(progress(one).skipped()).as("with %s", timing).isEqualTo(50);
+      assertThat(progress(singleNode).started()).isEqualTo(10);
+      assertThat(progress(singleNode).skipped()).as("with %s", timing).isEqualTo(50);
     }
   }
 
@@ -307,21 +312,21 @@ class ScheduleTest {
     for (boolean down : new boolean[] {false, true}) {
       for (int hours : new int[] {1, 3}) {
         MutableTimeZone.INSTANCE.offset(2);
-        TestCluster one = cluster(1);
-        one.announceAll();
-        create(one, timed(new ScheduleTiming.Cron("0 7 * * *", MutableTimeZone.ID)));
-        long sevenMs = progress(one).nextMs();
+        TestCluster singleNode = cluster(1);
+        singleNode.announceAll();
+        create(singleNode, scheduleWith(new ScheduleTiming.Cron("0 7 * * *", MutableTimeZone.ID)));
+        long sevenMs = progress(singleNode).nextMs();
         if (down) {
-          one.engine(1).makeDurable();
-          one.crashAll();
+          singleNode.engine(1).makeDurable();
+          singleNode.crashAll();
         }
         MutableTimeZone.INSTANCE.offset(hours);
         if (down) {
-          one.restart(1);
-          one.elect(1);
+          singleNode.restart(1);
+          singleNode.elect(1);
         }
-        one.advance(24 * 60 * MINUTE);
-        assertThat(runs(one))
+        singleNode.advance(24 * 60 * MINUTE);
+        assertThat(runs(singleNode))
             .extracting(RunSummary::workflowId)
             .containsExactly("s@" + Instant.ofEpochMilli(sevenMs + (2L - hours) * 60 * MINUTE));
       }
@@ -330,226 +335,235 @@ class ScheduleTest {
 
   @Test
   void aLeaderFiresSchedulesThatItReceivedInASnapshot() {
-    TestCluster three = cluster(3);
-    three.crash(3);
-    create(three, everyMinute(OverlapPolicy.SKIP, 1));
-    three.advance(MINUTE);
-    three.restart(3);
-    three.sendSnapshot(1, 3);
-    three.elect(3);
-    three.advance(MINUTE);
-    assertThat(runs(three)).hasSize(2);
-    assertReplicasAgree(three);
+    TestCluster cluster = cluster(3);
+    cluster.crash(3);
+    create(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+    cluster.advance(MINUTE);
+    cluster.restart(3);
+    cluster.sendSnapshot(1, 3);
+    cluster.elect(3);
+    cluster.advance(MINUTE);
+    assertThat(runs(cluster)).hasSize(2);
+    assertReplicasAgree(cluster);
   }
 
-  private List<String> overlapping(OverlapPolicy policy) {
-    TestCluster three = cluster(3);
-    create(three, everyMinute(policy, 150));
-    three.advance(4 * MINUTE + 30_000);
-    assertReplicasAgree(three);
-    Schedule.Progress progress = progress(three);
-    List<String> seen = new ArrayList<>();
-    runs(three).forEach(run -> seen.add(run.status().name()));
-    seen.add(progress.skipped() + " skipped, " + progress.waiting().size() + " wait");
-    return seen;
+  private List<String> runWithOverlap(OverlapPolicy policy) {
+    TestCluster cluster = cluster(3);
+    create(cluster, everyMinute(policy, 150));
+    cluster.advance(4 * MINUTE + 30_000);
+    assertReplicasAgree(cluster);
+    Schedule.Progress progress = progress(cluster);
+    List<String> summary = new ArrayList<>();
+    runs(cluster).forEach(run -> summary.add(run.status().name()));
+    summary.add(progress.skipped() + " skipped, " + progress.waiting().size() + " wait");
+    return summary;
   }
 
   @Test
   void overlappingRunsFollowTheOverlapPolicy() {
-    assertThat(overlapping(OverlapPolicy.SKIP))
+    assertThat(runWithOverlap(OverlapPolicy.SKIP))
         .containsExactly("COMPLETED", "RUNNING", "2 skipped, 0 wait");
-    assertThat(overlapping(OverlapPolicy.ALLOW))
+    assertThat(runWithOverlap(OverlapPolicy.ALLOW))
         .containsExactly("COMPLETED", "COMPLETED", "RUNNING", "RUNNING", "0 skipped, 0 wait");
-    assertThat(overlapping(OverlapPolicy.BUFFER_ONE))
+    assertThat(runWithOverlap(OverlapPolicy.BUFFER_ONE))
         .containsExactly("COMPLETED", "RUNNING", "1 skipped, 1 wait");
-    assertThat(overlapping(OverlapPolicy.BUFFER_ALL))
+    assertThat(runWithOverlap(OverlapPolicy.BUFFER_ALL))
         .containsExactly("COMPLETED", "RUNNING", "0 skipped, 2 wait");
-    assertThat(overlapping(OverlapPolicy.CANCEL_OTHER))
+    assertThat(runWithOverlap(OverlapPolicy.CANCEL_OTHER))
         .containsExactly("CANCELLED", "CANCELLED", "CANCELLED", "RUNNING", "0 skipped, 0 wait");
-    assertThat(overlapping(OverlapPolicy.TERMINATE_OTHER))
+    assertThat(runWithOverlap(OverlapPolicy.TERMINATE_OTHER))
         .containsExactly("TERMINATED", "TERMINATED", "TERMINATED", "RUNNING", "0 skipped, 0 wait");
   }
 
   @Test
   void aPausedScheduleStartsNothingAndABackfillRunsMissedTimesOnce() {
-    TestCluster three = cluster(3);
-    long fromMs = three.runtime.nowMs() - 1;
-    create(three, everyMinute(OverlapPolicy.SKIP, 1));
-    three.advance(MINUTE);
-    change(three, "s", ChangeSchedule.Kind.PAUSE);
-    three.advance(3 * MINUTE);
-    assertThat(runs(three)).hasSize(1);
+    TestCluster cluster = cluster(3);
+    long fromMs = cluster.runtime.nowMs() - 1;
+    create(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+    cluster.advance(MINUTE);
+    change(cluster, "s", ChangeSchedule.Kind.PAUSE);
+    cluster.advance(3 * MINUTE);
+    assertThat(runs(cluster)).hasSize(1);
 
-    change(three, "s", ChangeSchedule.Kind.RESUME);
-    three.advance(MINUTE);
-    assertThat(runs(three)).hasSize(2);
+    change(cluster, "s", ChangeSchedule.Kind.RESUME);
+    cluster.advance(MINUTE);
+    assertThat(runs(cluster)).hasSize(2);
 
-    long toMs = three.runtime.nowMs();
-    change(three, "s", ChangeSchedule.Kind.BACKFILL, fromMs, toMs);
-    change(three, "s", ChangeSchedule.Kind.BACKFILL, fromMs, toMs);
-    three.advance(MINUTE / 2);
-    assertThat(runs(three)).as("with the time before the first one").hasSize(6);
-    assertThat(runs(three)).extracting(RunSummary::status).containsOnly(RunStatus.COMPLETED);
-    assertReplicasAgree(three);
+    long toMs = cluster.runtime.nowMs();
+    change(cluster, "s", ChangeSchedule.Kind.BACKFILL, fromMs, toMs);
+    change(cluster, "s", ChangeSchedule.Kind.BACKFILL, fromMs, toMs);
+    cluster.advance(MINUTE / 2);
+    assertThat(runs(cluster))
+        .as("runs, including the fire time just before the schedule was created")
+        .hasSize(6);
+    assertThat(runs(cluster)).extracting(RunSummary::status).containsOnly(RunStatus.COMPLETED);
+    assertReplicasAgree(cluster);
   }
 
   @Test
   void aTriggerStartsARunImmediatelyAndADeletedScheduleStartsNone() {
-    TestCluster one = cluster(1);
-    create(one, everyMinute(OverlapPolicy.SKIP, 1));
-    long nowMs = one.runtime.nowMs();
-    change(one, "s", ChangeSchedule.Kind.TRIGGER, nowMs, 0);
-    change(one, "s", ChangeSchedule.Kind.TRIGGER, nowMs, 0);
-    assertThat(runs(one)).as("one for both, which are the same").hasSize(1);
-    change(one, "s", ChangeSchedule.Kind.DELETE);
-    one.advance(5 * MINUTE);
-    assertThat(runs(one)).hasSize(1);
-    assertThat(one.engine(1).views().schedules()).isEmpty();
+    TestCluster singleNode = cluster(1);
+    create(singleNode, everyMinute(OverlapPolicy.SKIP, 1));
+    long nowMs = singleNode.runtime.nowMs();
+    change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, nowMs, 0);
+    change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, nowMs, 0);
+    assertThat(runs(singleNode)).as("two identical triggers start one run").hasSize(1);
+    change(singleNode, "s", ChangeSchedule.Kind.DELETE);
+    singleNode.advance(5 * MINUTE);
+    assertThat(runs(singleNode)).hasSize(1);
+    assertThat(singleNode.engine(1).views().schedules()).isEmpty();
   }
 
   @Test
   void creationIsIdempotentAndRejectsAConflictingDefinition() {
-    TestCluster one = cluster(1);
-    create(one, everyMinute(OverlapPolicy.SKIP, 1));
-    Schedule before = one.engine(1).views().schedule("s");
-    create(one, everyMinute(OverlapPolicy.SKIP, 1));
-    assertThat(one.engine(1).views().schedule("s")).isEqualTo(before);
+    TestCluster singleNode = cluster(1);
+    create(singleNode, everyMinute(OverlapPolicy.SKIP, 1));
+    Schedule before = singleNode.engine(1).views().schedule("s");
+    create(singleNode, everyMinute(OverlapPolicy.SKIP, 1));
+    assertThat(singleNode.engine(1).views().schedule("s")).isEqualTo(before);
 
-    assertThat(refusal(() -> create(one, everyMinute(OverlapPolicy.ALLOW, 1))))
+    assertThat(refusalCode(() -> create(singleNode, everyMinute(OverlapPolicy.ALLOW, 1))))
         .isEqualTo(RefusedException.Code.ID_IN_USE);
-    assertThat(refusal(() -> change(one, "other", ChangeSchedule.Kind.PAUSE)))
+    assertThat(refusalCode(() -> change(singleNode, "other", ChangeSchedule.Kind.PAUSE)))
         .isEqualTo(RefusedException.Code.UNKNOWN_WORKFLOW);
-    assertThat(refusal(() -> change(one, "other", ChangeSchedule.Kind.TRIGGER)))
+    assertThat(refusalCode(() -> change(singleNode, "other", ChangeSchedule.Kind.TRIGGER)))
         .isEqualTo(RefusedException.Code.UNKNOWN_WORKFLOW);
   }
 
   private void put(TestCluster cluster, Schedule schedule) {
-    done(
+    awaitSuccess(
         cluster,
         cluster
             .engine(cluster.leader())
             .requests()
-            .execute(new Request.CreateSchedule(schedule, "r" + request++, true, seen)));
+            .execute(
+                new Request.CreateSchedule(
+                    schedule, "r" + nextRequestId++, true, expectedRevision)));
   }
 
   @Test
   void putCreatesOrUpdatesAScheduleIdempotently() {
-    TestCluster three = cluster(3);
-    three.announceAll();
-    long fromMs = three.runtime.nowMs() - 1;
-    put(three, everyMinute(OverlapPolicy.SKIP, 1));
-    three.advance(MINUTE);
-    Schedule before = known(three);
-    put(three, everyMinute(OverlapPolicy.SKIP, 1));
-    assertThat(known(three)).isEqualTo(before);
+    TestCluster cluster = cluster(3);
+    cluster.announceAll();
+    long fromMs = cluster.runtime.nowMs() - 1;
+    put(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+    cluster.advance(MINUTE);
+    Schedule before = storedSchedule(cluster);
+    put(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+    assertThat(storedSchedule(cluster)).isEqualTo(before);
 
-    put(three, timed(ScheduleTiming.every(Duration.ofMinutes(10))));
-    assertThat(progress(three).started()).as("goes on counting").isEqualTo(1);
-    assertThat(known(three).createdMs()).isEqualTo(before.createdMs());
-    three.advance(20 * MINUTE);
-    assertThat(runs(three)).hasSize(3);
-    assertThat(progress(three).nextMs() % (10 * MINUTE)).isZero();
-    assertThat(runs(three).getFirst().workflowId())
+    put(cluster, scheduleWith(ScheduleTiming.every(Duration.ofMinutes(10))));
+    assertThat(progress(cluster).started())
+        .as("an update keeps the count of started runs")
+        .isEqualTo(1);
+    assertThat(storedSchedule(cluster).createdMs()).isEqualTo(before.createdMs());
+    cluster.advance(20 * MINUTE);
+    assertThat(runs(cluster)).hasSize(3);
+    assertThat(progress(cluster).nextMs() % (10 * MINUTE)).isZero();
+    assertThat(runs(cluster).getFirst().workflowId())
         .isEqualTo("s@" + Instant.ofEpochMilli(fromMs + MINUTE));
-    assertThat(refusal(() -> create(three, everyMinute(OverlapPolicy.SKIP, 1))))
+    assertThat(refusalCode(() -> create(cluster, everyMinute(OverlapPolicy.SKIP, 1))))
         .isEqualTo(RefusedException.Code.ID_IN_USE);
-    assertReplicasAgree(three);
+    assertReplicasAgree(cluster);
   }
 
   /** Reads the schedule's revision, which later changes send as their expected revision. */
   private void readRevision(TestCluster cluster) {
     Answer answer = cluster.engine(cluster.leader()).views().answer(new Request.AskSchedules("s"));
-    seen = ((Answer.Schedules) answer).schedules().getFirst().revision();
+    expectedRevision = ((Answer.Schedules) answer).schedules().getFirst().revision();
   }
 
   @Test
   void theSecondOfTwoConflictingUpdatesIsRejected() {
-    TestCluster three = cluster(3);
-    three.announceAll();
-    create(three, everyMinute(OverlapPolicy.SKIP, 1));
-    readRevision(three);
-    three.advance(MINUTE);
-    put(three, everyMinute(OverlapPolicy.SKIP, 2));
-    put(three, everyMinute(OverlapPolicy.SKIP, 2));
+    TestCluster cluster = cluster(3);
+    cluster.announceAll();
+    create(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+    readRevision(cluster);
+    cluster.advance(MINUTE);
+    put(cluster, everyMinute(OverlapPolicy.SKIP, 2));
+    put(cluster, everyMinute(OverlapPolicy.SKIP, 2));
     for (Runnable late :
         List.<Runnable>of(
-            () -> put(three, everyMinute(OverlapPolicy.SKIP, 3)),
-            () -> change(three, "s", ChangeSchedule.Kind.PAUSE),
-            () -> change(three, "s", ChangeSchedule.Kind.TRIGGER, 7, 0),
-            () -> change(three, "s", ChangeSchedule.Kind.DELETE))) {
-      assertThat(refusal(late)).isEqualTo(RefusedException.Code.ID_IN_USE);
+            () -> put(cluster, everyMinute(OverlapPolicy.SKIP, 3)),
+            () -> change(cluster, "s", ChangeSchedule.Kind.PAUSE),
+            () -> change(cluster, "s", ChangeSchedule.Kind.TRIGGER, 7, 0),
+            () -> change(cluster, "s", ChangeSchedule.Kind.DELETE))) {
+      assertThat(refusalCode(late)).isEqualTo(RefusedException.Code.ID_IN_USE);
     }
-    assertThat(new String(known(three).input(), StandardCharsets.UTF_8)).isEqualTo("2");
-    readRevision(three);
-    put(three, everyMinute(OverlapPolicy.SKIP, 3));
-    assertThat(new String(known(three).input(), StandardCharsets.UTF_8)).isEqualTo("3");
-    assertReplicasAgree(three);
+    assertThat(new String(storedSchedule(cluster).input(), StandardCharsets.UTF_8)).isEqualTo("2");
+    readRevision(cluster);
+    put(cluster, everyMinute(OverlapPolicy.SKIP, 3));
+    assertThat(new String(storedSchedule(cluster).input(), StandardCharsets.UTF_8)).isEqualTo("3");
+    assertReplicasAgree(cluster);
   }
 
   @Test
   void aConflictingTriggerIsRejectedButARetryIsAccepted() {
     for (OverlapPolicy overlap : OverlapPolicy.values()) {
-      TestCluster one = cluster(1);
-      one.announceAll();
-      seen = "";
-      create(one, everyMinute(overlap, 50));
-      change(one, "s", ChangeSchedule.Kind.TRIGGER, 5, 0);
-      readRevision(one);
-      change(one, "s", ChangeSchedule.Kind.TRIGGER, 7, 0);
-      change(one, "s", ChangeSchedule.Kind.TRIGGER, 7, 0);
-      assertThat(refusal(() -> change(one, "s", ChangeSchedule.Kind.TRIGGER, 8, 0)))
+      TestCluster singleNode = cluster(1);
+      singleNode.announceAll();
+      expectedRevision = "";
+      create(singleNode, everyMinute(overlap, 50));
+      change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, 5, 0);
+      readRevision(singleNode);
+      change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, 7, 0);
+      change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, 7, 0);
+      assertThat(refusalCode(() -> change(singleNode, "s", ChangeSchedule.Kind.TRIGGER, 8, 0)))
           .as("%s", overlap)
           .isEqualTo(RefusedException.Code.ID_IN_USE);
-      change(one, "s", ChangeSchedule.Kind.PAUSE);
+      change(singleNode, "s", ChangeSchedule.Kind.PAUSE);
     }
   }
 
   @Test
   void anUpdateDoesNotRecreateADeletedSchedule() {
-    TestCluster one = cluster(1);
-    one.announceAll();
-    create(one, everyMinute(OverlapPolicy.SKIP, 1));
-    readRevision(one);
-    change(one, "s", ChangeSchedule.Kind.DELETE);
-    assertThat(refusal(() -> put(one, everyMinute(OverlapPolicy.SKIP, 2))))
+    TestCluster singleNode = cluster(1);
+    singleNode.announceAll();
+    create(singleNode, everyMinute(OverlapPolicy.SKIP, 1));
+    readRevision(singleNode);
+    change(singleNode, "s", ChangeSchedule.Kind.DELETE);
+    assertThat(refusalCode(() -> put(singleNode, everyMinute(OverlapPolicy.SKIP, 2))))
         .isEqualTo(RefusedException.Code.ID_IN_USE);
-    String former = seen;
-    seen = "";
-    one.advance(MINUTE);
-    create(one, everyMinute(OverlapPolicy.SKIP, 1));
-    readRevision(one);
-    assertThat(seen).as("of another schedule that looks the same").isNotEqualTo(former);
+    String oldRevision = expectedRevision;
+    expectedRevision = "";
+    singleNode.advance(MINUTE);
+    create(singleNode, everyMinute(OverlapPolicy.SKIP, 1));
+    readRevision(singleNode);
+    assertThat(expectedRevision)
+        .as("the revision of a recreated schedule")
+        .isNotEqualTo(oldRevision);
   }
 
   @Test
   void aPausedScheduleStaysPausedWhenItIsPut() {
-    TestCluster one = cluster(1);
-    one.announceAll();
-    create(one, everyMinute(OverlapPolicy.SKIP, 1));
-    change(one, "s", ChangeSchedule.Kind.PAUSE);
-    put(one, timed(ScheduleTiming.every(Duration.ofMinutes(2))));
-    one.advance(5 * MINUTE);
-    assertThat(runs(one)).isEmpty();
-    change(one, "s", ChangeSchedule.Kind.RESUME);
-    one.advance(4 * MINUTE);
-    assertThat(runs(one)).hasSize(2);
+    TestCluster singleNode = cluster(1);
+    singleNode.announceAll();
+    create(singleNode, everyMinute(OverlapPolicy.SKIP, 1));
+    change(singleNode, "s", ChangeSchedule.Kind.PAUSE);
+    put(singleNode, scheduleWith(ScheduleTiming.every(Duration.ofMinutes(2))));
+    singleNode.advance(5 * MINUTE);
+    assertThat(runs(singleNode)).isEmpty();
+    change(singleNode, "s", ChangeSchedule.Kind.RESUME);
+    singleNode.advance(4 * MINUTE);
+    assertThat(runs(singleNode)).hasSize(2);
   }
 
   @Test
   void replacingAScheduleKeepsDueAndBufferedFireTimes() {
-    TestCluster one = cluster(1);
-    one.announceAll();
-    create(one, everyMinute(OverlapPolicy.BUFFER_ALL, 150));
-    one.advance(2 * MINUTE);
-    assertThat(progress(one).waiting()).hasSize(1);
-    long dueMs = progress(one).nextMs();
+    TestCluster singleNode = cluster(1);
+    singleNode.announceAll();
+    create(singleNode, everyMinute(OverlapPolicy.BUFFER_ALL, 150));
+    singleNode.advance(2 * MINUTE);
+    assertThat(progress(singleNode).waiting()).hasSize(1);
+    long dueMs = progress(singleNode).nextMs();
     // A fire time is due, but the scheduler has not processed it yet.
-    one.runtime.pass(MINUTE);
-    put(one, timed(ScheduleTiming.every(Duration.ofDays(1))));
-    one.advance(10 * MINUTE);
-    assertThat(runs(one)).hasSize(3);
-    assertThat(runs(one).getLast().workflowId()).isEqualTo("s@" + Instant.ofEpochMilli(dueMs));
-    assertThat(runs(one)).extracting(RunSummary::status).containsOnly(RunStatus.COMPLETED);
+    singleNode.runtime.pass(MINUTE);
+    put(singleNode, scheduleWith(ScheduleTiming.every(Duration.ofDays(1))));
+    singleNode.advance(10 * MINUTE);
+    assertThat(runs(singleNode)).hasSize(3);
+    assertThat(runs(singleNode).getLast().workflowId())
+        .isEqualTo("s@" + Instant.ofEpochMilli(dueMs));
+    assertThat(runs(singleNode)).extracting(RunSummary::status).containsOnly(RunStatus.COMPLETED);
   }
 
   @Test
@@ -558,16 +572,16 @@ class ScheduleTest {
         WorkflowType.of("other", 7, Integer.class, Integer.class, (context, input) -> -input);
     for (OverlapPolicy overlap :
         new OverlapPolicy[] {OverlapPolicy.BUFFER_ALL, OverlapPolicy.SKIP}) {
-      TestCluster one = TestCluster.of(1, SLEEPER, other);
-      one.elect(1);
-      one.settle();
-      one.announceAll();
-      create(one, everyMinute(overlap, 90));
-      one.advance(2 * MINUTE);
-      one.runtime.pass(MINUTE);
+      TestCluster singleNode = TestCluster.of(1, SLEEPER, other);
+      singleNode.elect(1);
+      singleNode.settle();
+      singleNode.announceAll();
+      create(singleNode, everyMinute(overlap, 90));
+      singleNode.advance(2 * MINUTE);
+      singleNode.runtime.pass(MINUTE);
       Schedule minutely = everyMinute(overlap, 5);
       put(
-          one,
+          singleNode,
           new Schedule(
               "s",
               "other",
@@ -578,27 +592,27 @@ class ScheduleTest {
               Map.of(),
               0,
               Schedule.Progress.NONE));
-      one.advance(5 * MINUTE);
-      assertThat(runs(one).getLast().type()).isEqualTo("other");
-      assertThat(runs(one))
+      singleNode.advance(5 * MINUTE);
+      assertThat(runs(singleNode).getLast().type()).isEqualTo("other");
+      assertThat(runs(singleNode))
           .filteredOn(run -> run.type().equals("other"))
           .hasSizeGreaterThan(4)
           .allMatch(run -> run.version() == 7);
-      assertThat(runs(one)).extracting(RunSummary::status).containsOnly(RunStatus.COMPLETED);
+      assertThat(runs(singleNode)).extracting(RunSummary::status).containsOnly(RunStatus.COMPLETED);
     }
   }
 
   @Test
   void whileAMemberIsOlderAScheduleCanBePutButNotChanged() {
-    TestCluster three = cluster(3);
-    put(three, everyMinute(OverlapPolicy.SKIP, 1));
-    put(three, everyMinute(OverlapPolicy.SKIP, 1));
-    assertThatThrownBy(() -> put(three, everyMinute(OverlapPolicy.ALLOW, 1)))
+    TestCluster cluster = cluster(3);
+    put(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+    put(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+    assertThatThrownBy(() -> put(cluster, everyMinute(OverlapPolicy.ALLOW, 1)))
         .hasMessageContaining(
             "changing schedule \"s\" needs every member of the cluster to run a newer release");
-    three.announceAll();
-    put(three, everyMinute(OverlapPolicy.ALLOW, 1));
-    assertThat(known(three).overlap()).isEqualTo(OverlapPolicy.ALLOW);
+    cluster.announceAll();
+    put(cluster, everyMinute(OverlapPolicy.ALLOW, 1));
+    assertThat(storedSchedule(cluster).overlap()).isEqualTo(OverlapPolicy.ALLOW);
   }
 
   @Test
@@ -617,31 +631,31 @@ class ScheduleTest {
                       + " "
                       + context.workflowId();
             });
-    TestCluster three = TestCluster.of(3, daily);
-    three.elect(1);
-    three.settle();
+    TestCluster cluster = TestCluster.of(3, daily);
+    cluster.elect(1);
+    cluster.settle();
     Schedule schedule = everyMinute(OverlapPolicy.BUFFER_ONE, 2);
-    create(three, schedule);
-    three.advance(10 * MINUTE);
+    create(cluster, schedule);
+    cluster.advance(10 * MINUTE);
     List<RunSummary> ended =
-        runs(three).stream().filter(run -> run.status() == RunStatus.COMPLETED).toList();
+        runs(cluster).stream().filter(run -> run.status() == RunStatus.COMPLETED).toList();
     assertThat(ended).hasSizeGreaterThan(1);
     for (RunSummary run : ended) {
       String time = run.workflowId().substring("s@".length());
-      assertThat(three.describe(2, run.workflowId()).result())
+      assertThat(cluster.describe(2, run.workflowId()).result())
           .isEqualTo("\"" + time + " " + run.workflowId() + "\"");
     }
-    three.submit("sleeper", "s@noon", "1");
-    three.advance(2 * MINUTE);
-    assertThat(three.describe(2, "s@noon").result())
+    cluster.submit("sleeper", "s@noon", "1");
+    cluster.advance(2 * MINUTE);
+    assertThat(cluster.describe(2, "s@noon").result())
         .as("started by a client")
         .isEqualTo("\"none s@noon\"");
-    assertReplicasAgree(three);
+    assertReplicasAgree(cluster);
   }
 
-  private static RefusedException.Code refusal(Runnable request) {
+  private static RefusedException.Code refusalCode(Runnable nextRequestId) {
     try {
-      request.run();
+      nextRequestId.run();
     } catch (RefusedException refused) {
       return refused.code();
     }

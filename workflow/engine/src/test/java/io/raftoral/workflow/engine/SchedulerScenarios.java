@@ -8,8 +8,9 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Scenarios that run twice: in the first format with a thread per branch, and in the newest
- * cooperatively.
+ * Base class for scenarios that run once with each branch scheduler. One pass uses the first
+ * storage format, where branches run concurrently. The other uses the newest format and {@link
+ * Scheduling#COOPERATIVE}, where one branch runs at a time.
  */
 @ParameterizedClass(name = "cooperative: {0}")
 @ValueSource(booleans = {false, true})
@@ -21,13 +22,13 @@ abstract class SchedulerScenarios extends Scenarios {
     if (!cooperative) {
       return super.three(types);
     }
-    TestCluster three =
+    TestCluster testCluster =
         super.three(
             Stream.of(types)
                 .map(type -> type.withScheduling(Scheduling.COOPERATIVE))
                 .toArray(WorkflowType<?, ?>[]::new));
-    three.announceAll();
-    three.settle();
-    return three;
+    testCluster.announceAll();
+    testCluster.settle();
+    return testCluster;
   }
 }

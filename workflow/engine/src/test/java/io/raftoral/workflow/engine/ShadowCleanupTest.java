@@ -27,9 +27,10 @@ class ShadowCleanupTest extends Scenarios {
   /** Threads that are in the workflow's code. */
   private final AtomicInteger threads = new AtomicInteger();
 
-  private final AtomicInteger shadowed = new AtomicInteger();
+  /** The number of side effect outcomes that shadow replicas have read from the journal. */
+  private final AtomicInteger shadowedSteps = new AtomicInteger();
 
-  private String counted(Callable<String> code) throws Exception {
+  private String countThread(Callable<String> code) throws Exception {
     threads.incrementAndGet();
     try {
       return code.call();
@@ -39,12 +40,12 @@ class ShadowCleanupTest extends Scenarios {
   }
 
   private String stepsAndWaits(WorkflowContext context) throws Exception {
-    return counted(
+    return countThread(
         () -> {
           for (int step = 0; step < STEPS; step++) {
             context
                 .sideEffect("step", String.class, _ -> "")
-                .withNoOp(_ -> shadowed.incrementAndGet())
+                .withNoOp(_ -> shadowedSteps.incrementAndGet())
                 .call();
           }
           return context.receive("never", String.class);
@@ -52,38 +53,38 @@ class ShadowCleanupTest extends Scenarios {
   }
 
   private TestCluster cluster(int lagMs, WorkflowType<?, ?>... types) {
-    TestCluster three = TestCluster.of(3, config -> config.withShadowLagMs(lagMs), types);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    three.announceAll();
-    three.advance(1_000);
-    return three;
+    TestCluster testCluster = TestCluster.of(3, config -> config.withShadowLagMs(lagMs), types);
+    cluster.set(testCluster);
+    testCluster.elect(1);
+    testCluster.settle();
+    testCluster.announceAll();
+    testCluster.advance(1_000);
+    return testCluster;
   }
 
-  private TestCluster running(int lagMs, WorkflowCode<String, String> code) {
-    TestCluster three = cluster(lagMs, type(code));
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    return three;
+  private TestCluster startWorkflow(int lagMs, WorkflowCode<String, String> code) {
+    TestCluster testCluster = cluster(lagMs, type(code));
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    return testCluster;
   }
 
-  private static void request(TestCluster three, Request.Command command) {
-    var answer = three.engine(1).requests().execute(command);
-    three.advance(2_000);
+  private static void request(TestCluster testCluster, Request.Command command) {
+    var answer = testCluster.engine(1).requests().execute(command);
+    testCluster.advance(2_000);
     assertThat(answer).isCompletedWithValueMatching(any -> true);
   }
 
-  private static void terminate(TestCluster three) {
-    request(three, new Request.Cancel("w", "t", "enough", true));
+  private static void terminate(TestCluster testCluster) {
+    request(testCluster, new Request.Cancel("w", "t", "enough", true));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000})
   void shadowsOfATerminatedRunReplayItsJournalAndExit(int lagMs) {
-    terminate(running(lagMs, (context, _) -> stepsAndWaits(context)));
+    terminate(startWorkflow(lagMs, (context, _) -> stepsAndWaits(context)));
 
-    assertThat(shadowed).hasValue(2 * STEPS);
+    assertThat(shadowedSteps).hasValue(2 * STEPS);
     assertThat(threads).hasValue(0);
   }
 
@@ -91,7 +92,7 @@ class ShadowCleanupTest extends Scenarios {
   @ValueSource(ints = {0, 1_000})
   void everyBranchReplaysItsJournalAndExits(int lagMs) {
     terminate(
-        running(
+        startWorkflow(
             lagMs,
             (context, _) -> {
               List<Callable<String>> tasks =
@@ -99,10 +100,10 @@ class ShadowCleanupTest extends Scenarios {
                       () -> context.receive("never", String.class),
                       () -> stepsAndWaits(context),
                       () -> "");
-              return counted(() -> context.all(tasks).getFirst());
+              return countThread(() -> context.all(tasks).getFirst());
             }));
 
-    assertThat(shadowed).hasValue(2 * STEPS);
+    assertThat(shadowedSteps).hasValue(2 * STEPS);
     assertThat(threads).hasValue(0);
   }
 
@@ -110,10 +111,10 @@ class ShadowCleanupTest extends Scenarios {
   @ValueSource(ints = {0, 1_000})
   void aShadowWaitingForAnEffectOutcomeExits(int lagMs) {
     terminate(
-        running(
+        startWorkflow(
             lagMs,
             (context, _) ->
-                counted(
+                countThread(
                     () ->
                         context
                             .sideEffect(
@@ -132,58 +133,60 @@ class ShadowCleanupTest extends Scenarios {
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000})
   void shadowsOfATimedOutRunExit(int lagMs) {
-    TestCluster three = cluster(lagMs, type((context, _) -> stepsAndWaits(context)));
+    TestCluster testCluster = cluster(lagMs, type((context, _) -> stepsAndWaits(context)));
 
-    request(three, new Request.Start("w", 0, "w", json("\"in\""), 500, Map.of(), 0));
+    request(testCluster, new Request.Start("w", 0, "w", json("\"in\""), 500, Map.of(), 0));
 
-    assertThat(shadowed).hasValue(2 * STEPS);
+    assertThat(shadowedSteps).hasValue(2 * STEPS);
     assertThat(threads).hasValue(0);
   }
 
   @Test
   void finishedRunsLeaveNoTimeoutTimers() {
-    TestCluster three = cluster(0, type((_, input) -> input));
-    int before = three.runtime.alarms();
+    TestCluster testCluster = cluster(0, type((_, input) -> input));
+    int before = testCluster.runtime.alarms();
 
     for (int run = 0; run < 50; run++) {
       var _ =
-          three
+          testCluster
               .engine(1)
               .requests()
               .execute(
                   new Request.Start("w", 0, "w" + run, json("\"in\""), 3_600_000, Map.of(), 0));
     }
-    three.settle();
+    testCluster.settle();
 
-    assertThat(three.describe(1, "w49").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertThat(three.runtime.alarms() - before).isLessThan(25);
+    assertThat(testCluster.describe(1, "w49").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(testCluster.runtime.alarms() - before).isLessThan(25);
   }
 
   @Test
   void aShadowThatCannotReadAfterTheEndOfItsRunEndsWithAllItsBranches() {
-    TestCluster three =
-        running(
+    TestCluster testCluster =
+        startWorkflow(
             1_000,
             (context, _) -> {
-              Callable<String> waits = () -> counted(() -> context.receive("never", String.class));
-              Callable<String> reads =
+              Callable<String> waitingBranch =
+                  () -> countThread(() -> context.receive("never", String.class));
+              Callable<String> readingBranch =
                   () -> {
                     context.sleep(Duration.ofSeconds(3));
                     context.sideEffect("step", String.class, _ -> "").call();
-                    return context.all(List.of(waits)).getFirst();
+                    return context.all(List.of(waitingBranch)).getFirst();
                   };
-              return counted(() -> context.all(List.of(waits, reads)).getFirst());
+              return countThread(
+                  () -> context.all(List.of(waitingBranch, readingBranch)).getFirst());
             });
-    three.advance(3_100);
-    var _ = three.engine(1).requests().execute(new Request.Cancel("w", "t", "enough", true));
-    three.settle();
+    testCluster.advance(3_100);
+    var _ = testCluster.engine(1).requests().execute(new Request.Cancel("w", "t", "enough", true));
+    testCluster.settle();
 
-    var _ = three.digests();
-    MemoryDisk disk = three.node(2).disk;
+    var _ = testCluster.digests();
+    MemoryDisk disk = testCluster.node(2).disk;
     for (int record = 0; record < disk.records(); record++) {
       disk.flipBit(record, 0);
     }
-    three.advance(2_000);
+    testCluster.advance(2_000);
 
     assertThat(threads).hasValue(0);
   }
@@ -191,9 +194,9 @@ class ShadowCleanupTest extends Scenarios {
   @ParameterizedTest
   @ValueSource(ints = {0, 1_000})
   void aRestartLeavesOnlyTheThreadsOfTheNewRun(int lagMs) {
-    TestCluster three = running(lagMs, (context, _) -> stepsAndWaits(context));
+    TestCluster testCluster = startWorkflow(lagMs, (context, _) -> stepsAndWaits(context));
 
-    request(three, new Request.Restart("w", 0, 0, "again"));
+    request(testCluster, new Request.Restart("w", 0, 0, "again"));
 
     assertThat(threads).hasValue(3);
   }
@@ -204,7 +207,7 @@ class ShadowCleanupTest extends Scenarios {
     WorkflowType<String, String> child =
         WorkflowType.of(
             "child", 1, String.class, String.class, (context, _) -> stepsAndWaits(context));
-    TestCluster three =
+    TestCluster testCluster =
         cluster(
             lagMs,
             child,
@@ -213,12 +216,12 @@ class ShadowCleanupTest extends Scenarios {
                   var _ = context.startChild(child, "c", input);
                   return context.receive("go", String.class);
                 }));
-    three.submit("w", "w", "\"in\"");
-    three.settle();
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
 
-    request(three, new Request.Signal("w", "s", "go", json("\"x\""), false));
+    request(testCluster, new Request.Signal("w", "s", "go", json("\"x\""), false));
 
-    assertThat(shadowed).hasValue(2 * STEPS);
+    assertThat(shadowedSteps).hasValue(2 * STEPS);
     assertThat(threads).hasValue(0);
   }
 }

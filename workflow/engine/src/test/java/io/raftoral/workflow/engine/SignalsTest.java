@@ -15,7 +15,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Signals, updates and queries under node failures. */
+/**
+ * Signals, updates and queries under node failures.
+ *
+ * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
+ */
 class SignalsTest extends SchedulerScenarios {
   @Test
   void signalsAreReceivedOnceAndInOrderDespiteFailures() {
@@ -33,7 +37,7 @@ class SignalsTest extends SchedulerScenarios {
 
   @Test
   void anUnconsumedSignalStaysWhileManyLaterOnesAreReceived() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               StringBuilder seen = new StringBuilder();
@@ -44,16 +48,16 @@ class SignalsTest extends SchedulerScenarios {
                   + context.receive("early", String.class)
                   + context.poll("early", String.class).orElse("-");
             });
-    send(three, "early", "e", "x", false);
+    send(testCluster, "early", "e", "x", false);
     for (int i = 0; i < 8; i++) {
-      send(three, "often", "r" + i, "" + i, false);
+      send(testCluster, "often", "r" + i, "" + i, false);
     }
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"01234567x-\"");
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"01234567x-\"");
   }
 
   @Test
   void aContinuationSeesInheritedSignalsImmediately() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               if ("again".equals(input)) {
@@ -62,9 +66,9 @@ class SignalsTest extends SchedulerScenarios {
               context.receive("go", String.class);
               return context.continueAsNew("again");
             });
-    send(three, "left", "r1", "over", false);
-    send(three, "go", "r2", "", false);
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"over\"");
+    send(testCluster, "left", "r1", "over", false);
+    send(testCluster, "go", "r2", "", false);
+    assertThat(testCluster.describe(2, "w").result()).isEqualTo("\"over\"");
   }
 
   @Test
@@ -73,13 +77,13 @@ class SignalsTest extends SchedulerScenarios {
         (context, input) -> {
           Optional<String> polled = context.poll("a", String.class);
           Optional<String> late = context.receive("a", String.class, Duration.ofSeconds(5));
-          String came = context.receive("a", String.class);
+          String received = context.receive("a", String.class);
           context.receive("b", String.class);
           Optional<String> second = context.poll("a", String.class);
-          return polled.orElse("-") + late.orElse("-") + came + second.orElse("-");
+          return polled.orElse("-") + late.orElse("-") + received + second.orElse("-");
         },
         "--xy",
-        three -> three.advance(6_000),
+        testCluster -> testCluster.advance(6_000),
         signal("a", "r2", "x"),
         signal("a", "r3", "y"),
         signal("b", "r4", "other"));
@@ -99,7 +103,7 @@ class SignalsTest extends SchedulerScenarios {
         },
         "a,abc,true",
         signal("add", "1", "a"),
-        three -> three.advance(11_000),
+        testCluster -> testCluster.advance(11_000),
         signal("add", "2", "b"),
         signal("add", "3", "c"));
   }
@@ -109,38 +113,38 @@ class SignalsTest extends SchedulerScenarios {
     everywhere(
         (context, input) -> String.valueOf(context.await(() -> false, Duration.ofSeconds(5))),
         "false",
-        three -> three.advance(2_000),
-        three -> three.advance(4_000));
+        testCluster -> testCluster.advance(2_000),
+        testCluster -> testCluster.advance(4_000));
   }
 
   @Test
   void aSignalToAnUnknownWorkflowIsRejectedAndOnlyCooperativeHandlersMayWait() {
-    TestCluster three =
+    TestCluster testCluster =
         started(
             (context, input) -> {
               context.onSignal("bad", String.class, value -> context.sleep(Duration.ofSeconds(1)));
               context.await(() -> false);
               return "";
             });
-    CompletableFuture<?> nobody =
-        three
+    CompletableFuture<?> unknownIdResponse =
+        testCluster
             .engine(1)
             .requests()
             .execute(new Request.Signal("nobody", "r", "a", json("1"), false));
-    three.settle();
-    assertThat(nobody.exceptionNow())
+    testCluster.settle();
+    assertThat(unknownIdResponse.exceptionNow())
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("no workflow");
 
-    send(three, "bad", "r", "x", false);
+    send(testCluster, "bad", "r", "x", false);
     if (cooperative) {
-      assertThat(three.describe(2, "w").activities())
+      assertThat(testCluster.describe(2, "w").activities())
           .extracting(RunActivity::kind)
           .containsExactly("condition", "timer");
       return;
     }
-    assertThat(three.describe(2, "w").failureMessage()).contains("handler of \"bad\"");
-    CompletableFuture<?> late = sent(three, "bad", "r2", "x", false);
+    assertThat(testCluster.describe(2, "w").failureMessage()).contains("handler of \"bad\"");
+    CompletableFuture<?> late = sent(testCluster, "bad", "r2", "x", false);
     assertThat(((RefusedException) late.exceptionNow()).code())
         .isEqualTo(RefusedException.Code.RUN_ENDED);
   }
@@ -164,25 +168,26 @@ class SignalsTest extends SchedulerScenarios {
 
   @Test
   void anUpdateIsAnsweredOnEveryNodeOnceAndARefusedOneChangesNothing() {
-    TestCluster three = started(BASKET);
-    send(three, "add", "r1", "x", true);
-    send(three, "add", "r2", "", true);
-    send(three, "add", "r1", "x", true);
+    TestCluster testCluster = started(BASKET);
+    send(testCluster, "add", "r1", "x", true);
+    send(testCluster, "add", "r2", "", true);
+    send(testCluster, "add", "r1", "x", true);
     for (int node = 1; node <= 3; node++) {
-      assertThat(text(three.engine(node).waits().awaitUpdate("w", "r1").join())).isEqualTo("1");
-      assertThat(text(three.engine(node).waits().awaitUpdate("w", "r2").join()))
+      assertThat(text(testCluster.engine(node).waits().awaitUpdate("w", "r1").join()))
+          .isEqualTo("1");
+      assertThat(text(testCluster.engine(node).waits().awaitUpdate("w", "r2").join()))
           .isEqualTo(IllegalArgumentException.class.getName());
       assertThat(
               new String(
-                  three.engine(node).views().query("w", "sum", json("null")),
+                  testCluster.engine(node).views().query("w", "sum", json("null")),
                   StandardCharsets.UTF_8))
           .isEqualTo("1");
     }
-    CompletableFuture<Result> waiting = three.engine(3).waits().awaitUpdate("w", "r3");
-    send(three, "add", "r3", "yz", true);
+    CompletableFuture<Result> waiting = testCluster.engine(3).waits().awaitUpdate("w", "r3");
+    send(testCluster, "add", "r3", "yz", true);
     assertThat(text(waiting.join())).isEqualTo("3");
-    assertThat(three.describe(1, "w").result()).isEqualTo("\"sum 3\"");
-    assertThat(three.engine(2).waits().awaitUpdate("w", "never").exceptionNow())
+    assertThat(testCluster.describe(1, "w").result()).isEqualTo("\"sum 3\"");
+    assertThat(testCluster.engine(2).waits().awaitUpdate("w", "never").exceptionNow())
         .isInstanceOf(RefusedException.class);
   }
 
@@ -191,10 +196,10 @@ class SignalsTest extends SchedulerScenarios {
     everywhere(
         BASKET,
         "sum 3",
-        three -> send(three, "add", "r1", "x", true),
-        three -> send(three, "add", "r2", "", true),
-        three -> send(three, "add", "r1", "x", true),
-        three -> send(three, "add", "r3", "yz", true));
+        testCluster -> send(testCluster, "add", "r1", "x", true),
+        testCluster -> send(testCluster, "add", "r2", "", true),
+        testCluster -> send(testCluster, "add", "r1", "x", true),
+        testCluster -> send(testCluster, "add", "r3", "yz", true));
   }
 
   @Test
@@ -211,11 +216,12 @@ class SignalsTest extends SchedulerScenarios {
                 Integer.class,
                 Integer.class,
                 (run, more) -> more + run.variable("n", Integer.class, 0));
-    TestCluster three = three(type);
-    three.submit("w", "w", "\"in\"");
-    three.settle();
-    assertThat(three.engine(3).views().query("w", "twice", json("null"))).isEqualTo(json("40"));
-    assertThat(three.engine(2).views().query("w", "plus", json("3"))).isEqualTo(json("23"));
-    assertThat(three.engine(2).views().query("nobody", "plus", json("3"))).isNull();
+    TestCluster testCluster = three(type);
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.settle();
+    assertThat(testCluster.engine(3).views().query("w", "twice", json("null")))
+        .isEqualTo(json("40"));
+    assertThat(testCluster.engine(2).views().query("w", "plus", json("3"))).isEqualTo(json("23"));
+    assertThat(testCluster.engine(2).views().query("nobody", "plus", json("3"))).isNull();
   }
 }

@@ -109,7 +109,7 @@ final class SingleNodeLog implements Group, AutoCloseable {
     thread.interrupt();
     try {
       thread.join();
-    } catch (InterruptedException inHurry) {
+    } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     }
   }

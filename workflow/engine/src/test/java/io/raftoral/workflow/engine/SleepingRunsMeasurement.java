@@ -56,19 +56,21 @@ public final class SleepingRunsMeasurement {
         EngineConfig.of("m", "n1", 1)
             .withLimits(LIMITS)
             .withSleep(new EngineConfig.Sleep(500, 60_000));
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     try (RocksStateStore store = RocksStateStore.open(directory);
         VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1")) {
       WorkflowEngine engine =
           new WorkflowEngine(config, List.of(SUBSCRIPTION), store, runtime, NodeListener.NONE);
-      long before = engine.status().openRuns();
+      long existingRuns = engine.status().openRuns();
       try (SingleNodeLog _ = new SingleNodeLog(engine, engine.applied().term() + 1)) {
-        start(engine, before, runs);
-        System.out.printf("%,d runs started in %.1f s, beside %,d%n", runs, seconds(began), before);
-        awaitThat(() -> engine.status().asleepRuns() >= before + runs);
+        start(engine, existingRuns, runs);
         System.out.printf(
-            "all asleep after %.1f s, %d in memory%n", seconds(began), engine.status().awakeRuns());
-        heap("heap with all of them asleep");
+            "%,d runs started in %.1f s, beside %,d%n", runs, seconds(startNanos), existingRuns);
+        awaitThat(() -> engine.status().asleepRuns() >= existingRuns + runs);
+        System.out.printf(
+            "all asleep after %.1f s, %d in memory%n",
+            seconds(startNanos), engine.status().awakeRuns());
+        printHeapUsage("heap with all of them asleep");
         engine.close();
       }
       store.flush();
@@ -90,7 +92,7 @@ public final class SleepingRunsMeasurement {
         System.out.printf(
             "engine opened and active in %.0f ms, with %,d runs, %d in memory%n",
             1_000 * seconds(from), engine.status().openRuns(), engine.status().awakeRuns());
-        heap("heap after opening");
+        printHeapUsage("heap after opening");
         engine.close();
       }
     }
@@ -120,7 +122,7 @@ public final class SleepingRunsMeasurement {
     await().pollInterval(Duration.ofMillis(1)).atMost(Duration.ofHours(1)).until(condition);
   }
 
-  private static void heap(String what) {
+  private static void printHeapUsage(String what) {
     for (int i = 0; i < 3; i++) {
       System.gc();
     }

@@ -17,53 +17,55 @@ class SleepingRunsTest {
   private static final long MIN_SLEEP_MS = 500;
 
   /** With these settings, a one-second sleep suspends the run. */
-  private static final EngineConfig.Sleep QUICK = new EngineConfig.Sleep(IDLE_MS, MIN_SLEEP_MS);
+  private static final EngineConfig.Sleep SUSPEND_QUICKLY =
+      new EngineConfig.Sleep(IDLE_MS, MIN_SLEEP_MS);
 
+  /** The workflow type "program", which runs one operation for each letter of its input. */
   private final ProgramWorkflow program = new ProgramWorkflow();
 
   private TestCluster started(String operations) {
-    TestCluster three =
-        program.on(TestCluster.of(3, config -> config.withSleep(QUICK), program.type));
-    three.elect(1);
-    three.settle();
-    three.submit("program", "w", "\"" + operations + "\"");
-    return three;
+    TestCluster cluster =
+        program.on(TestCluster.of(3, config -> config.withSleep(SUSPEND_QUICKLY), program.type));
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("program", "w", "\"" + operations + "\"");
+    return cluster;
   }
 
-  private static TestCluster asleep(TestCluster three) {
-    three.advance(2 * IDLE_MS);
+  private static TestCluster awaitAsleep(TestCluster cluster) {
+    cluster.advance(2 * IDLE_MS);
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.engine(node).status().asleepRuns()).as("asleep on n%s", node).isEqualTo(1);
-      assertThat(three.engine(node).status().awakeRuns()).as("in memory of n%s", node).isZero();
-      assertThat(three.engine(node).status().openRuns()).isEqualTo(1);
+      assertThat(cluster.engine(node).status().asleepRuns()).as("asleep on n%s", node).isEqualTo(1);
+      assertThat(cluster.engine(node).status().awakeRuns()).as("in memory of n%s", node).isZero();
+      assertThat(cluster.engine(node).status().openRuns()).isEqualTo(1);
     }
-    return three;
+    return cluster;
   }
 
-  private static void completes(TestCluster three) {
-    three.advance(2 * ProgramWorkflow.SLEEP.toMillis());
+  private static void assertCompletes(TestCluster cluster) {
+    cluster.advance(2 * ProgramWorkflow.SLEEP.toMillis());
     for (int node = 1; node <= 3; node++) {
-      ProgramWorkflow.check(three, node, "w");
-      assertThat(three.engine(node).status().asleepRuns()).isZero();
-      assertThat(three.engine(node).status().openRuns()).isZero();
+      ProgramWorkflow.check(cluster, node, "w");
+      assertThat(cluster.engine(node).status().asleepRuns()).isZero();
+      assertThat(cluster.engine(node).status().openRuns()).isZero();
     }
-    assertThat(three.digests()).hasSize(3).containsOnly(three.digests().getFirst());
+    assertThat(cluster.digests()).hasSize(3).containsOnly(cluster.digests().getFirst());
   }
 
   @Test
   void aLongWaitReleasesTheThreadOnEveryNodeAndResumesOnTime() {
-    TestCluster three = asleep(started("lat"));
-    long deadline = three.runtime.nowMs() + ProgramWorkflow.SLEEP.toMillis() - 2 * IDLE_MS;
+    TestCluster cluster = awaitAsleep(started("lat"));
+    long deadline = cluster.runtime.nowMs() + ProgramWorkflow.SLEEP.toMillis() - 2 * IDLE_MS;
 
-    three.advance(deadline - three.runtime.nowMs() - 1);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    cluster.advance(deadline - cluster.runtime.nowMs() - 1);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
     // Every replica wakes before the timer is due.
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.engine(node).status().awakeRuns()).isEqualTo(1);
+      assertThat(cluster.engine(node).status().awakeRuns()).isEqualTo(1);
     }
-    three.advance(1);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    completes(three);
+    cluster.advance(1);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertCompletes(cluster);
   }
 
   @Test
@@ -78,146 +80,147 @@ class SleepingRunsTest {
               context.sleep(Duration.ofMillis(MIN_SLEEP_MS));
               return input;
             });
-    TestCluster three = TestCluster.of(3, config -> config.withSleep(QUICK), nap);
-    three.elect(1);
-    three.settle();
-    three.submit("nap", "w", "\"\"");
-    three.advance(MIN_SLEEP_MS - 1);
+    TestCluster cluster = TestCluster.of(3, config -> config.withSleep(SUSPEND_QUICKLY), nap);
+    cluster.elect(1);
+    cluster.settle();
+    cluster.submit("nap", "w", "\"\"");
+    cluster.advance(MIN_SLEEP_MS - 1);
 
-    assertThat(three.engine(2).status().asleepRuns()).isZero();
-    assertThat(three.engine(2).status().awakeRuns()).isEqualTo(1);
+    assertThat(cluster.engine(2).status().asleepRuns()).isZero();
+    assertThat(cluster.engine(2).status().awakeRuns()).isEqualTo(1);
   }
 
   @Test
   void runsAreSuspendedInBatches() {
-    WorkflowType<String, String> patient =
+    WorkflowType<String, String> waitingType =
         WorkflowType.of(
             "patient",
             1,
             String.class,
             String.class,
             (context, input) -> context.receive("go", String.class));
-    TestCluster three = TestCluster.of(3, config -> config.withSleep(QUICK), patient);
-    three.elect(1);
-    three.settle();
+    TestCluster cluster =
+        TestCluster.of(3, config -> config.withSleep(SUSPEND_QUICKLY), waitingType);
+    cluster.elect(1);
+    cluster.settle();
     for (int i = 0; i < 450; i++) {
-      three.submit("patient", "w" + i, "\"\"");
+      cluster.submit("patient", "w" + i, "\"\"");
     }
-    three.settle();
-    Set<Long> asleep = new LinkedHashSet<>();
+    cluster.settle();
+    Set<Long> sleepingCounts = new LinkedHashSet<>();
     for (int i = 0; i < 100; i++) {
-      three.advance(5);
-      asleep.add(three.engine(1).status().asleepRuns());
+      cluster.advance(5);
+      sleepingCounts.add(cluster.engine(1).status().asleepRuns());
     }
-    assertThat(asleep).containsExactly(0L, 200L, 400L, 450L);
+    assertThat(sleepingCounts).containsExactly(0L, 200L, 400L, 450L);
   }
 
   @Test
   void aRunIsNotSuspendedDuringAnEffect() {
-    TestCluster three = started("l");
-    three.world.block();
-    three.advance(20 * IDLE_MS);
+    TestCluster cluster = started("l");
+    cluster.world.block();
+    cluster.advance(20 * IDLE_MS);
 
-    assertThat(three.engine(1).status().asleepRuns()).isZero();
-    assertThat(three.engine(1).status().effectsInFlight()).isEqualTo(1);
+    assertThat(cluster.engine(1).status().asleepRuns()).isZero();
+    assertThat(cluster.engine(1).status().effectsInFlight()).isEqualTo(1);
   }
 
   @Test
   void aNewLeaderWakesSuspendedRuns() {
-    TestCluster three = asleep(started("latma"));
-    three.elect(2);
-    three.settle();
-    assertThat(three.engine(2).status().awakeRuns()).isZero();
+    TestCluster cluster = awaitAsleep(started("latma"));
+    cluster.elect(2);
+    cluster.settle();
+    assertThat(cluster.engine(2).status().awakeRuns()).isZero();
 
-    completes(three);
-    assertThat(three.world.calls()).hasSize(2);
+    assertCompletes(cluster);
+    assertThat(cluster.world.calls()).hasSize(2);
   }
 
   @Test
   void overdueRunsWakeAsSoonAsANodeActivates() {
-    TestCluster three = asleep(started("lata"));
-    three.crash(1);
-    three.advance(10 * ProgramWorkflow.SLEEP.toMillis());
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    TestCluster cluster = awaitAsleep(started("lata"));
+    cluster.crash(1);
+    cluster.advance(10 * ProgramWorkflow.SLEEP.toMillis());
+    assertThat(cluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
 
-    three.elect(3);
-    three.settle();
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    cluster.elect(3);
+    cluster.settle();
+    assertThat(cluster.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 
   @Test
   void aColdStartLeavesSleepingRunsAlone() {
-    TestCluster three = asleep(started("latm"));
+    TestCluster cluster = awaitAsleep(started("latm"));
     for (int node = 1; node <= 3; node++) {
-      three.engine(node).makeDurable();
+      cluster.engine(node).makeDurable();
     }
-    three.crashAll();
+    cluster.crashAll();
     for (int node = 1; node <= 3; node++) {
-      three.restart(node);
+      cluster.restart(node);
     }
-    three.settle();
+    cluster.settle();
     for (int node = 1; node <= 3; node++) {
-      assertThat(three.engine(node).status().awakeRuns()).as("in memory of n%s", node).isZero();
-      assertThat(three.engine(node).status().asleepRuns()).isEqualTo(1);
+      assertThat(cluster.engine(node).status().awakeRuns()).as("in memory of n%s", node).isZero();
+      assertThat(cluster.engine(node).status().asleepRuns()).isEqualTo(1);
     }
 
-    three.elect(2);
-    completes(three);
+    cluster.elect(2);
+    assertCompletes(cluster);
   }
 
   @Test
   void installingASnapshotReleasesTheThreadsOfSuspendedRuns() {
-    TestCluster three = started("lat");
-    three.settle();
-    three.crash(3);
-    three.advance(2 * IDLE_MS);
-    assertThat(three.engine(1).status().asleepRuns()).isEqualTo(1);
+    TestCluster cluster = started("lat");
+    cluster.settle();
+    cluster.crash(3);
+    cluster.advance(2 * IDLE_MS);
+    assertThat(cluster.engine(1).status().asleepRuns()).isEqualTo(1);
 
-    three.restart(3);
-    three.sendSnapshot(1, 3);
-    three.settle();
-    assertThat(three.engine(3).status().asleepRuns()).isEqualTo(1);
-    assertThat(three.engine(3).status().awakeRuns()).isZero();
-    completes(three);
+    cluster.restart(3);
+    cluster.sendSnapshot(1, 3);
+    cluster.settle();
+    assertThat(cluster.engine(3).status().asleepRuns()).isEqualTo(1);
+    assertThat(cluster.engine(3).status().awakeRuns()).isZero();
+    assertCompletes(cluster);
   }
 
   @Test
   void aRunCanResumeRepeatedlyInOneTermWithoutRepeatingEffects() {
-    TestCluster three = asleep(started("mtmtl"));
-    three.advance(ProgramWorkflow.SLEEP.toMillis());
-    asleep(three);
-    completes(three);
+    TestCluster cluster = awaitAsleep(started("mtmtl"));
+    cluster.advance(ProgramWorkflow.SLEEP.toMillis());
+    awaitAsleep(cluster);
+    assertCompletes(cluster);
 
-    assertThat(three.world.calls()).hasSize(3);
-    assertThat(three.node(1).activations).containsExactly(1L);
+    assertThat(cluster.world.calls()).hasSize(3);
+    assertThat(cluster.node(1).activations).containsExactly(1L);
   }
 
   @Test
   void runsWakeOnTimeAfterTheClockJumpsForward() {
-    TestCluster three = asleep(started("ta"));
-    three.runtime.jump(10 * ProgramWorkflow.SLEEP.toMillis());
-    completes(three);
+    TestCluster cluster = awaitAsleep(started("ta"));
+    cluster.runtime.jump(10 * ProgramWorkflow.SLEEP.toMillis());
+    assertCompletes(cluster);
   }
 
   @Test
   void aRunThatProgressedSinceItWasSeenIdleIsNotSuspended() {
-    TestCluster three = started("tl");
-    three.world.block();
-    three.settle();
+    TestCluster cluster = started("tl");
+    cluster.world.block();
+    cluster.settle();
     // Delay the suspension command until the timer has fired.
-    three.node(1).group.mode(TestGroup.Mode.HOLD);
-    three.advance(2 * IDLE_MS);
-    assertThat(three.node(1).group.held()).isNotEmpty();
-    List<TestGroup.Held> rests = List.copyOf(three.node(1).group.held());
-    three.node(1).group.mode(TestGroup.Mode.APPEND);
-    three.advance(ProgramWorkflow.SLEEP.toMillis());
-    assertThat(three.engine(1).status().effectsInFlight()).isEqualTo(1);
-    rests.forEach(three::release);
-    three.settle();
-    assertThat(three.engine(1).status().asleepRuns()).isZero();
-    assertThat(three.engine(1).status().effectsInFlight()).isEqualTo(1);
+    cluster.node(1).group.mode(TestGroup.Mode.HOLD);
+    cluster.advance(2 * IDLE_MS);
+    assertThat(cluster.node(1).group.held()).isNotEmpty();
+    List<TestGroup.Held> suspendCommands = List.copyOf(cluster.node(1).group.held());
+    cluster.node(1).group.mode(TestGroup.Mode.APPEND);
+    cluster.advance(ProgramWorkflow.SLEEP.toMillis());
+    assertThat(cluster.engine(1).status().effectsInFlight()).isEqualTo(1);
+    suspendCommands.forEach(cluster::release);
+    cluster.settle();
+    assertThat(cluster.engine(1).status().asleepRuns()).isZero();
+    assertThat(cluster.engine(1).status().effectsInFlight()).isEqualTo(1);
 
-    three.world.unblock();
-    completes(three);
+    cluster.world.unblock();
+    assertCompletes(cluster);
   }
 }

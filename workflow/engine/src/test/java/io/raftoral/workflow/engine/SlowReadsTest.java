@@ -18,13 +18,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SlowReadsTest extends Scenarios {
   private final List<String> calls = new ArrayList<>();
   private int reads;
-  private boolean held;
+  private boolean stalled;
 
   private String effect(WorkflowContext context, String name) {
     return context.sideEffect(name, String.class, _ -> calls.add(name) ? name : "").call();
   }
 
-  private String once(WorkflowContext context) {
+  private String atMostOnceEffect(WorkflowContext context) {
     try {
       return context
           .sideEffect(
@@ -45,31 +45,31 @@ class SlowReadsTest extends Scenarios {
   }
 
   /** Restarts node 3 with a store that stalls the calling thread after the given read. */
-  private void stallAtRead(TestCluster three, int read) {
-    Thread applying = Thread.currentThread();
-    three.crash(3);
-    three.node(3).store =
-        new TableStateStore(three.node(3).disk.attach(), "slow store") {
+  private void stallAtRead(TestCluster testCluster, int read) {
+    Thread applyThread = Thread.currentThread();
+    testCluster.crash(3);
+    testCluster.node(3).store =
+        new TableStateStore(testCluster.node(3).disk.attach(), "slow store") {
           @Override
           public byte @Nullable [] get(byte[] key) {
             byte[] value = super.get(key);
-            if (!Thread.currentThread().equals(applying) && ++reads == read) {
-              held = true;
-              while (held) {
-                three.runtime.park();
+            if (!Thread.currentThread().equals(applyThread) && ++reads == read) {
+              stalled = true;
+              while (stalled) {
+                testCluster.runtime.park();
               }
             }
             return value;
           }
         };
-    three.restart(3);
-    three.settle();
+    testCluster.restart(3);
+    testCluster.settle();
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void newBranchesSeeEntriesAppliedDuringTheirFork(int read) {
-    TestCluster three =
+    TestCluster testCluster =
         three(
             type(
                 (context, _) ->
@@ -77,21 +77,21 @@ class SlowReadsTest extends Scenarios {
                         " ",
                         context.all(
                             List.of(
-                                () -> once(context),
+                                () -> atMostOnceEffect(context),
                                 () -> effect(context, "a") + effect(context, "b"))))));
-    stallAtRead(three, read);
-    three.submit("w", "w", "\"in\"");
-    three.advance(100);
-    assertThat(held).isTrue();
-    assertThat(three.digests()).containsOnly(three.digests().getFirst());
+    stallAtRead(testCluster, read);
+    testCluster.submit("w", "w", "\"in\"");
+    testCluster.advance(100);
+    assertThat(stalled).isTrue();
+    assertThat(testCluster.digests()).containsOnly(testCluster.digests().getFirst());
 
-    held = false;
-    three.runtime.wakeAll();
-    three.settle();
-    three.crash(1);
-    three.elect(3);
-    three.advance(1_000);
-    assertThat(String.valueOf(three.describe(3, "w").result())).contains("unknown ab");
+    stalled = false;
+    testCluster.runtime.wakeAll();
+    testCluster.settle();
+    testCluster.crash(1);
+    testCluster.elect(3);
+    testCluster.advance(1_000);
+    assertThat(String.valueOf(testCluster.describe(3, "w").result())).contains("unknown ab");
     assertThat(calls).containsExactlyInAnyOrder("once", "a", "b");
   }
 }

@@ -11,62 +11,64 @@ import org.junit.jupiter.api.Test;
 
 /** Consecutive workflow steps are batched into one command when that adds no delay. */
 class StepBatchingTest {
-  private final AtomicReference<TestCluster> cluster = new AtomicReference<>();
+  private final AtomicReference<TestCluster> currentCluster = new AtomicReference<>();
 
-  private TestCluster run(WorkflowType<String, String> type) {
-    TestCluster three = TestCluster.of(3, type);
-    cluster.set(three);
-    three.elect(1);
-    three.settle();
-    return three;
+  private TestCluster startCluster(WorkflowType<String, String> type) {
+    TestCluster cluster = TestCluster.of(3, type);
+    currentCluster.set(cluster);
+    cluster.elect(1);
+    cluster.settle();
+    return cluster;
   }
 
-  private static int proposalsOf(TestCluster three) {
-    int before = three.node(1).group.proposals();
-    three.submit("w", "w", "\"in\"");
-    three.advance(10);
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    return three.node(1).group.proposals() - before;
+  private static int countProposalsOfOneRun(TestCluster cluster) {
+    int before = cluster.node(1).group.proposals();
+    cluster.submit("w", "w", "\"in\"");
+    cluster.advance(10);
+    assertThat(cluster.describe(1, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    return cluster.node(1).group.proposals() - before;
   }
 
   @Test
   void anEffectOutcomeIsBatchedWithTheNextStep() {
-    int none = proposalsOf(run(type((context, input) -> input)));
+    int withoutEffect = countProposalsOfOneRun(startCluster(type((context, input) -> input)));
     assertThat(
-            proposalsOf(
-                run(
+            countProposalsOfOneRun(
+                startCluster(
                     type(
                         (context, input) ->
                             context.sideEffect("e", String.class, effect -> "paid").call()))))
-        .as("the run's end brings it along")
-        .isEqualTo(none);
+        .as("the outcome is batched with the run's completion")
+        .isEqualTo(withoutEffect);
     int atMostOnce =
-        proposalsOf(
-            run(
+        countProposalsOfOneRun(
+            startCluster(
                 type(
                     (context, input) ->
                         context
                             .sideEffect("e", String.class, effect -> "paid")
                             .withDelivery(Delivery.AT_MOST_ONCE)
                             .call())));
-    assertThat(atMostOnce).as("an intent, and an outcome that does not wait").isEqualTo(none + 2);
+    assertThat(atMostOnce)
+        .as("the intent and the outcome are proposed separately")
+        .isEqualTo(withoutEffect + 2);
   }
 
   @Test
   void anOutcomeWithoutANextStepIsProposedAfterAShortDelay() {
-    TestCluster three =
-        run(
+    TestCluster cluster =
+        startCluster(
             type(
                 (context, input) -> {
                   String paid = context.sideEffect("e", String.class, effect -> "paid").call();
                   while (!paid.isEmpty()) {
                     // Simulate a long computation that does not call the engine.
-                    cluster.get().runtime.block();
+                    currentCluster.get().runtime.block();
                   }
                   return paid;
                 }));
-    three.submit("w", "w", "\"in\"");
-    three.advance(10);
-    assertThat(three.describe(2, "w").summary().checkpoints()).isEqualTo(1);
+    cluster.submit("w", "w", "\"in\"");
+    cluster.advance(10);
+    assertThat(cluster.describe(2, "w").summary().checkpoints()).isEqualTo(1);
   }
 }

@@ -24,23 +24,23 @@ final class SteppedRuntime implements EngineRuntime {
   private final PriorityQueue<Alarm> alarms =
       new PriorityQueue<>(Comparator.comparingLong(Alarm::atMs).thenComparingLong(Alarm::order));
   private final Map<Thread, SteppedThread> threads = new LinkedHashMap<>();
-  private final Semaphore returned = new Semaphore(0);
+  private final Semaphore yieldSignal = new Semaphore(0);
   private final RandomGenerator random = RandomGeneratorFactory.of("L64X128MixRandom").create(1);
   private long nowMs = 1_700_000_000_000L;
-  private long jumpedMs;
-  private long scheduled;
+  private long wallClockOffsetMs;
+  private long nextAlarmOrder;
   private long turns;
 
   private record Alarm(long atMs, long order, Runnable task) {}
 
   @Override
   public long nowMs() {
-    return nowMs + jumpedMs;
+    return nowMs + wallClockOffsetMs;
   }
 
   /** Shifts the wall clock without affecting timers or the monotonic clock. */
   void jump(long ms) {
-    jumpedMs += ms;
+    wallClockOffsetMs += ms;
   }
 
   @Override
@@ -61,12 +61,12 @@ final class SteppedRuntime implements EngineRuntime {
             .name(name)
             .unstarted(
                 () -> {
-                  thread.baton.acquireUninterruptibly();
+                  thread.resumeSignal.acquireUninterruptibly();
                   try {
                     body.run();
                   } finally {
                     thread.ended = true;
-                    returned.release();
+                    yieldSignal.release();
                   }
                 });
     threads.put(thread.thread, thread);
@@ -77,19 +77,19 @@ final class SteppedRuntime implements EngineRuntime {
 
   @Override
   public void park() {
-    SteppedThread me = current();
+    SteppedThread caller = current();
     if (!Thread.interrupted()) {
-      me.park();
+      caller.park();
     }
   }
 
   /** Blocks the calling thread until it is woken or interrupted, to simulate a slow effect. */
   void block() throws InterruptedException {
-    SteppedThread me = current();
+    SteppedThread caller = current();
     if (Thread.currentThread().isInterrupted()) {
       throw new InterruptedException("interrupted");
     }
-    me.park();
+    caller.park();
     if (Thread.currentThread().isInterrupted()) {
       throw new InterruptedException("interrupted");
     }
@@ -101,16 +101,16 @@ final class SteppedRuntime implements EngineRuntime {
   }
 
   SteppedThread current() {
-    SteppedThread me = threads.get(Thread.currentThread());
-    if (me == null) {
+    SteppedThread caller = threads.get(Thread.currentThread());
+    if (caller == null) {
       throw new IllegalStateException("not a thread of this runtime: " + Thread.currentThread());
     }
-    return me;
+    return caller;
   }
 
   @Override
   public Cancellable schedule(long delayMs, Runnable task) {
-    Alarm alarm = new Alarm(nowMs + Math.max(0, delayMs), scheduled++, task);
+    Alarm alarm = new Alarm(nowMs + Math.max(0, delayMs), nextAlarmOrder++, task);
     alarms.add(alarm);
     return () -> alarms.remove(alarm);
   }
@@ -125,9 +125,12 @@ final class SteppedRuntime implements EngineRuntime {
     background.add(task);
   }
 
-  /** Runs what can run, without letting time pass. Returns whether anything did. */
+  /**
+   * Runs ready threads, background tasks and due alarms without advancing the clock. Returns
+   * whether anything ran.
+   */
   boolean runUntilIdle() {
-    boolean any = false;
+    boolean progressed = false;
     for (int step = 0; ; step++) {
       if (step > MAX_STEPS) {
         throw new AssertionError("no end of running: something spins");
@@ -142,9 +145,9 @@ final class SteppedRuntime implements EngineRuntime {
       } else if (due != null && due.atMs() <= nowMs) {
         alarms.poll().task().run();
       } else {
-        return any;
+        return progressed;
       }
-      any = true;
+      progressed = true;
     }
   }
 
@@ -166,7 +169,7 @@ final class SteppedRuntime implements EngineRuntime {
 
   /** A thread that runs only when the runtime yields to it. */
   final class SteppedThread implements EngineThread {
-    private final Semaphore baton = new Semaphore(0);
+    private final Semaphore resumeSignal = new Semaphore(0);
     private @Nullable Thread thread;
     private boolean parked;
     private boolean permit;
@@ -174,8 +177,8 @@ final class SteppedRuntime implements EngineRuntime {
 
     private void step() {
       if (!ended) {
-        baton.release();
-        returned.acquireUninterruptibly();
+        resumeSignal.release();
+        yieldSignal.acquireUninterruptibly();
       }
     }
 
@@ -185,8 +188,8 @@ final class SteppedRuntime implements EngineRuntime {
         return;
       }
       parked = true;
-      returned.release();
-      baton.acquireUninterruptibly();
+      yieldSignal.release();
+      resumeSignal.acquireUninterruptibly();
     }
 
     @Override

@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Workflows that are written twice: as a class with annotations, and against the plain API. */
+/**
+ * Workflows that are written twice: as a class with annotations, and against the plain API. {@link
+ * ApiEquivalenceTest} compares their journals.
+ */
 final class StyledPrograms {
   private StyledPrograms() {}
 

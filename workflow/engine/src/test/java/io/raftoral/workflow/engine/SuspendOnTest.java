@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SuspendOnTest {
   private static final List<Class<? extends Throwable>> BUGS = List.of(NullPointerException.class);
 
+  /** The names of the side effects that have run, in order. */
   private final List<String> world = new ArrayList<>();
 
   @DistributedWorkflow(suspendOn = RuntimeException.class)

@@ -44,9 +44,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Engines on one replicated log. A leader's entries are uncommitted until {@link #commit()}, and
- * reach a node's engine when they are {@linkplain #deliver delivered}; a leader does not know that
- * it was deposed until it is {@linkplain #tellRole told}.
+ * An in-memory cluster of workflow engines in virtual time, in which the test takes the place of
+ * Raft and controls the replicated log. A leader's entries are uncommitted until {@link #commit()},
+ * and reach a node's engine when they are {@linkplain #deliver delivered}; a leader does not know
+ * that it was deposed until it is {@linkplain #tellRole told}.
  */
 final class TestCluster {
   static final long GROUP = 1;
@@ -54,16 +55,19 @@ final class TestCluster {
   private static final int MAX_ROUNDS = 100_000;
 
   final SteppedRuntime runtime = new SteppedRuntime();
+
+  /** The fake external service that side effects call. */
   final World world = new World(this);
+
   private final List<WorkflowType<?, ?>> types;
   private final TreeMap<Integer, TestNode> nodes = new TreeMap<>();
-  private final ArrayDeque<Runnable> later = new ArrayDeque<>();
+  private final ArrayDeque<Runnable> driverTasks = new ArrayDeque<>();
   private final List<Committed> log = new ArrayList<>();
   private final List<Committed.Commands> uncommitted = new ArrayList<>();
   private EngineConfig template = EngineConfig.of("test", "n", GROUP);
   private long term;
   private int leader;
-  private int announced;
+  private int announcementCount;
 
   /** Whether every node owns workflows. */
   private boolean shared;
@@ -77,7 +81,7 @@ final class TestCluster {
   /** Links that are partitioned in both directions, as {@code from * 10 + to}. */
   final Set<Integer> cut = new TreeSet<>();
 
-  /** The first node's connections to the second one are refused: {@code from * 10 + to}. */
+  /** Links on which connections are refused, as {@code from * 10 + to}. */
   final Set<Integer> refusing = new TreeSet<>();
 
   /**
@@ -96,9 +100,14 @@ final class TestCluster {
     int format = Format.NEWEST;
     Set<String> labels = Set.of();
     Map<String, HistoryExporter> exporters = Map.of();
+
+    /** The problem messages of the runs that have blocked on this node. */
     final List<String> blocked = new ArrayList<>();
+
     final List<Long> activations = new ArrayList<>();
     @Nullable WorkflowEngine engine;
+
+    /** The index of the last log entry that the engine has received. */
     long delivered;
 
     /** Null for a node that neither records crashes nor waits for recovery. */
@@ -122,8 +131,8 @@ final class TestCluster {
      */
     boolean threadsInterfere;
 
-    private long believesInTerm;
-    private boolean believesToLead;
+    private long knownTerm;
+    private boolean believesItLeads;
 
     TestNode(int id) {
       this.id = id;
@@ -151,7 +160,7 @@ final class TestCluster {
       }
       WorkflowEngine opened =
           new WorkflowEngine(config, registered, store, runtime, new Recorder(), fingerprints);
-      opened.peerChannel((to, request) -> ask(id, (int) to, request));
+      opened.peerChannel((to, request) -> sendToPeer(id, (int) to, request));
       engine = opened;
       delivered = opened.applied().index();
       if (crashes != null) {
@@ -242,22 +251,22 @@ final class TestCluster {
   }
 
   /** Sends an asynchronous request between nodes. It times out if they are partitioned. */
-  private CompletableFuture<Answer> ask(int from, int to, Request.OfOwner request) {
+  private CompletableFuture<Answer> sendToPeer(int from, int to, Request.OfOwner request) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     runtime.schedule(
         ELECTION_MS / 2,
         () -> answer.completeExceptionally(new TimeoutException("no answer of node " + to)));
     later(
         () -> {
-          WorkflowEngine asked = node(to).engine;
-          if (asked != null && !cut.contains(10 * from + to)) {
+          WorkflowEngine target = node(to).engine;
+          if (target != null && !cut.contains(10 * from + to)) {
             Futures.whenDone(
-                asked.serve(request),
-                given ->
+                target.serve(request),
+                response ->
                     later(
                         () -> {
                           if (!cut.contains(10 * to + from)) {
-                            answer.complete(given);
+                            answer.complete(response);
                           }
                         }),
                 failure -> {});
@@ -315,9 +324,9 @@ final class TestCluster {
     TestNode node = node(id);
     if (node.engine != null
         && !node.missesRoles
-        && (node.believesInTerm != term || node.believesToLead != (leader == id))) {
-      node.believesInTerm = term;
-      node.believesToLead = leader == id;
+        && (node.knownTerm != term || node.believesItLeads != (leader == id))) {
+      node.knownTerm = term;
+      node.believesItLeads = leader == id;
       node.engine.roleChanged(
           new RoleChange(term, leader, leader == id, leader == id ? quietNanos : 0));
     }
@@ -391,21 +400,21 @@ final class TestCluster {
 
   void append(int id, byte[] command, ProposalListener listener) {
     TestNode node = node(id);
-    if (!node.believesToLead) {
+    if (!node.believesItLeads) {
       later(() -> listener.refused(ProposalResult.Reason.NOT_LEADER, leader));
-    } else if (leader == id && node.believesInTerm == term) {
+    } else if (leader == id && node.knownTerm == term) {
       long index = 1L + log.size() + uncommitted.size();
       long inTerm = term;
       uncommitted.add(new Committed.Commands(index, inTerm, List.of(command)));
       later(() -> listener.appended(inTerm, index));
     } else {
       // A leader that does not know of its successor appends to a log that will never be committed.
-      long inTerm = node.believesInTerm;
+      long inTerm = node.knownTerm;
       later(() -> listener.appended(inTerm, Long.MAX_VALUE - 1));
     }
   }
 
-  /** A proposal that was held back is appended by the present leader. */
+  /** Passes a delayed proposal to the current leader, or refuses it if it is for another term. */
   void release(TestGroup.Held held) {
     if (held.term() != Group.ANY_TERM && held.term() != term) {
       later(() -> held.listener().refused(ProposalResult.Reason.NOT_LEADER, leader));
@@ -416,15 +425,16 @@ final class TestCluster {
 
   /** Queues a task that the driver thread would run asynchronously. */
   void later(Runnable task) {
-    later.add(task);
+    driverTasks.add(task);
   }
 
+  /** Runs the tasks that {@link #later} has queued, and returns whether there were any. */
   boolean runLater() {
-    boolean any = !later.isEmpty();
-    while (!later.isEmpty()) {
-      later.poll().run();
+    boolean progressed = !driverTasks.isEmpty();
+    while (!driverTasks.isEmpty()) {
+      driverTasks.poll().run();
     }
-    return any;
+    return progressed;
   }
 
   /** How many entries of the leader are not committed. */
@@ -432,7 +442,7 @@ final class TestCluster {
     return uncommitted.size();
   }
 
-  /** Commits what the leader has appended; returns whether there was any. */
+  /** Commits the entries that the leader has appended, and returns whether there were any. */
   boolean commit() {
     return commit(uncommitted.size());
   }
@@ -482,19 +492,19 @@ final class TestCluster {
    */
   void settle() {
     for (int round = 0; round < MAX_ROUNDS; round++) {
-      boolean any = runtime.runUntilIdle();
-      any |= runLater();
+      boolean progressed = runtime.runUntilIdle();
+      progressed |= runLater();
       if (leader != 0) {
-        any |= commit();
+        progressed |= commit();
       }
       for (TestNode node : nodes.values()) {
         if (node.engine != null) {
-          any |= deliver(node.id);
+          progressed |= deliver(node.id);
           tellRole(node.id);
         }
       }
-      any |= runtime.runUntilIdle();
-      if (!any) {
+      progressed |= runtime.runUntilIdle();
+      if (!progressed) {
         return;
       }
     }
@@ -503,18 +513,18 @@ final class TestCluster {
 
   /** Advances the clock, and settles the cluster after each timer. */
   void advance(long ms) {
-    long left = ms;
+    long remainingMs = ms;
     settle();
     while (true) {
       long next = runtime.nextAlarmMs();
-      if (next < 0 || next > left) {
+      if (next < 0 || next > remainingMs) {
         break;
       }
       runtime.pass(next);
-      left -= next;
+      remainingMs -= next;
       settle();
     }
-    runtime.pass(left);
+    runtime.pass(remainingMs);
     settle();
   }
 
@@ -540,8 +550,8 @@ final class TestCluster {
     node.store.abandon();
     node.disk.crash(Math.min(survivors, node.disk.unsynced()));
     node.store = new MemoryStateStore(node.disk);
-    node.believesToLead = false;
-    node.believesInTerm = 0;
+    node.believesItLeads = false;
+    node.knownTerm = 0;
     if (leader == id) {
       leader = 0;
     }
@@ -583,7 +593,7 @@ final class TestCluster {
                     id,
                     "n" + id,
                     engine(id).views().announcedTypes(),
-                    "n" + id + "/" + ++announced));
+                    "n" + id + "/" + ++announcementCount));
     settle();
     if (!response.isDone() || response.isCompletedExceptionally()) {
       throw new AssertionError("what node " + id + " has was not taken: " + response);

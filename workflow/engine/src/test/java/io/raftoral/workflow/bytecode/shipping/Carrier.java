@@ -1,6 +1,9 @@
 package io.raftoral.workflow.bytecode.shipping;
 
-/** Names {@link Shipment} only in a method descriptor. */
+/**
+ * Sample code for {@code CodeFingerprintTest} that refers to {@link Shipment} only in a method
+ * descriptor.
+ */
 public interface Carrier {
   /** Books a shipment. */
   Shipment book();

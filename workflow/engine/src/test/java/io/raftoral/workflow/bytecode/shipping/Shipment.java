@@ -2,5 +2,8 @@ package io.raftoral.workflow.bytecode.shipping;
 
 import java.util.List;
 
-/** Names {@link Speed} only in a generic signature. */
+/**
+ * Sample code for {@code CodeFingerprintTest} that refers to {@link Speed} only in a generic
+ * signature.
+ */
 public record Shipment(List<Speed> legs) {}

@@ -1,6 +1,6 @@
 package io.raftoral.workflow.bytecode.shipping;
 
-/** An enum that another build may change. */
+/** An enum whose class file {@code CodeFingerprintTest} replaces to simulate another build. */
 public enum Speed {
   STANDARD
 }
