@@ -18,13 +18,13 @@ import io.raftoral.workflow.engine.replica.RunMemory;
  * @param leftEffects the number of side effects that timed out or were cancelled, but still run
  *     because they ignore interrupts
  * @param maxOpenRuns the number of open runs at which this node rejects starts
- * @param overloaded whether starts are rejected because running work recently lacked capacity or
- *     disks are full
+ * @param overloaded whether starts are rejected because the leader recently refused commands of
+ *     open runs for overload, or because disks are full
  * @param refusedStarts the number of starts rejected because of overload since the node started
  * @param divergences the number of mismatches between workflow code and a journal since the node
  *     started
- * @param toleratedDifferences the number of harmless differences from the entries of other builds
- *     since the node started
+ * @param toleratedDifferences the number of harmless differences between this node's workflow code
+ *     and journal entries that other builds wrote, since the node started
  * @param share the fraction of all slots that this node owns, from 0 to 1
  * @param receivedSlots the number of slots received from other nodes since the node started
  * @param failingSchedules the number of schedules whose last two runs failed; 0 unless this node is

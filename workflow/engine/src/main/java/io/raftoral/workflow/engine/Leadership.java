@@ -14,9 +14,9 @@ import java.util.List;
  * Tracks this node's view of the group's leader, and performs leadership transfers. Written by the
  * apply thread; may be read on any thread.
  *
- * <p>A transfer follows the rule <b>Transfer</b>: side effects are stopped first, and never restart
- * in that term. The leader can then do no useful work, so it retries with each voter in turn until
- * one takes over.
+ * <p>Before a transfer, the leader stops its side effects, and never restarts them in that term
+ * (the protocol rule <b>Transfer</b>). The leader can then do no useful work, so it retries with
+ * each voter in turn until one takes over.
  */
 public final class Leadership {
   /** The longest time that a transfer may take before the next voter is tried, in milliseconds. */
@@ -85,8 +85,8 @@ public final class Leadership {
    * never restart.
    */
   void transfer(Group group, Proposer proposer, Runs runs, long node) {
-    RoleChange now = role;
-    if (!(now.leads() && node == now.leader()) && voters.contains(node)) {
+    RoleChange currentRole = role;
+    if (!(currentRole.leads() && node == currentRole.leader()) && voters.contains(node)) {
       attemptTransfer(group, proposer, node, runs.prepareLeadershipTransfer());
     }
   }
@@ -104,11 +104,11 @@ public final class Leadership {
 
   // The following methods run on the apply thread.
 
-  void setVoters(List<Long> present) {
-    voters = present;
+  void setVoters(List<Long> newVoters) {
+    voters = newVoters;
   }
 
-  /** Whether {@code asked} is the last term in which this node was leader. */
+  /** Whether {@code candidateTerm} is the last term in which this node was leader. */
   boolean isLastLedTerm(long candidateTerm) {
     return lastLedTerm == candidateTerm;
   }

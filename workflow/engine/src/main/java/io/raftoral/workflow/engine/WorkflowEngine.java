@@ -88,7 +88,13 @@ public final class WorkflowEngine implements StateMachine {
   private final Applier applier;
   private final OpenBatch openBatch;
   private final StateReader reader;
+
+  /**
+   * Reads only what is already in the store. Unlike {@link #reader}, it does not force the {@link
+   * OpenBatch} to be written.
+   */
   private final StateReader writtenReader;
+
   private final Durability durability;
   private final GroupClock clock;
   private final ClusterCapabilities capabilities;
@@ -156,8 +162,8 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   /**
-   * Opens an engine with given fingerprints. The simulator uses it, because its builds share their
-   * class files.
+   * Opens an engine that takes the hash of each type's code from {@code fingerprints}. The
+   * simulator needs this, because its simulated builds all have the same class files.
    */
   public WorkflowEngine(
       EngineConfig given,
@@ -250,7 +256,10 @@ public final class WorkflowEngine implements StateMachine {
     return components().runs.replays();
   }
 
-  /** Clusters may share a payload store, and each must collect only its own objects. */
+  /**
+   * Returns the configuration with a payload folder that is specific to this cluster. Clusters may
+   * share a payload store, and each must delete only its own unused objects.
+   */
   private EngineConfig withOwnPayloadFolder(EngineConfig given, EngineRuntime runtime) {
     LargeValues large = given.envelopes().largeValues();
     return large == null
@@ -630,7 +639,7 @@ public final class WorkflowEngine implements StateMachine {
     leadership.transfer(now.group, now.proposer, now.runs, node);
   }
 
-  /** This engine as its replay check sees it. */
+  /** Lets the {@link ReplayGate} observe this engine and keep work away from it. */
   private final class GatedNode implements ReplayGate.Node {
     private volatile long transferredTerm;
 
@@ -738,7 +747,8 @@ public final class WorkflowEngine implements StateMachine {
       onGroupChanged();
     }
     publishAppliedState();
-    // First, so that an exporter that sees its command applied also sees its new watermark.
+    // Update the exporters before the proposer, so that an exporter that sees its command
+    // applied also sees its new progress.
     components().exports.update(applier.exporters());
     components().proposer.applied(appliedIndex);
     components().ownership.onApplied(batch);

@@ -24,18 +24,18 @@ final class TestGroup implements Group {
     REFUSE
   }
 
-  /** A proposal that waits in a queue. */
+  /** A proposal that {@link Mode#HOLD} has kept out of the log. */
   record Held(byte[] command, long term, ProposalListener listener) {}
 
   private final TestCluster cluster;
   private final int node;
-  private final List<Held> held = new ArrayList<>();
+  private final List<Held> heldProposals = new ArrayList<>();
   private Mode mode = Mode.APPEND;
   private ProposalResult.Reason reason = ProposalResult.Reason.OVERLOADED;
   private @Nullable Long leaseUntilNanos;
   private long leaseTerm;
-  private boolean quorum;
-  private int questions;
+  private boolean quorumResponds;
+  private int confirmationRequests;
   private long transferredTo;
   private int proposals;
   private int refusedForTerm;
@@ -46,8 +46,8 @@ final class TestGroup implements Group {
     this.node = node;
   }
 
-  void mode(Mode changed) {
-    mode = changed;
+  void mode(Mode newMode) {
+    mode = newMode;
   }
 
   void refuse(ProposalResult.Reason why) {
@@ -64,13 +64,13 @@ final class TestGroup implements Group {
   }
 
   /** Sets whether a quorum confirms leadership while the lease is overridden. */
-  void quorum(boolean answers) {
-    quorum = answers;
+  void quorum(boolean responds) {
+    quorumResponds = responds;
   }
 
   /** Returns the number of leadership confirmation requests. */
   int questions() {
-    return questions;
+    return confirmationRequests;
   }
 
   /** Overrides the term in which the node holds its lease. Zero uses the engine's term. */
@@ -79,7 +79,7 @@ final class TestGroup implements Group {
   }
 
   List<Held> held() {
-    return held;
+    return heldProposals;
   }
 
   int proposals() {
@@ -118,7 +118,7 @@ final class TestGroup implements Group {
     proposals++;
     switch (mode) {
       case APPEND -> cluster.append(node, command, listener);
-      case HOLD -> held.add(new Held(command, term, listener));
+      case HOLD -> heldProposals.add(new Held(command, term, listener));
       case LOSE -> {}
       case REFUSE -> cluster.later(() -> listener.refused(reason, 0));
     }
@@ -151,10 +151,10 @@ final class TestGroup implements Group {
 
   @Override
   public void confirmLeadership(long term, ReadListener listener) {
-    questions++;
+    confirmationRequests++;
     if (!cluster.leads(node) || cluster.term() != term) {
       cluster.later(listener::failed);
-    } else if (quorum) {
+    } else if (quorumResponds) {
       cluster.later(() -> listener.confirmed(cluster.committedIndex()));
     }
   }

@@ -23,7 +23,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests retention with the time-ordered expiry index of format 5. */
+/**
+ * Tests retention with the expiry index, which lists finished runs in the order of their end times.
+ * The index exists from {@link Format#FIFTH} on.
+ */
 class TimeOrderedExpiryTest {
   private static final long RETENTION_MS = 10_000;
   private static final RetentionPolicy POLICY = new RetentionPolicy(RETENTION_MS, List.of());
@@ -64,68 +67,68 @@ class TimeOrderedExpiryTest {
   @Test
   void deletingARunTakesLessThanATenthOfAStoreRead() {
     int runs = 1_000;
-    TestCluster three = unopened(3, POLICY);
+    TestCluster threeNodes = newCluster(3, POLICY);
     List<CountingTable> tables = new ArrayList<>();
     for (int node = 1; node <= 3; node++) {
       tables.add(new CountingTable(new MemoryDisk().attach()));
-      three.node(node).store = new TableStateStore(tables.getLast(), "counted");
+      threeNodes.node(node).store = new TableStateStore(tables.getLast(), "counted");
     }
-    start(three);
+    start(threeNodes);
     for (int second = 0; second < 4; second++) {
-      finish(three, "run-" + second, runs / 4, 5);
-      three.advance(1_000);
+      completeRuns(threeNodes, "run-" + second, runs / 4, 5);
+      threeNodes.advance(1_000);
     }
-    three.advance(RETENTION_MS - 4_001);
-    assertFinishedRuns(three, runs);
+    threeNodes.advance(RETENTION_MS - 4_001);
+    assertFinishedRuns(threeNodes, runs);
 
     tables.forEach(table -> table.reads = 0);
-    three.advance(4_500);
+    threeNodes.advance(4_500);
     List<Long> reads = tables.stream().map(table -> table.reads).toList();
 
-    assertFinishedRuns(three, 0);
+    assertFinishedRuns(threeNodes, 0);
     System.out.println("Gets and iterators per node for " + runs + " deleted runs: " + reads);
     assertThat(reads).allMatch(count -> count > 0 && count < runs / 10);
   }
 
   @Test
   void runsThatFinishedBeforeTheUpgradeAreMigratedAndExpireOnTime() {
-    TestCluster three = unopened(3, POLICY);
-    three.node(3).format = Format.FOURTH;
-    start(three);
-    finish(three, "expired", 20, 0);
-    three.advance(2 * RETENTION_MS);
-    assertThat(three.engine(1).views().format()).isEqualTo(Format.FOURTH);
-    assertFinishedRuns(three, 0);
-    finish(three, "old", 200, 0);
+    TestCluster threeNodes = newCluster(3, POLICY);
+    threeNodes.node(3).format = Format.FOURTH;
+    start(threeNodes);
+    completeRuns(threeNodes, "expired", 20, 0);
+    threeNodes.advance(2 * RETENTION_MS);
+    assertThat(threeNodes.engine(1).views().format()).isEqualTo(Format.FOURTH);
+    assertFinishedRuns(threeNodes, 0);
+    completeRuns(threeNodes, "old", 200, 0);
 
-    three.crash(3);
-    three.node(3).format = Format.NEWEST;
-    three.restart(3);
-    three.settle();
-    three.announceAll();
-    three.advance(RETENTION_MS / 2);
-    assertThat(three.engine(1).views().format()).isEqualTo(Format.NEWEST);
-    finish(three, "new", 1, 0);
-    assertFinishedRuns(three, 201);
-    three.advance(RETENTION_MS * 3 / 4);
-    assertFinishedRuns(three, 1);
-    three.advance(RETENTION_MS);
-    assertFinishedRuns(three, 0);
+    threeNodes.crash(3);
+    threeNodes.node(3).format = Format.NEWEST;
+    threeNodes.restart(3);
+    threeNodes.settle();
+    threeNodes.announceAll();
+    threeNodes.advance(RETENTION_MS / 2);
+    assertThat(threeNodes.engine(1).views().format()).isEqualTo(Format.NEWEST);
+    completeRuns(threeNodes, "new", 1, 0);
+    assertFinishedRuns(threeNodes, 201);
+    threeNodes.advance(RETENTION_MS * 3 / 4);
+    assertFinishedRuns(threeNodes, 1);
+    threeNodes.advance(RETENTION_MS);
+    assertFinishedRuns(threeNodes, 0);
   }
 
   @Test
   void childrenOfAnOpenParentAreKeptWithoutDelayingLaterRuns() {
-    TestCluster three = start(unopened(3, POLICY));
-    three.submit("parent", "parent", "40");
-    three.advance(1_000);
-    finish(three, "later", 1, 0);
-    three.advance(3 * RETENTION_MS);
-    assertFinishedRuns(three, 40);
+    TestCluster threeNodes = start(newCluster(3, POLICY));
+    threeNodes.submit("parent", "parent", "40");
+    threeNodes.advance(1_000);
+    completeRuns(threeNodes, "later", 1, 0);
+    threeNodes.advance(3 * RETENTION_MS);
+    assertFinishedRuns(threeNodes, 40);
 
-    three.elect(2);
-    three.advance(5 * RETENTION_MS / 2);
-    assertThat(three.describe(3, "parent").summary().status()).isEqualTo(RunStatus.COMPLETED);
-    assertFinishedRuns(three, 1);
+    threeNodes.elect(2);
+    threeNodes.advance(5 * RETENTION_MS / 2);
+    assertThat(threeNodes.describe(3, "parent").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertFinishedRuns(threeNodes, 1);
   }
 
   @Test
@@ -134,39 +137,40 @@ class TimeOrderedExpiryTest {
         List.of(
             new RetentionRule("steps", null, Duration.ofMillis(RETENTION_MS)),
             new RetentionRule("steps", RunStatus.FAILED, Duration.ofMillis(8 * RETENTION_MS)));
-    TestCluster one = start(unopened(1, new RetentionPolicy(EngineConfig.KEEP_FOREVER, rules)));
-    one.submit("steps", "failed", "-1");
-    one.submit("steps", "long journal", "100");
-    one.submit("parent", "no rule", "0");
+    TestCluster singleNode =
+        start(newCluster(1, new RetentionPolicy(EngineConfig.KEEP_FOREVER, rules)));
+    singleNode.submit("steps", "failed", "-1");
+    singleNode.submit("steps", "long journal", "100");
+    singleNode.submit("parent", "no rule", "0");
 
-    one.advance(7 * RETENTION_MS);
-    assertThat(one.engine(1).views().list(RunFilter.ALL).runs())
+    singleNode.advance(7 * RETENTION_MS);
+    assertThat(singleNode.engine(1).views().list(RunFilter.ALL).runs())
         .extracting(RunSummary::workflowId)
         .containsExactlyInAnyOrder("failed", "no rule");
-    one.advance(10 * RETENTION_MS);
-    assertThat(one.engine(1).views().list(RunFilter.ALL).runs())
+    singleNode.advance(10 * RETENTION_MS);
+    assertThat(singleNode.engine(1).views().list(RunFilter.ALL).runs())
         .extracting(RunSummary::workflowId)
         .containsExactly("no rule");
   }
 
   @Test
   void batchesWaitForTheApplierAndGrowWithTheLoad() {
-    TestCluster one = start(unopened(1, POLICY));
-    finish(one, "old", 1_000, 0);
-    one.advance(RETENTION_MS - 1);
+    TestCluster singleNode = start(newCluster(1, POLICY));
+    completeRuns(singleNode, "old", 1_000, 0);
+    singleNode.advance(RETENTION_MS - 1);
     for (int i = 0; i < 400; i++) {
-      one.runtime.pass(5);
-      one.runtime.runUntilIdle();
+      singleNode.runtime.pass(5);
+      singleNode.runtime.runUntilIdle();
     }
-    one.settle();
-    assertFinishedRuns(one, 1_000 - 128);
+    singleNode.settle();
+    assertFinishedRuns(singleNode, 1_000 - 128);
 
-    finish(one, "new", 200, 0);
-    one.advance(5);
-    assertFinishedRuns(one, 1_000 - 128 + 200 - (128 + 2 * 200));
+    completeRuns(singleNode, "new", 200, 0);
+    singleNode.advance(5);
+    assertFinishedRuns(singleNode, 1_000 - 128 + 200 - (128 + 2 * 200));
   }
 
-  private static TestCluster unopened(int size, RetentionPolicy policy) {
+  private static TestCluster newCluster(int size, RetentionPolicy policy) {
     return TestCluster.unopened(size, config -> config.withRetention(policy), STEPS, PARENT);
   }
 
@@ -178,7 +182,7 @@ class TimeOrderedExpiryTest {
     return cluster;
   }
 
-  private static void finish(TestCluster cluster, String prefix, int runs, int steps) {
+  private static void completeRuns(TestCluster cluster, String prefix, int runs, int steps) {
     for (int run = 0; run < runs; run++) {
       cluster.submit("steps", prefix + "-" + run, Integer.toString(steps));
     }

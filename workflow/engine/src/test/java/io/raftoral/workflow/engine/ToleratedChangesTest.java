@@ -23,13 +23,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Harmless changes block nothing. The same differences are still reported if no deployment explains
- * them.
+ * Tests that harmless changes to workflow code, such as an added field or a new timeout, block no
+ * open run. If the same differences occur without a deployment, they are reported as
+ * non-determinism.
  */
 class ToleratedChangesTest {
-  private final List<String> world = new ArrayList<>();
+  private final List<String> effectCalls = new ArrayList<>();
 
-  /** Each lambda is a build with its own fingerprint. */
+  /**
+   * Returns one build of the workflow. {@link DeployedCluster} treats each lambda as different
+   * code.
+   */
   private static WorkflowType<String, String> type(WorkflowCode<String, String> code) {
     return WorkflowType.of("order", 1, String.class, String.class, code);
   }
@@ -39,8 +43,8 @@ class ToleratedChangesTest {
   }
 
   /**
-   * Opens half of the runs with each build, so that both the rollout and the rollback replay the
-   * other's entries.
+   * Opens half of the runs with each build, so that both the rollout and the rollback replay
+   * journal entries that the other build wrote.
    */
   private static DeployedCluster rollOutAndBack(
       OwnersMode owners, WorkflowType<?, ?> older, WorkflowType<?, ?> newer) {
@@ -136,7 +140,7 @@ class ToleratedChangesTest {
   }
 
   @Test
-  void aRenamedFieldOrAnotherValueBlocks() {
+  void aRenamedFieldOrADifferentValueBlocksTheRun() {
     assertBlocks(
         type(
             (context, input) ->
@@ -230,14 +234,15 @@ class ToleratedChangesTest {
    * Calls an effect that always fails. The sleep in the catch block looks like a backoff in the
    * journal.
    */
-  private String giveUp(WorkflowContext context, int attempts, long backoffMs, long totalMs) {
+  private String callFailingEffect(
+      WorkflowContext context, int attempts, long backoffMs, long totalMs) {
     try {
       context
           .sideEffect(
               "call",
               String.class,
               call -> {
-                world.add(call.workflowId());
+                effectCalls.add(call.workflowId());
                 throw new IllegalStateException("down");
               })
           .withRetry(RetryPolicy.exponential(attempts, Duration.ofMillis(backoffMs)))
@@ -251,16 +256,16 @@ class ToleratedChangesTest {
 
   @ParameterizedTest
   @EnumSource
-  void recordedRetryDecisionsStand(OwnersMode owners) {
+  void aNewRetryPolicyDoesNotChangeRecordedRetries(OwnersMode owners) {
     DeployedCluster cluster =
         rollOutAndBack(
             owners,
-            type((context, input) -> giveUp(context, 2, 10, 60_000)),
-            type((context, input) -> giveUp(context, 4, 20, 60_000)));
+            type((context, input) -> callFailingEffect(context, 2, 10, 60_000)),
+            type((context, input) -> callFailingEffect(context, 4, 20, 60_000)));
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNoAlert();
-    assertThat(world).filteredOn("a"::equals).hasSize(2);
-    assertThat(world).filteredOn("f"::equals).hasSize(4);
+    assertThat(effectCalls).filteredOn("a"::equals).hasSize(2);
+    assertThat(effectCalls).filteredOn("f"::equals).hasSize(4);
   }
 
   @ParameterizedTest
@@ -269,24 +274,25 @@ class ToleratedChangesTest {
     DeployedCluster cluster =
         rollOutAndBack(
             owners,
-            type((context, input) -> giveUp(context, 3, 100, 250)),
-            type((context, input) -> giveUp(context, 3, 100, 60_000)));
+            type((context, input) -> callFailingEffect(context, 3, 100, 250)),
+            type((context, input) -> callFailingEffect(context, 3, 100, 60_000)));
     cluster.assertAllCompleted("'shipped'");
     cluster.assertNoAlert();
-    assertThat(world).filteredOn("a"::equals).hasSize(2);
-    assertThat(world).filteredOn("f"::equals).hasSize(3);
+    assertThat(effectCalls).filteredOn("a"::equals).hasSize(2);
+    assertThat(effectCalls).filteredOn("f"::equals).hasSize(3);
   }
 
   @ParameterizedTest
   @EnumSource
   void laterAttemptsFollowTheNewPolicy(OwnersMode owners) {
     DeployedCluster cluster =
-        new DeployedCluster(owners, type((context, input) -> giveUp(context, 2, 30_000, 600_000)));
+        new DeployedCluster(
+            owners, type((context, input) -> callFailingEffect(context, 2, 30_000, 600_000)));
     cluster.start("a", "''");
-    cluster.deploy(type((context, input) -> giveUp(context, 4, 10, 600_000)));
-    assertThat(world).hasSize(1);
+    cluster.deploy(type((context, input) -> callFailingEffect(context, 4, 10, 600_000)));
+    assertThat(effectCalls).hasSize(1);
     cluster.three.advance(20_000);
-    assertThat(world).hasSize(4);
+    assertThat(effectCalls).hasSize(4);
   }
 
   private static void assertReported(OwnersMode owners, WorkflowType<?, ?> type, String expected) {
@@ -319,7 +325,7 @@ class ToleratedChangesTest {
     AtomicInteger replicas = new AtomicInteger();
     assertReported(
         owners,
-        type((context, input) -> giveUp(context, 2, replicas.incrementAndGet(), 60_000)),
+        type((context, input) -> callFailingEffect(context, 2, replicas.incrementAndGet(), 60_000)),
         "a retry of effect call");
   }
 

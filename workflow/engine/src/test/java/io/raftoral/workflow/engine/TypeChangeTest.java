@@ -12,8 +12,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Changes after which a stored value still decodes, but may have another meaning. In the sources,
- * {@code [old|new]} marks the difference between two builds.
+ * Tests changes of Java types after which a stored value still decodes, but may have another
+ * meaning. Each test compiles an old and a new build of a workflow from one source string, in which
+ * {@code [old|new]} marks the difference between them.
  */
 class TypeChangeTest {
   private static final String HEADER =
@@ -147,7 +148,8 @@ class TypeChangeTest {
   }
 
   /**
-   * The rollout stops with the problem, or passes if that is null. The run is unharmed either way.
+   * Checks that the rollout of the new build stops and reports {@code problem}, or succeeds if
+   * {@code problem} is null. In both cases, the open run must finish with {@code result}.
    */
   private void check(String members, String input, String result, @Nullable String problem) {
     RefactoringScenario scenario =

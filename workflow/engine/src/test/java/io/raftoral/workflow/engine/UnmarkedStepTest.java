@@ -16,18 +16,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * {@code nextEffectIs} repairs a step that was deployed without a marker: runs with and without it
- * finish.
+ * Tests recovery from a deployment that added a step without a version marker. Once the code guards
+ * the step with {@code nextEffectIs}, runs finish whether or not their journal contains the step.
  */
 class UnmarkedStepTest {
-  private final List<String> world = new ArrayList<>();
+  private final List<String> effectCalls = new ArrayList<>();
 
   private Effect<Boolean> effect(WorkflowContext context, String name) {
     return context.sideEffect(
-        name, Boolean.class, call -> world.add(call.workflowId() + " " + name));
+        name, Boolean.class, call -> effectCalls.add(call.workflowId() + " " + name));
   }
 
-  /** With a handler, an at-most-once effect is recorded in a branch of its own. */
+  /**
+   * Returns the workflow. It has a signal handler, so that an at-most-once effect is recorded in a
+   * separate branch.
+   */
   private WorkflowType<String, String> order(
       Delivery delivery, Consumer<WorkflowContext> beforeCharge) {
     return WorkflowType.of(
@@ -54,7 +57,7 @@ class UnmarkedStepTest {
   @EnumSource
   void runsWithAndWithoutTheStepFinish(OwnersMode owners) {
     for (Delivery delivery : Delivery.values()) {
-      world.clear();
+      effectCalls.clear();
       DeployedCluster cluster = new DeployedCluster(owners, order(delivery, context -> {}));
       cluster.startAll("''");
       cluster.signal("a", "pay", "''");
@@ -67,7 +70,7 @@ class UnmarkedStepTest {
       IDS.subList(2, 6).forEach(id -> cluster.signal(id, "pay", "''"));
       cluster.signalAll("ship", "'shipped'");
       cluster.assertAllCompleted("'shipped'");
-      assertThat(world)
+      assertThat(effectCalls)
           .startsWith("a charge", "b screen", "b charge", "c screen", "c charge")
           .hasSize(11);
       assertThat(cluster.describe("c").divergences()).isEmpty();
@@ -83,7 +86,7 @@ class UnmarkedStepTest {
     cluster.start("a", "''");
     cluster.signal("a", "pay", "''");
     cluster.signal("a", "ship", "'shipped'");
-    assertThat(world).containsExactly("a charge");
+    assertThat(effectCalls).containsExactly("a charge");
     cluster.assertNeverBlocked();
   }
 

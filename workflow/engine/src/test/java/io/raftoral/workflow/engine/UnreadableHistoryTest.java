@@ -22,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Code that cannot read a run's history blocks it, and never fails or compensates it. */
+/**
+ * Tests that a run is blocked if the deployed code cannot decode a value in its journal. The run
+ * must neither fail nor execute its compensations.
+ */
 class UnreadableHistoryTest {
   private final List<String> world = new ArrayList<>();
 
@@ -109,7 +112,7 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @EnumSource
-  void anotherRecordIsNotReadAsAnEmptyOne(OwnersMode owners) {
+  void aValueOfAnotherRecordClassIsNotDecodedAsAnEmptyRecord(OwnersMode owners) {
     assertRollbackBlocks(
         owners,
         order(Payment.class, new Payment("7")),
@@ -119,7 +122,7 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @EnumSource
-  void aComputedValueInABranchBlocks(OwnersMode owners) {
+  void anUnreadableComputedValueInABranchBlocksTheRun(OwnersMode owners) {
     assertRollbackBlocks(
         owners,
         saga(
@@ -145,7 +148,7 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @EnumSource
-  void aChildResultBlocks(OwnersMode owners) {
+  void anUnreadableChildResultBlocksTheParent(OwnersMode owners) {
     List<WorkflowType<?, ?>> newer = withChild(NewRisk.class, NewRisk.REVIEW);
     DeployedCluster cluster = new DeployedCluster(owners, newer.toArray(WorkflowType[]::new));
     cluster.startAll("''");
@@ -155,7 +158,7 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @EnumSource
-  void aReceivedSignalBlocks(OwnersMode owners) {
+  void anUnreadableRecordedSignalBlocksTheRun(OwnersMode owners) {
     WorkflowType<?, ?> newer = saga(context -> context.receive("risk", NewRisk.class));
     DeployedCluster cluster = new DeployedCluster(owners, newer);
     cluster.startAll("''");
@@ -178,7 +181,7 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @EnumSource
-  void anInputBlocks(OwnersMode owners) {
+  void anUnreadableInputBlocksTheRun(OwnersMode owners) {
     DeployedCluster cluster = new DeployedCluster(owners, withInput(NewRisk.class));
     cluster.startAll("'REVIEW'");
     cluster.deploy(withInput(OldRisk.class));
@@ -204,8 +207,8 @@ class UnreadableHistoryTest {
   }
 
   /**
-   * Catches a declined voucher, and then waits. Its loader decides whether the exception class
-   * exists.
+   * Catches a declined voucher, and then waits. {@link #withoutDeclined} loads this workflow with
+   * the exception class renamed.
    */
   @DistributedWorkflow(name = "order")
   public static class Voucher {
@@ -246,8 +249,8 @@ class UnreadableHistoryTest {
   }
 
   /**
-   * Stands for a build in which {@link Declined} has another name: it can neither find nor catch
-   * it.
+   * Returns a build in which {@link Declined} has another name, so that the recorded exception can
+   * be neither loaded nor caught.
    */
   private WorkflowType<?, ?> withoutDeclined() {
     return new RenamingLoader(Voucher.class, Declined.class).build(world);
@@ -276,7 +279,7 @@ class UnreadableHistoryTest {
 
   @ParameterizedTest
   @ValueSource(ints = {Format.FIRST, Format.THIRD, Format.NEWEST})
-  void aValueThatItsWriterCannotReadStillReachesTheCode(int format) {
+  void aResultThatItsOwnBuildCannotDecodeThrowsACatchableException(int format) {
     WorkflowType<?, ?> type =
         saga(
             context -> {

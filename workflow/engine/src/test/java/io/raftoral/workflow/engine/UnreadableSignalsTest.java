@@ -22,8 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * An unreadable signal is rejected, or recorded in the journal with the reason. It is never dropped
- * silently.
+ * A signal whose value cannot be decoded is rejected, or recorded in the journal with the reason.
+ * It is never dropped silently.
  */
 class UnreadableSignalsTest extends Scenarios {
   /** Waits long enough to be suspended. */
@@ -42,16 +42,16 @@ class UnreadableSignalsTest extends Scenarios {
     }
   }
 
-  private TestCluster running(WorkflowType<?, ?> type) {
-    TestCluster three = three(type);
-    three.announceAll();
-    three.submit(type.name(), "w", "\"in\"");
-    three.settle();
-    return three;
+  private TestCluster startRun(WorkflowType<?, ?> type) {
+    TestCluster threeNodes = three(type);
+    threeNodes.announceAll();
+    threeNodes.submit(type.name(), "w", "\"in\"");
+    threeNodes.settle();
+    return threeNodes;
   }
 
-  private TestCluster running(WorkflowCode<String, String> code) {
-    return running(type(code));
+  private TestCluster startRun(WorkflowCode<String, String> code) {
+    return startRun(type(code));
   }
 
   private static void assertRefused(CompletableFuture<?> sent) {
@@ -65,36 +65,38 @@ class UnreadableSignalsTest extends Scenarios {
 
   @Test
   void anUnreadableHandledOrAwaitedSignalIsRejectedOnArrival() {
-    TestCluster three =
-        running(
+    TestCluster threeNodes =
+        startRun(
             (context, input) -> {
               context.onSignal("handled", int.class, value -> {});
               return "got " + context.<Integer>receive("awaited", int.class);
             });
-    assertRefused(sent(three, "handled", "r1", "many", false));
-    assertRefused(sent(three, "awaited", "r2", "many", false));
+    assertRefused(sent(threeNodes, "handled", "r1", "many", false));
+    assertRefused(sent(threeNodes, "awaited", "r2", "many", false));
     var _ =
-        three
+        threeNodes
             .engine(1)
             .requests()
             .execute(new Request.Signal("w", "r2", "awaited", json("7"), false));
-    three.settle();
-    assertThat(three.describe(3, "w").result()).isEqualTo("\"got 7\"");
+    threeNodes.settle();
+    assertThat(threeNodes.describe(3, "w").result()).isEqualTo("\"got 7\"");
   }
 
   @Test
   void anUnreadableSignalToAWorkflowClassIsRejectedEvenWhileSuspended() {
-    TestCluster three = running(Registration.of(Counter.class, true, LintPolicy.parse("warning")));
-    assertRefused(sent(three, "add", "r1", "many", false));
-    three.advance(3_600_000);
-    assertThat(three.engine(1).status().asleepRuns()).isOne();
-    assertRefused(sent(three, "add", "r2", "many", false));
+    TestCluster threeNodes =
+        startRun(Registration.of(Counter.class, true, LintPolicy.parse("warning")));
+    assertRefused(sent(threeNodes, "add", "r1", "many", false));
+    threeNodes.advance(3_600_000);
+    assertThat(threeNodes.engine(1).status().asleepRuns()).isOne();
+    assertRefused(sent(threeNodes, "add", "r2", "many", false));
   }
 
   @Test
   void anUpdateThatTheClassLacksIsRefusedAtOnce() {
-    TestCluster three = running(Registration.of(Counter.class, true, LintPolicy.parse("warning")));
-    CompletableFuture<?> sent = sent(three, "subtract", "u", "1", true);
+    TestCluster threeNodes =
+        startRun(Registration.of(Counter.class, true, LintPolicy.parse("warning")));
+    CompletableFuture<?> sent = sent(threeNodes, "subtract", "u", "1", true);
     assertThat(sent).isCompletedExceptionally();
     assertThat(sent.exceptionNow())
         .hasMessage("workflow \"w\" has no update \"subtract\"; its updates are []");
@@ -102,43 +104,46 @@ class UnreadableSignalsTest extends Scenarios {
 
   @Test
   void aSignalForALaterReceiveIsNotValidatedAgainstTheCurrentOne() {
-    TestCluster three =
-        running(
+    TestCluster threeNodes =
+        startRun(
             (context, input) ->
                 context.<Integer>receive("s", int.class)
                     + context.<String>receive("s", String.class));
     CompletableFuture<?> first =
-        three.engine(1).requests().execute(new Request.Signal("w", "r1", "s", json("1"), false));
-    three.commit();
-    three.deliver(1);
+        threeNodes
+            .engine(1)
+            .requests()
+            .execute(new Request.Signal("w", "r1", "s", json("1"), false));
+    threeNodes.commit();
+    threeNodes.deliver(1);
     // The run's thread has not consumed the first signal yet.
     CompletableFuture<?> second =
-        three
+        threeNodes
             .engine(1)
             .requests()
             .execute(new Request.Signal("w", "r2", "s", json("\"many\""), false));
-    three.settle();
+    threeNodes.settle();
     assertThat(first).isCompleted();
     assertThat(second).isCompleted();
-    assertThat(three.describe(2, "w").result()).isEqualTo("\"1many\"");
+    assertThat(threeNodes.describe(2, "w").result()).isEqualTo("\"1many\"");
   }
 
   @Test
   void theJournalRecordsWhyAnUnvalidatedSignalWasIgnored() {
-    TestCluster three =
-        running(
+    TestCluster threeNodes =
+        startRun(
             (context, input) -> {
               context.sleep(Duration.ofSeconds(5));
               int polled = context.poll("s", Integer.class).orElse(0);
               return polled + "," + context.<Integer>receive("s", int.class);
             });
-    assertThat(sent(three, "s", "r1", "many", false)).isCompleted();
-    three.advance(6_000);
-    three.crash(1);
-    three.elect(2);
-    three.settle();
+    assertThat(sent(threeNodes, "s", "r1", "many", false)).isCompleted();
+    threeNodes.advance(6_000);
+    threeNodes.crash(1);
+    threeNodes.elect(2);
+    threeNodes.settle();
     for (int node = 2; node <= 3; node++) {
-      assertThat(three.describe(node, "w").journal())
+      assertThat(threeNodes.describe(node, "w").journal())
           .anySatisfy(
               entry -> {
                 assertThat(entry.kind()).isEqualTo("signal");
@@ -148,10 +153,13 @@ class UnreadableSignalsTest extends Scenarios {
               });
     }
     var _ =
-        three.engine(2).requests().execute(new Request.Signal("w", "r2", "s", json("7"), false));
-    three.settle();
-    assertThat(three.describe(3, "w").result()).isEqualTo("\"0,7\"");
-    assertThat(three.node(3).blocked).isEmpty();
+        threeNodes
+            .engine(2)
+            .requests()
+            .execute(new Request.Signal("w", "r2", "s", json("7"), false));
+    threeNodes.settle();
+    assertThat(threeNodes.describe(3, "w").result()).isEqualTo("\"0,7\"");
+    assertThat(threeNodes.node(3).blocked).isEmpty();
   }
 
   record Decision(boolean approved) {}
@@ -163,22 +171,23 @@ class UnreadableSignalsTest extends Scenarios {
     return context.receive("decision", Decision.class).approved() ? "bought" : "refused";
   }
 
-  private static Request.Signal written(
+  private static Request.Signal strictSignal(
       String name, String requestId, String json, boolean update) {
     return new Request.Signal("w", requestId, name, json(json), update).strictly();
   }
 
   @Test
   void aMisspeltFieldIsRefusedByEveryNodeAlsoWhileTheRunSleeps() {
-    TestCluster three = running(UnreadableSignalsTest::purchase);
+    TestCluster threeNodes = startRun(UnreadableSignalsTest::purchase);
     for (long laterMs : new long[] {0, 3_600_000}) {
-      three.advance(laterMs);
+      threeNodes.advance(laterMs);
       for (int node = 1; node <= 3; node++) {
-        StrictJson strict = three.engine(node).views().strictJson();
+        StrictJson strict = threeNodes.engine(node).views().strictJson();
         for (String name : List.of("decision", "note", "change")) {
           assertThatThrownBy(
                   () ->
-                      strict.check(written(name, "r", "{\"aproved\":true}", name.equals("change"))))
+                      strict.check(
+                          strictSignal(name, "r", "{\"aproved\":true}", name.equals("change"))))
               .as("%s on n%s", name, node)
               .isInstanceOfSatisfying(
                   RefusedException.class,
@@ -186,50 +195,57 @@ class UnreadableSignalsTest extends Scenarios {
                       assertThat(refused.code()).isEqualTo(RefusedException.Code.BAD_REQUEST))
               .hasMessageContaining("\"aproved\"")
               .hasMessageContaining("[approved]");
-          strict.check(written(name, "r", "{\"approved\":true}", name.equals("change")));
+          strict.check(strictSignal(name, "r", "{\"approved\":true}", name.equals("change")));
         }
       }
     }
-    assertThat(three.engine(1).status().asleepRuns()).isOne();
+    assertThat(threeNodes.engine(1).status().asleepRuns()).isOne();
   }
 
   @Test
   void aSignalWithAMisspeltFieldIsIgnoredIfNoNodeCouldValidateIt() {
-    TestCluster three = running(UnreadableSignalsTest::purchase);
-    three.advance(3_600_000);
+    TestCluster threeNodes = startRun(UnreadableSignalsTest::purchase);
+    threeNodes.advance(3_600_000);
     for (int node = 1; node <= 3; node++) {
       // Flush first, or the restarted node would replay the code up to the suspension.
-      three.engine(node).makeDurable();
-      three.crash(node);
+      threeNodes.engine(node).makeDurable();
+      threeNodes.crash(node);
     }
     for (int node = 1; node <= 3; node++) {
-      three.restart(node);
+      threeNodes.restart(node);
     }
-    three.elect(2);
-    three.settle();
-    Request.Signal misspelt = written("decision", "r1", "{\"aproved\":true}", false);
-    three.engine(2).views().strictJson().check(misspelt);
+    threeNodes.elect(2);
+    threeNodes.settle();
+    Request.Signal misspelt = strictSignal("decision", "r1", "{\"aproved\":true}", false);
+    threeNodes.engine(2).views().strictJson().check(misspelt);
 
-    assertThat(three.engine(2).requests().execute(misspelt)).isNotNull();
-    three.settle();
-    assertThat(three.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    assertThat(three.describe(1, "w").journal().getLast().value())
+    assertThat(threeNodes.engine(2).requests().execute(misspelt)).isNotNull();
+    threeNodes.settle();
+    assertThat(threeNodes.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(threeNodes.describe(1, "w").journal().getLast().value())
         .startsWith("{\"aproved\":true} (ignored: ")
         .contains("does not have");
 
-    var _ = three.engine(2).requests().execute(new Request.Restart("w", 0, 0, "anew"));
-    three.settle();
-    assertThat(three.describe(1, "w").summary().status())
+    var _ = threeNodes.engine(2).requests().execute(new Request.Restart("w", 0, 0, "anew"));
+    threeNodes.settle();
+    assertThat(threeNodes.describe(1, "w").summary().status())
         .as("after it was delivered again")
         .isEqualTo(RunStatus.RUNNING);
-    var _ = three.engine(2).requests().execute(written("change", "u", "{\"aproved\":true}", true));
     var _ =
-        three.engine(2).requests().execute(written("decision", "r2", "{\"approved\":true}", false));
-    three.settle();
-    assertThat(three.describe(3, "w").result()).isEqualTo("\"bought\"");
-    assertThat(three.describe(3, "w").journal())
+        threeNodes
+            .engine(2)
+            .requests()
+            .execute(strictSignal("change", "u", "{\"aproved\":true}", true));
+    var _ =
+        threeNodes
+            .engine(2)
+            .requests()
+            .execute(strictSignal("decision", "r2", "{\"approved\":true}", false));
+    threeNodes.settle();
+    assertThat(threeNodes.describe(3, "w").result()).isEqualTo("\"bought\"");
+    assertThat(threeNodes.describe(3, "w").journal())
         .anySatisfy(
             entry -> assertThat(entry.value()).contains("the value of signal change has a field"));
-    assertThat(three.digests().stream().distinct()).hasSize(1);
+    assertThat(threeNodes.digests().stream().distinct()).hasSize(1);
   }
 }

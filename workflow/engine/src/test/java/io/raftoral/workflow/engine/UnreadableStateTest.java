@@ -15,58 +15,58 @@ import org.junit.jupiter.api.Test;
  * A disk failure affects only its node. The workflow that encounters it continues on another node.
  */
 class UnreadableStateTest extends Scenarios {
-  private static final Duration NAP = Duration.ofSeconds(2);
+  private static final Duration SLEEP_DURATION = Duration.ofSeconds(2);
 
-  private static void signal(TestCluster three) {
+  private static void signal(TestCluster threeNodes) {
     var _ =
-        three
+        threeNodes
             .engine(1)
             .requests()
             .execute(new Request.Signal("w", "r", "go", json("\"!\""), false));
   }
 
   /** Corrupts every record on the leader's disk while the workflow sleeps. */
-  private static void damage(TestCluster three) {
-    three.settle();
-    var _ = three.digests();
-    MemoryDisk disk = three.node(1).disk;
+  private static void corruptLeaderDisk(TestCluster threeNodes) {
+    threeNodes.settle();
+    var _ = threeNodes.digests();
+    MemoryDisk disk = threeNodes.node(1).disk;
     for (int record = 0; record < disk.records(); record++) {
       disk.flipBit(record, 0);
     }
-    three.advance(2 * NAP.toMillis());
+    threeNodes.advance(2 * SLEEP_DURATION.toMillis());
   }
 
-  private static void assertContinuesOnAnotherNode(TestCluster three) {
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
-    assertThat(three.node(1).blocked).singleElement().asString().contains("StorageException");
-    three.crash(1);
-    three.elect(2);
-    three.advance(2 * NAP.toMillis());
-    assertThat(three.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
+  private static void assertContinuesOnAnotherNode(TestCluster threeNodes) {
+    assertThat(threeNodes.describe(2, "w").summary().status()).isEqualTo(RunStatus.RUNNING);
+    assertThat(threeNodes.node(1).blocked).singleElement().asString().contains("StorageException");
+    threeNodes.crash(1);
+    threeNodes.elect(2);
+    threeNodes.advance(2 * SLEEP_DURATION.toMillis());
+    assertThat(threeNodes.describe(2, "w").summary().status()).isEqualTo(RunStatus.COMPLETED);
   }
 
-  private TestCluster signalledAndDamaged(WorkflowCode<String, String> afterItsNap) {
-    TestCluster three =
+  private TestCluster startSignalAndCorruptDisk(WorkflowCode<String, String> codeAfterSleep) {
+    TestCluster threeNodes =
         started(
             (context, input) -> {
-              context.sleep(NAP);
-              return afterItsNap.run(context, input);
+              context.sleep(SLEEP_DURATION);
+              return codeAfterSleep.run(context, input);
             });
-    signal(three);
-    damage(three);
-    return three;
+    signal(threeNodes);
+    corruptLeaderDisk(threeNodes);
+    return threeNodes;
   }
 
   @Test
   void aSignalThatCannotBeReadFailsNoWorkflow() {
     assertContinuesOnAnotherNode(
-        signalledAndDamaged((context, input) -> context.receive("go", String.class)));
+        startSignalAndCorruptDisk((context, input) -> context.receive("go", String.class)));
   }
 
   @Test
   void codeThatCatchesEverythingDoesNotDiverge() {
     assertContinuesOnAnotherNode(
-        signalledAndDamaged(
+        startSignalAndCorruptDisk(
             (context, input) -> {
               try {
                 return context.receive("go", String.class);
@@ -79,7 +79,7 @@ class UnreadableStateTest extends Scenarios {
   @Test
   void aBranchThatCannotReadFailsNoWorkflow() {
     assertContinuesOnAnotherNode(
-        signalledAndDamaged(
+        startSignalAndCorruptDisk(
             (context, input) ->
                 context
                     .all(List.<Callable<String>>of(() -> context.receive("go", String.class)))
@@ -88,15 +88,15 @@ class UnreadableStateTest extends Scenarios {
 
   @Test
   void theResultOfAChildThatCannotBeReadFailsNoParent() {
-    TestCluster three =
+    TestCluster threeNodes =
         started(
             (context, input) -> {
               var child = context.startChild(CHILD, "c", "quick");
-              context.sleep(NAP);
+              context.sleep(SLEEP_DURATION);
               return child.result();
             });
-    damage(three);
+    corruptLeaderDisk(threeNodes);
 
-    assertContinuesOnAnotherNode(three);
+    assertContinuesOnAnotherNode(threeNodes);
   }
 }

@@ -58,8 +58,8 @@ class VirtualThreadsTest {
   private static final int ASSIGNMENTS = 50;
   private static final long MAX_WAIT_SECONDS = 60;
 
-  private final Map<String, AtomicInteger> atMostOnce = new ConcurrentHashMap<>();
-  private final Pipe pipe = new Pipe();
+  private final Map<String, AtomicInteger> atMostOnceCalls = new ConcurrentHashMap<>();
+  private final FakeDriver driver = new FakeDriver();
 
   private final WorkflowType<Integer, Long> type =
       WorkflowType.of(
@@ -89,7 +89,7 @@ class VirtualThreadsTest {
                                   "amo",
                                   Long.class,
                                   effect -> {
-                                    atMostOnce
+                                    atMostOnceCalls
                                         .computeIfAbsent(
                                             effect.idempotencyKey(), key -> new AtomicInteger())
                                         .incrementAndGet();
@@ -108,49 +108,50 @@ class VirtualThreadsTest {
 
   @AfterEach
   void stop() {
-    pipe.close();
+    driver.close();
   }
 
   @Test
-  void workflowsOnRealThreadsSurviveRoleFlips() throws Exception {
-    pipe.open(2, type, runtime -> runtime);
-    pipe.elect(0);
+  void workflowsOnRealThreadsSurviveLeaderChanges() throws Exception {
+    driver.open(2, type, runtime -> runtime);
+    driver.elect(0);
     List<CompletableFuture<RunEnd>> ends = new ArrayList<>();
     List<CompletableFuture<RunEnd>> otherEnds = new ArrayList<>();
     for (int i = 0; i < RUNS; i++) {
       int run = i;
       start(run);
-      ends.add(pipe.engines.get(0).waits().awaitEnd("run-" + run));
-      otherEnds.add(pipe.engines.get(1).waits().awaitEnd("run-" + run));
+      ends.add(driver.engines.get(0).waits().awaitEnd("run-" + run));
+      otherEnds.add(driver.engines.get(1).waits().awaitEnd("run-" + run));
       if (i % 20 == 19) {
-        pipe.elect(i / 20 % 2);
+        driver.elect(i / 20 % 2);
       }
       // It does not matter whether the run is still open or a leader exists.
       byte[] one = "1".getBytes(StandardCharsets.UTF_8);
       var _ =
-          pipe.engines
+          driver
+              .engines
               .get(i / 20 % 2)
               .requests()
               .execute(
                   new Request.Signal("run-" + (i - i % 2 + 1), "tell " + i, "tell", one, false));
     }
 
-    // One for each assignment, and for each of three effects.
+    // The sum grows by one for each assignment, and for each of the three effects.
     long expected = ASSIGNMENTS + 3;
     for (int i = 0; i < RUNS; i++) {
       RunEnd end = ends.get(i).get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
       assertThat(end.result()).as("run %s: %s", i, end).isEqualTo(String.valueOf(i + expected));
       assertThat(otherEnds.get(i).get(MAX_WAIT_SECONDS, TimeUnit.SECONDS)).isEqualTo(end);
     }
-    assertThat(atMostOnce.values()).allMatch(times -> times.get() <= 1);
-    assertThat(pipe.failures).isEmpty();
+    assertThat(atMostOnceCalls.values()).allMatch(times -> times.get() <= 1);
+    assertThat(driver.failures).isEmpty();
     CompletableFuture<Boolean> equal = new CompletableFuture<>();
-    pipe.tasks.add(
+    driver.tasks.add(
         () ->
             equal.complete(
-                pipe.engines.get(0).stateDigest().equals(pipe.engines.get(1).stateDigest())
-                    && pipe.engines.get(0).status().blockedRuns() == 0
-                    && pipe.engines.get(1).status().blockedRuns() == 0));
+                driver.engines.get(0).stateDigest().equals(driver.engines.get(1).stateDigest())
+                    && driver.engines.get(0).status().blockedRuns() == 0
+                    && driver.engines.get(1).status().blockedRuns() == 0));
     assertThat(equal.get(MAX_WAIT_SECONDS, TimeUnit.SECONDS)).isTrue();
   }
 
@@ -183,35 +184,36 @@ class VirtualThreadsTest {
   }
 
   @Test
-  void cooperativeBranchesOnRealThreadsSurviveRoleFlips() throws Exception {
-    pipe.open(
+  void cooperativeBranchesOnRealThreadsSurviveLeaderChanges() throws Exception {
+    driver.open(
         2,
         WorkflowType.of("adder", 1, Integer.class, Long.class, VirtualThreadsTest::takeTurns)
             .withScheduling(Scheduling.COOPERATIVE),
         runtime -> runtime);
-    pipe.tasks.add(pipe::upgrade);
-    pipe.elect(0);
+    driver.tasks.add(driver::upgrade);
+    driver.elect(0);
     int runs = 60;
     for (int run = 0; run < runs; run++) {
       start(run);
       var _ =
-          pipe.engines
-              .get(pipe.leader)
+          driver
+              .engines
+              .get(driver.leader)
               .requests()
               .execute(
                   new Request.Signal(
                       "run-" + run, "tell", "tell", "7".getBytes(StandardCharsets.UTF_8), false));
       if (run % 10 == 9) {
-        pipe.elect(run / 10 % 2);
+        driver.elect(run / 10 % 2);
       }
     }
-    for (WorkflowEngine engine : pipe.engines) {
+    for (WorkflowEngine engine : driver.engines) {
       for (int run = 0; run < runs; run++) {
         RunEnd end = engine.waits().awaitEnd("run-" + run).get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
         assertThat(end.result()).as("%s", end).isEqualTo(String.valueOf(run + 20));
       }
     }
-    assertThat(pipe.failures).isEmpty();
+    assertThat(driver.failures).isEmpty();
   }
 
   @Test
@@ -226,29 +228,30 @@ class VirtualThreadsTest {
               context.sleep(Duration.ofMillis(ms));
               return "awake";
             });
-    pipe.open(1, sleeper, EarlyAlarms::new);
-    pipe.elect(0);
-    while (!pipe.engines.get(0).status().active()) {
+    driver.open(1, sleeper, ImmediateTimers::new);
+    driver.elect(0);
+    while (!driver.engines.get(0).status().active()) {
       Thread.onSpinWait();
     }
 
-    pipe.engines
+    driver
+        .engines
         .get(0)
         .requests()
         .execute(new Request.Start("sleeper", 0, "early", "50".getBytes(StandardCharsets.UTF_8)))
         .get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
 
     RunEnd end =
-        pipe.engines.get(0).waits().awaitEnd("early").get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
+        driver.engines.get(0).waits().awaitEnd("early").get(MAX_WAIT_SECONDS, TimeUnit.SECONDS);
     assertThat(end.result()).isEqualTo("\"awake\"");
-    assertThat(pipe.failures).isEmpty();
+    assertThat(driver.failures).isEmpty();
   }
 
   /**
    * Fires a workflow thread's timers before {@code schedule} returns, as can happen on a busy
    * machine.
    */
-  private record EarlyAlarms(EngineRuntime runtime) implements EngineRuntime {
+  private record ImmediateTimers(EngineRuntime runtime) implements EngineRuntime {
     @Override
     public Cancellable schedule(long delayMs, Runnable task) {
       if (Thread.currentThread().isVirtual()) {
@@ -293,8 +296,9 @@ class VirtualThreadsTest {
   private void start(int run) throws Exception {
     while (true) {
       CompletableFuture<Answer> started =
-          pipe.engines
-              .get(pipe.leader)
+          driver
+              .engines
+              .get(driver.leader)
               .requests()
               .execute(
                   new Request.Start(
@@ -313,7 +317,7 @@ class VirtualThreadsTest {
   }
 
   /** A single-threaded stand-in for the Raft driver, without disk or network. */
-  private static final class Pipe implements AutoCloseable {
+  private static final class FakeDriver implements AutoCloseable {
     private final LinkedBlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
     private final List<WorkflowEngine> engines = new ArrayList<>();
     private final List<VirtualThreadRuntime> runtimes = new ArrayList<>();
@@ -324,7 +328,7 @@ class VirtualThreadsTest {
     private volatile boolean closed;
     private long index;
 
-    void open(int size, WorkflowType<?, ?> type, UnaryOperator<EngineRuntime> around) {
+    void open(int size, WorkflowType<?, ?> type, UnaryOperator<EngineRuntime> runtimeDecorator) {
       for (int i = 0; i < size; i++) {
         VirtualThreadRuntime runtime = new VirtualThreadRuntime("n" + i);
         runtimes.add(runtime);
@@ -333,7 +337,7 @@ class VirtualThreadsTest {
                 EngineConfig.of("test", "n" + i, 1),
                 List.of(type),
                 new MemoryStateStore(new MemoryDisk()),
-                around.apply(runtime),
+                runtimeDecorator.apply(runtime),
                 new NodeListener() {
                   @Override
                   public void runBlocked(String node, String workflowId, String problem) {
@@ -341,7 +345,7 @@ class VirtualThreadsTest {
                   }
                 });
         engines.add(engine);
-        engine.bind(new PipeGroup(i));
+        engine.bind(new FakeGroup(i));
       }
       thread.start();
       tasks.add(
@@ -350,13 +354,13 @@ class VirtualThreadsTest {
                   new Committed.Configuration(++index, 0, ConfState.ofVoters(List.of(1L, 2L)))));
     }
 
-    void elect(int who) {
+    void elect(int newLeader) {
       tasks.add(
           () -> {
             long now = term.incrementAndGet();
-            leader = who;
+            leader = newLeader;
             for (int i = 0; i < engines.size(); i++) {
-              engines.get(i).roleChanged(new RoleChange(now, who + 1L, i == who));
+              engines.get(i).roleChanged(new RoleChange(now, newLeader + 1L, i == newLeader));
             }
             applyAll(new Committed.Commands(++index, now, List.of()));
           });
@@ -400,10 +404,10 @@ class VirtualThreadsTest {
       runtimes.forEach(VirtualThreadRuntime::close);
     }
 
-    private final class PipeGroup implements Group {
+    private final class FakeGroup implements Group {
       private final int node;
 
-      PipeGroup(int node) {
+      FakeGroup(int node) {
         this.node = node;
       }
 

@@ -32,16 +32,16 @@ class WatchdogTest {
   private static final long STUCK_AFTER_MS = 100;
 
   private final VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1");
-  private final Queue<RunProblem> reported = new ConcurrentLinkedQueue<>();
+  private final Queue<RunProblem> reportedProblems = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean released = new AtomicBoolean();
   private final CountDownLatch latch = new CountDownLatch(1);
   private AutoCloseable log = () -> {};
 
-  private WorkflowEngine running(WorkflowCode<String, String> code) {
-    return running(WorkflowType.of("w", 1, String.class, String.class, code));
+  private WorkflowEngine startRun(WorkflowCode<String, String> code) {
+    return startRun(WorkflowType.of("w", 1, String.class, String.class, code));
   }
 
-  private WorkflowEngine running(WorkflowType<?, ?> type) {
+  private WorkflowEngine startRun(WorkflowType<?, ?> type) {
     WorkflowEngine engine =
         new WorkflowEngine(
             EngineConfig.of("test", "n1", 1).withStuckAfterMs(STUCK_AFTER_MS),
@@ -51,7 +51,7 @@ class WatchdogTest {
             new NodeListener() {
               @Override
               public void runStuck(String node, String workflowId, RunProblem problem) {
-                reported.add(problem);
+                reportedProblems.add(problem);
               }
             });
     log = new SingleNodeLog(engine, 1);
@@ -74,7 +74,7 @@ class WatchdogTest {
   @Test
   void aLoopThatSpendsItsTimeInEngineMethodsIsReportedAtItsOwnLine() {
     WorkflowEngine engine =
-        running(
+        startRun(
             (context, input) -> {
               while (!released.get()) {
                 try {
@@ -86,13 +86,13 @@ class WatchdogTest {
               }
               return input;
             });
-    await().until(() -> !reported.isEmpty());
-    assertThat(reported.element().message()).contains("WatchdogTest.java:");
+    await().until(() -> !reportedProblems.isEmpty());
+    assertThat(reportedProblems.element().message()).contains("WatchdogTest.java:");
     released.set(true);
-    ends(engine);
+    awaitRunEnd(engine);
   }
 
-  private static void ends(WorkflowEngine engine) {
+  private static void awaitRunEnd(WorkflowEngine engine) {
     await().until(() -> engine.status().endedRuns() == 1);
     await().until(() -> engine.status().stuckRuns() == 0);
   }
@@ -100,7 +100,7 @@ class WatchdogTest {
   @Test
   void anEndlessLoopIsReportedWithItsStackAndForgottenWhenItEnds() {
     WorkflowEngine engine =
-        running(
+        startRun(
             (context, input) -> {
               context.now();
               while (!released.get()) {
@@ -118,11 +118,11 @@ class WatchdogTest {
     assertThat(problem.stack()).anyMatch(frame -> frame.contains("WatchdogTest"));
     assertThat(Objects.requireNonNull(engine.views().describe("w")).problem())
         .contains("WatchdogTest.java:");
-    await().until(() -> reported.size() == 1);
+    await().until(() -> reportedProblems.size() == 1);
 
     released.set(true);
-    ends(engine);
-    assertThat(reported).hasSize(1);
+    awaitRunEnd(engine);
+    assertThat(reportedProblems).hasSize(1);
   }
 
   @DistributedWorkflow(name = "w")
@@ -144,7 +144,7 @@ class WatchdogTest {
   @Test
   void anAnnotatedClassIsReportedUnderItsOwnName() {
     WorkflowEngine engine =
-        running(Registration.of(Spinning.class, true, LintPolicy.NONE, released));
+        startRun(Registration.of(Spinning.class, true, LintPolicy.NONE, released));
 
     await().until(() -> engine.status().stuckRuns() == 1);
     RunProblem problem = Objects.requireNonNull(engine.views().replica("w").problem());
@@ -155,7 +155,7 @@ class WatchdogTest {
   @Test
   void aCallThatBlocksOutsideTheEngineIsReported() {
     WorkflowEngine engine =
-        running(
+        startRun(
             (context, input) -> {
               try {
                 latch.await();
@@ -165,17 +165,17 @@ class WatchdogTest {
               return input;
             });
 
-    await().until(() -> !reported.isEmpty());
-    assertThat(reported.element().stack())
+    await().until(() -> !reportedProblems.isEmpty());
+    assertThat(reportedProblems.element().stack())
         .anyMatch(frame -> frame.contains("CountDownLatch.await"));
     latch.countDown();
-    ends(engine);
+    awaitRunEnd(engine);
   }
 
   @Test
   void slowEffectsAndTimersAreNotReported() {
     WorkflowEngine engine =
-        running(
+        startRun(
             (context, input) -> {
               context.sleep(Duration.ofMillis(4 * STUCK_AFTER_MS));
               context
@@ -186,8 +186,8 @@ class WatchdogTest {
                   .call();
               return input;
             });
-    ends(engine);
+    awaitRunEnd(engine);
 
-    assertThat(reported).isEmpty();
+    assertThat(reportedProblems).isEmpty();
   }
 }

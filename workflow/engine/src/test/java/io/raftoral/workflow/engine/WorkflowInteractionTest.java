@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Children and messages during an upgrade, under overload, and with a chosen order of commands. */
+/**
+ * Tests child workflows, signals and updates during an upgrade, under overload, and with a chosen
+ * order of commands.
+ */
 class WorkflowInteractionTest extends QueueScenarios {
   private static final WorkflowCode<String, String> PARENT =
       (context, _) -> {
@@ -35,94 +38,94 @@ class WorkflowInteractionTest extends QueueScenarios {
 
   @Test
   void runStartedBeforeTheUpgradeStillTerminatesItsChild() {
-    TestCluster three = open(Format.FOURTH, type(PARENT), CHILD);
-    accepted(three, start("w", "", null));
-    upgrade(three);
-    send(three, "go", "go", "", false);
-    end(three, "w", false);
-    assertThat(status(three, "c")).isEqualTo(RunStatus.TERMINATED);
-    assertReplicasAgree(three);
+    TestCluster threeNodes = open(Format.FOURTH, type(PARENT), CHILD);
+    accepted(threeNodes, start("w", "", null));
+    upgrade(threeNodes);
+    send(threeNodes, "go", "go", "", false);
+    end(threeNodes, "w", false);
+    assertThat(status(threeNodes, "c")).isEqualTo(RunStatus.TERMINATED);
+    assertReplicasAgree(threeNodes);
   }
 
   @Test
   void cancellationThatOvertakesTheStartOfAChildReachesIt() {
-    TestCluster three = open(Format.NEWEST, type(PARENT), CHILD);
-    accepted(three, start("w", "", null));
+    TestCluster threeNodes = open(Format.NEWEST, type(PARENT), CHILD);
+    accepted(threeNodes, start("w", "", null));
     var _ =
-        three
+        threeNodes
             .engine(1)
             .requests()
             .execute(new Request.Signal("w", "go", "go", json("null"), false));
-    var _ = three.engine(1).requests().execute(new Request.Cancel("w", "stop", "stop", false));
-    three.commit(1);
-    three.deliver(1);
-    three.runtime.runUntilIdle();
-    three.settle();
-    assertThat(status(three, "c")).isEqualTo(RunStatus.CANCELLED);
-    assertThat(status(three, "w")).isEqualTo(RunStatus.CANCELLED);
-    assertReplicasAgree(three);
+    var _ = threeNodes.engine(1).requests().execute(new Request.Cancel("w", "stop", "stop", false));
+    threeNodes.commit(1);
+    threeNodes.deliver(1);
+    threeNodes.runtime.runUntilIdle();
+    threeNodes.settle();
+    assertThat(status(threeNodes, "c")).isEqualTo(RunStatus.CANCELLED);
+    assertThat(status(threeNodes, "w")).isEqualTo(RunStatus.CANCELLED);
+    assertReplicasAgree(threeNodes);
   }
 
   @Test
   void signalWaitsUntilEveryMemberIsUpgraded() {
-    TestCluster three = open(Format.FOURTH, type(SENDER), CHILD);
-    three.submit("child", "c", "\"wait\"");
-    accepted(three, start("w", "", null));
-    three.advance(5_000);
-    assertThat(three.describe(1, "w").journal()).isEmpty();
-    upgrade(three);
-    three.advance(1_000);
-    assertThat(three.describe(1, "c").result()).isEqualTo("\"wait!\"");
-    assertReplicasAgree(three);
+    TestCluster threeNodes = open(Format.FOURTH, type(SENDER), CHILD);
+    threeNodes.submit("child", "c", "\"wait\"");
+    accepted(threeNodes, start("w", "", null));
+    threeNodes.advance(5_000);
+    assertThat(threeNodes.describe(1, "w").journal()).isEmpty();
+    upgrade(threeNodes);
+    threeNodes.advance(1_000);
+    assertThat(threeNodes.describe(1, "c").result()).isEqualTo("\"wait!\"");
+    assertReplicasAgree(threeNodes);
   }
 
   @Test
   void updateWithStartIsRefusedInAMixedCluster() {
-    TestCluster three = open(Format.FOURTH, type(PARENT), CHILD);
-    assertThat(send(three, start("w", "", null).withUpdate("add", json("1"))).exceptionNow())
+    TestCluster threeNodes = open(Format.FOURTH, type(PARENT), CHILD);
+    assertThat(send(threeNodes, start("w", "", null).withUpdate("add", json("1"))).exceptionNow())
         .hasMessageContaining("with an update");
-    assertThat(three.engine(1).views().describe("w")).isNull();
+    assertThat(threeNodes.engine(1).views().describe("w")).isNull();
   }
 
   @Test
   void senderWaitsAMinuteForAFullInbox() {
-    TestCluster three = open(Format.NEWEST, type(SENDER), CHILD);
-    three.submit("child", "c", "\"wait\"");
+    TestCluster threeNodes = open(Format.NEWEST, type(SENDER), CHILD);
+    threeNodes.submit("child", "c", "\"wait\"");
     for (int i = 1; i <= Signals.MAX_PENDING; i++) {
       var _ =
-          three
+          threeNodes
               .engine(1)
               .requests()
               .execute(new Request.Signal("c", requestId(), "unread", json("1"), false));
       if (i % 500 == 0) {
-        three.settle();
+        threeNodes.settle();
       }
     }
-    accepted(three, start("w", "", null));
-    three.advance(55_000);
-    assertThat(status(three, "w")).isEqualTo(RunStatus.RUNNING);
-    three.advance(10_000);
-    assertThat(three.describe(1, "w").result()).isEqualTo("\"OVERLOADED\"");
+    accepted(threeNodes, start("w", "", null));
+    threeNodes.advance(55_000);
+    assertThat(status(threeNodes, "w")).isEqualTo(RunStatus.RUNNING);
+    threeNodes.advance(10_000);
+    assertThat(threeNodes.describe(1, "w").result()).isEqualTo("\"OVERLOADED\"");
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void anotherClientsStartDoesNotAcknowledgeAnUncommittedMessage(boolean update) {
-    TestCluster three = open(Format.NEWEST, type(PARENT), CHILD);
+    TestCluster threeNodes = open(Format.NEWEST, type(PARENT), CHILD);
     Request.StartAgain plain = start("w", "", null);
-    CompletableFuture<Answer> first = three.engine(1).requests().execute(plain);
+    CompletableFuture<Answer> first = threeNodes.engine(1).requests().execute(plain);
     CompletableFuture<Answer> second =
-        three
+        threeNodes
             .engine(1)
             .requests()
             .execute(
                 new Request.StartAgain(
                     plain.start(), "second", IdReuse.NEVER, "add", json("1"), false, null, update));
-    three.commit(1);
-    three.deliver(1);
+    threeNodes.commit(1);
+    threeNodes.deliver(1);
     assertThat(first).isCompleted();
     assertThat(second).isNotDone();
-    three.settle();
+    threeNodes.settle();
     assertThat(second).isCompleted();
   }
 }

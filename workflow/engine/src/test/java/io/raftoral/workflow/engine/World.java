@@ -13,7 +13,7 @@ import java.util.Map;
 final class World {
   private final TestCluster cluster;
   private final List<Call> calls = new ArrayList<>();
-  private final List<SteppedRuntime.SteppedThread> blocked = new ArrayList<>();
+  private final List<SteppedRuntime.SteppedThread> blockedThreads = new ArrayList<>();
 
   /** The running effect of each single-branch workflow. */
   private final Map<String, Call> running = new HashMap<>();
@@ -21,13 +21,13 @@ final class World {
   private final List<String> overlaps = new ArrayList<>();
   private boolean blocking;
   private boolean unblocked;
-  private long fresh;
+  private long lastUniqueValue;
   private int interruptions;
 
   /**
    * One execution of an effect.
    *
-   * @param shown the state that its workflow had observed
+   * @param shown the state that the workflow had observed and passed to the effect
    * @param applied the number of journal positions that its node had applied
    */
   record Call(EffectContext context, String shown, long applied) {
@@ -44,7 +44,7 @@ final class World {
 
   /** Returns a unique value, which stands for any non-deterministic result. */
   long fresh() {
-    return ++fresh;
+    return ++lastUniqueValue;
   }
 
   /** Records a call. After {@link #block}, it waits for {@link #unblock} or an interrupt. */
@@ -57,13 +57,13 @@ final class World {
     long applied = cluster.describe(node, context.workflowId()).summary().checkpoints();
     Call call = new Call(context, shown, applied);
     calls.add(call);
-    Call beside = running.put(context.workflowId(), call);
-    if (beside != null && !beside.context().node().equals(context.node())) {
-      overlaps.add(beside + " beside " + call);
+    Call concurrentCall = running.put(context.workflowId(), call);
+    if (concurrentCall != null && !concurrentCall.context().node().equals(context.node())) {
+      overlaps.add(concurrentCall + " beside " + call);
     }
     try {
       if (blocking) {
-        blocked.add(cluster.runtime.current());
+        blockedThreads.add(cluster.runtime.current());
         cluster.runtime.block();
       }
     } catch (InterruptedException interrupted) {
@@ -96,8 +96,8 @@ final class World {
   void unblock() {
     blocking = false;
     unblocked = true;
-    blocked.forEach(SteppedRuntime.SteppedThread::wake);
-    blocked.clear();
+    blockedThreads.forEach(SteppedRuntime.SteppedThread::wake);
+    blockedThreads.clear();
   }
 
   /** How many calls were interrupted while they were blocked. */

@@ -55,7 +55,7 @@ class RaftoralMetricsTest {
   private final CompositeMeterRegistry registry =
       new CompositeMeterRegistry().add(new SimpleMeterRegistry());
 
-  private RaftoralNode measured() {
+  private RaftoralNode startNodeWithMetrics() {
     RaftoralNode node =
         Raftoral.node("n1")
             .cluster("shop")
@@ -79,7 +79,7 @@ class RaftoralMetricsTest {
 
   @Test
   void timersTellRunsEffectsAndRequestsApart() {
-    try (RaftoralNode node = measured()) {
+    try (RaftoralNode node = startNodeWithMetrics()) {
       assertThat(node.client().start(ORDER, "o-1", 0).result()).isEqualTo(1);
       assertThat(node.client().start(ORDER, "o-2", 1).result()).isEqualTo(2);
       assertThatThrownBy(() -> node.client().start(ORDER, "o-3", 2).result())
@@ -98,7 +98,9 @@ class RaftoralMetricsTest {
       assertThat(registry.getMeters())
           .allSatisfy(
               meter ->
-                  assertThat(meter.getId().toString()).as("ids are no tags").doesNotContain("o-1"));
+                  assertThat(meter.getId().toString())
+                      .as("no tag contains a workflow ID")
+                      .doesNotContain("o-1"));
     }
   }
 
@@ -114,7 +116,7 @@ class RaftoralMetricsTest {
   @Test
   void eachQueueHasMetersIncludingPreexistingQueues() {
     WorkflowType<Integer, Integer> order = ORDER;
-    try (RaftoralNode node = measured()) {
+    try (RaftoralNode node = startNodeWithMetrics()) {
       node.client().queues().put("q", QueueLimits.atMost(1));
       node.client().queues().pause("q");
       node.client().with(StartOptions.DEFAULT.withQueue("q")).start(order, "o-1", 0);
@@ -122,7 +124,7 @@ class RaftoralMetricsTest {
       awaitMeter().until(() -> gauge("raftoral.queue.oldest") > 0);
     }
     registry.clear();
-    try (RaftoralNode node = measured()) {
+    try (RaftoralNode node = startNodeWithMetrics()) {
       assertThat(gauge("raftoral.queue.waiting")).isEqualTo(1);
       assertThat(gauge("raftoral.queue.capacity")).isEqualTo((double) QueueLimits.DEFAULT_WAITING);
       node.client().queues().resume("q");
@@ -134,7 +136,7 @@ class RaftoralMetricsTest {
 
   @Test
   void timersHaveBucketsForAggregationAcrossNodes() {
-    try (RaftoralNode node = measured()) {
+    try (RaftoralNode node = startNodeWithMetrics()) {
       assertThat(node.client().start(ORDER, "o-1", 0).result()).isEqualTo(1);
       awaitCount(1, "raftoral.log.fsync");
       CountAtBucket[] buckets = timer("raftoral.log.fsync").takeSnapshot().histogramCounts();
@@ -146,12 +148,12 @@ class RaftoralMetricsTest {
   @Test
   void aNodeThatIsClosedAndOpenedAgainIsMeasuredAgain() {
     double before;
-    try (RaftoralNode node = measured()) {
+    try (RaftoralNode node = startNodeWithMetrics()) {
       assertThat(node.client().start(ORDER, "o-1", 0).result()).isEqualTo(1);
       awaitMeter().until(() -> registry.get("raftoral.engine.runs.ended").gauge().value() == 1);
       before = registry.get("raftoral.raft.term").gauge().value();
     }
-    try (RaftoralNode node = measured()) {
+    try (RaftoralNode node = startNodeWithMetrics()) {
       assertThat(node.client().start(ORDER, "o-2", 0).result()).isEqualTo(1);
       awaitMeter().until(() -> registry.get("raftoral.engine.runs.ended").gauge().value() == 2);
       assertThat(registry.get("raftoral.raft.term").gauge().value()).isGreaterThan(before);

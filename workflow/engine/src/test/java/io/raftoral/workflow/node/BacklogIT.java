@@ -36,25 +36,31 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three processes with a capped heap and default settings accept a backlog ten times the heap,
- * recover it after all are killed, and finish it when the service returns. A backlog of tasks waits
- * for a worker in the same way. The test needs forty times the heap on disk. The system properties
- * {@code raftoral.backlog.heap-mib} and {@code raftoral.backlog.heaps} change the heap and the size
- * of the backlog.
+ * recover it after all are killed, and finish it when the external service that the runs call is
+ * available again. A backlog of tasks waits for a worker in the same way. The test needs forty
+ * times the heap on disk. The system properties {@code raftoral.backlog.heap-mib} and {@code
+ * raftoral.backlog.heaps} change the heap and the size of the backlog.
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BacklogIT {
   private static final int HEAP_MIB = Integer.getInteger("raftoral.backlog.heap-mib", 128);
-  private static final long HEAPS = Long.getLong("raftoral.backlog.heaps", 10);
+  private static final long BACKLOG_TO_HEAP_RATIO = Long.getLong("raftoral.backlog.heaps", 10);
   private static final int INPUT_CHARS = 100_000;
-  private static final int RUNS = Math.toIntExact(HEAPS * (HEAP_MIB << 20) / INPUT_CHARS);
+  private static final int RUNS =
+      Math.toIntExact(BACKLOG_TO_HEAP_RATIO * (HEAP_MIB << 20) / INPUT_CHARS);
   private static final int CLIENT_THREADS = 16;
   private static final String STARTED = "process started";
   private static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
-  /** A run that waits for a worker has a larger descriptor, so fewer fit into the memory budget. */
+  /**
+   * A run that waits for a worker needs more memory, so fewer such runs fit into the memory budget.
+   */
   private static final int TASK_RUNS = RUNS / 2;
 
-  /** Has no retries, so a run fails if waiting or a restart uses an attempt. */
+  /**
+   * A task without retries, so that its run fails if waiting or a node restart is counted as a
+   * failed attempt.
+   */
   private static final TaskType<String, Integer> HASH =
       TaskType.of("hash", String.class, Integer.class).withRetry(RetryPolicy.NONE);
 
@@ -72,7 +78,10 @@ class BacklogIT {
   private final List<String> addresses =
       FreePorts.find(3).stream().map(port -> "127.0.0.1:" + port).toList();
 
-  /** Returns the hash code of its input, once the file {@code service} exists. */
+  /**
+   * Returns a workflow that computes the hash code of its input. Its side effect fails until the
+   * file {@code service} exists.
+   */
   static WorkflowType<String, Integer> type(Path service) {
     return WorkflowType.of(
         "order",

@@ -10,10 +10,14 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.wire.Answer;
 import org.junit.jupiter.api.Test;
 
+/** Tests the limit on the snapshot views that a node keeps open for backups in progress. */
 class BackupServerTest extends RequestServerFixture {
   private final BackupServer backups = new BackupServer(replica, members(), threads);
 
-  /** Returns a view with several parts, which stays in use after its first one. */
+  /**
+   * Returns a view with several parts, which therefore stays open after its first part has been
+   * read.
+   */
   private static SnapshotView largeView() {
     return new ImageView(SnapshotMetadata.EMPTY, new byte[2 << 20]);
   }

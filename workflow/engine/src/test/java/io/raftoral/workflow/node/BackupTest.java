@@ -56,19 +56,23 @@ class BackupTest {
             first.set(
                 context
                     .<Integer>sideEffect(
-                        "one", Integer.class, call -> ran(call.workflowId(), call.idempotencyKey()))
+                        "one",
+                        Integer.class,
+                        call -> recordKey(call.workflowId(), call.idempotencyKey()))
                     .call());
             Integer added = context.receive("go", Integer.class);
             context
                 .<Integer>sideEffect(
-                    "two", Integer.class, call -> ran(call.workflowId(), call.idempotencyKey()))
+                    "two",
+                    Integer.class,
+                    call -> recordKey(call.workflowId(), call.idempotencyKey()))
                 .call();
             return input + first.get() + added;
           });
 
   @TempDir private Path directory;
 
-  private static int ran(String workflow, String key) {
+  private static int recordKey(String workflow, String key) {
     KEYS.computeIfAbsent(workflow, id -> new ConcurrentLinkedQueue<>()).add(key);
     return 1;
   }
@@ -77,7 +81,7 @@ class BackupTest {
     return new TestCluster(directory.resolve(name), size, TWO_EFFECTS);
   }
 
-  private static void await1(RaftoralClient client, String id) {
+  private static void awaitFirstEffect(RaftoralClient client, String id) {
     await().until(() -> client.describe(id).variables().getOrDefault("first", "0").equals("1"));
   }
 
@@ -90,7 +94,7 @@ class BackupTest {
       client.start(TWO_EFFECTS, "done", 10).signal("go", 5);
       assertThat(client.handle("done", Integer.class).result()).isEqualTo(16);
       client.start(TWO_EFFECTS, "under way", 20);
-      await1(client, "under way");
+      awaitFirstEffect(client, "under way");
       backup = client.backup(file, false);
       client.start(TWO_EFFECTS, "too late", 30);
       client.handle("under way").signal("go", 1);
@@ -145,7 +149,7 @@ class BackupTest {
   }
 
   /** Returns a workflow whose payment needs a permit from the queue "bank". */
-  private static WorkflowType<Integer, String> paying(EffectBody<String> bank) {
+  private static WorkflowType<Integer, String> paymentWorkflow(EffectBody<String> bank) {
     return WorkflowType.of(
         "paying",
         1,
@@ -157,14 +161,15 @@ class BackupTest {
   @Test
   void queuesAreRestoredWithTheirWaitersAndPermits() {
     Path file = directory.resolve("backup");
-    Duration keptFor = Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS);
-    WorkflowType<Integer, String> hanging = paying(_ -> new SynchronousQueue<String>().take());
+    Duration permitTimeout = Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS);
+    WorkflowType<Integer, String> hanging =
+        paymentWorkflow(_ -> new SynchronousQueue<String>().take());
     QueueDescription orders;
     QueueDescription bank;
     try (TestCluster old = new TestCluster(directory.resolve("old"), 1, hanging)) {
       RaftoralClient client = old.start("n1").client();
       client.queues().put("orders", QueueLimits.atMost(2).withRunningPerKey(1));
-      client.queues().put("bank", QueueLimits.atMost(1).withKeptFor(keptFor));
+      client.queues().put("bank", QueueLimits.atMost(1).withKeptFor(permitTimeout));
       for (String id : List.of("ada-1", "ada-2", "ada-3", "bob-1", "bob-2")) {
         client.with(inOrders(id)).start(hanging, id, 0);
       }
@@ -187,7 +192,7 @@ class BackupTest {
 
     Queue<String> paid = new ConcurrentLinkedQueue<>();
     WorkflowType<Integer, String> quick =
-        paying(
+        paymentWorkflow(
             call -> {
               paid.add(call.workflowId());
               return Instant.now().toString();
@@ -204,11 +209,11 @@ class BackupTest {
       client.queues().resume("orders");
 
       // The old cluster's call may still be running, so its permit is kept until it times out.
-      Instant free = bank.places().getFirst().since().plus(keptFor);
+      Instant permitExpiry = bank.places().getFirst().since().plus(permitTimeout);
       for (String id : List.of("ada-1", "bob-1", "ada-3", "bob-2")) {
         assertThat(Instant.parse(client.handle(id, String.class).result(Duration.ofMinutes(1))))
             .as(id)
-            .isAfterOrEqualTo(free);
+            .isAfterOrEqualTo(permitExpiry);
       }
       assertThat(paid)
           .hasSize(5)
@@ -245,9 +250,9 @@ class BackupTest {
         assertThat(client.backup(file, true).node()).isEqualTo(survivor.name());
       }
     }
-    try (TestCluster alone = cluster("new", 1)) {
-      alone.builder("n1").restore(file);
-      assertThat(alone.start("n1").client().handle("1", Integer.class).result()).isEqualTo(3);
+    try (TestCluster singleNode = cluster("new", 1)) {
+      singleNode.builder("n1").restore(file);
+      assertThat(singleNode.start("n1").client().handle("1", Integer.class).result()).isEqualTo(3);
     }
   }
 
@@ -326,16 +331,16 @@ class BackupTest {
                 new Answer.BackupPart("", none, none, none),
                 new Answer.BackupPart("2/b", header, new byte[7], new byte[] {1}),
                 new Answer.BackupPart("2/b", none, new byte[8], none)));
-    List<String> asked = new ArrayList<>();
+    List<String> requestedViews = new ArrayList<>();
     Backup backup =
         BackupFile.fetch(
             file,
             false,
-            wanted -> {
-              asked.add(wanted.view());
+            request -> {
+              requestedViews.add(request.view());
               return answers.remove();
             });
-    assertThat(asked).containsExactly("", "1/a", "", "2/b");
+    assertThat(requestedViews).containsExactly("", "1/a", "", "2/b");
     assertThat(backup.bytes()).isEqualTo(15);
     assertThat(BackupFile.read(file, part -> {})).isEqualTo(backup);
   }

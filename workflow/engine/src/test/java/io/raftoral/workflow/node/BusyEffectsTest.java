@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Spinning effects that ignore interrupts and outnumber the CPUs. */
 @Timeout(120)
 class BusyEffectsTest {
-  private static final int BUSY = Runtime.getRuntime().availableProcessors() + 2;
+  private static final int SPINNING_EFFECTS = Runtime.getRuntime().availableProcessors() + 2;
 
   @Test
   void spinningEffectsTimeOutAndDoNotBlockOtherWorkflows(@TempDir Path directory) {
@@ -55,16 +55,18 @@ class BusyEffectsTest {
     try (TestCluster cluster = new TestCluster(directory, 1, busy, quick)) {
       RaftoralNode node = cluster.start("n1");
       RaftoralClient client = node.client();
-      List<WorkflowHandle<String>> ends = new ArrayList<>();
-      for (int i = 0; i < BUSY; i++) {
-        ends.add(client.start(busy, "busy" + i, i));
+      List<WorkflowHandle<String>> handles = new ArrayList<>();
+      for (int i = 0; i < SPINNING_EFFECTS; i++) {
+        handles.add(client.start(busy, "busy" + i, i));
       }
       assertThat(client.start(quick, "quick", 1).result()).isEqualTo(2);
-      assertThat(ends)
-          .allSatisfy(end -> assertThat(end.result()).isEqualTo(TimeoutException.class.getName()));
-      // More if the busy machine cost the node its lease: the next term runs them again.
+      assertThat(handles)
+          .allSatisfy(
+              handle -> assertThat(handle.result()).isEqualTo(TimeoutException.class.getName()));
+      // Counts the timed-out effects that still run. There are more if the node lost its lease
+      // on a busy machine, because it then executes the effects again in the next term.
       assertThat(((MetricsSource) node).measurements().engine().leftEffects())
-          .isGreaterThanOrEqualTo(BUSY);
+          .isGreaterThanOrEqualTo(SPINNING_EFFECTS);
 
       released.set(true);
       await()

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A node with a renamed replicated field, swapped parameters and a missing type, next to two nodes
- * with the old build.
+ * Tests a canary deployment: one node gets an incompatible build while two keep the old one. The
+ * new build renames a replicated field, swaps two parameters and lacks a workflow type.
  */
 class CanaryTest {
   record Receipt(long cents) {}
@@ -71,7 +71,8 @@ class CanaryTest {
         assertThat(client.start(Order.class, "paid", "ann", "bob").query(Order::progress))
             .isEqualTo("PAID");
         cluster.stop(cluster.node("n3"));
-        // A long election timeout keeps the canary from giving up its witnesses on a busy machine.
+        // The replay check ignores peers that are unresponsive for several election timeouts.
+        // A long timeout prevents that on a busy machine.
         cluster.others =
             (_, node) -> node.register(RenamedOrder.class).electionTimeout(Duration.ofSeconds(10));
         RaftoralNode canary = cluster.start("n3");

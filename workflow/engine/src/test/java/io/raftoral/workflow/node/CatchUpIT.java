@@ -45,8 +45,8 @@ class CatchUpIT {
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
 
   /**
-   * The load is an eighth of the transfer rate, which writes 32 compaction thresholds during the
-   * transfer of 2 GiB.
+   * Limits writes to an eighth of the snapshot transfer rate. While 2 GiB are transferred, the log
+   * then grows by 32 times its compaction threshold.
    */
   private static final long WRITE_INTERVAL_MICROS =
       8_000_000L * VALUE_BYTES / TRANSFER_BYTES_PER_SECOND;
@@ -75,11 +75,13 @@ class CatchUpIT {
     for (String name : NAMES) {
       start(kind, name);
     }
-    ask(leader(), "fill");
+    sendCommand(leader(), "fill");
     String leader = leader();
     // A follower that fell behind during the fill would leave an older, smaller snapshot to reuse.
-    long filled = number(leader, "applied");
-    eventually().until(() -> NAMES.stream().allMatch(name -> number(name, "applied") >= filled));
+    long indexAfterFill = queryNumber(leader, "applied");
+    eventually()
+        .until(
+            () -> NAMES.stream().allMatch(name -> queryNumber(name, "applied") >= indexAfterFill));
     List<String> followers = NAMES.stream().filter(name -> !name.equals(leader)).toList();
     String wiped = followers.getFirst();
     kill(wiped);
@@ -91,27 +93,30 @@ class CatchUpIT {
 
     start(kind, wiped);
     awaitCatchUpUnderLoad(leader, wiped);
-    assertThat(number(leader, "abandoned")).isZero();
+    assertThat(queryNumber(leader, "abandoned")).isZero();
 
     // Only the wiped follower can now complete a quorum.
     kill(followers.getLast());
-    ask(wiped, "write");
+    sendCommand(wiped, "write");
     eventually()
         .untilAsserted(
-            () -> assertThat(ask(wiped, "digest")).isEqualTo(ask(leader, "digest")).isNotEmpty());
-    assertThat(eventually().until(() -> number(wiped, "installed"), count -> count > 0))
+            () ->
+                assertThat(sendCommand(wiped, "digest"))
+                    .isEqualTo(sendCommand(leader, "digest"))
+                    .isNotEmpty());
+    assertThat(eventually().until(() -> queryNumber(wiped, "installed"), count -> count > 0))
         .isEqualTo(1);
   }
 
   private void awaitCatchUpUnderLoad(String leader, String wiped) {
     long startNanos = System.nanoTime();
     AtomicLong written = new AtomicLong();
-    AtomicLong mostHeld = new AtomicLong();
+    AtomicLong maxHeldLogBytes = new AtomicLong();
     try (ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor()) {
       Future<?> load =
           executor.scheduleAtFixedRate(
               () -> {
-                ask(leader, "write");
+                sendCommand(leader, "write");
                 written.addAndGet(VALUE_BYTES);
               },
               0,
@@ -123,9 +128,10 @@ class CatchUpIT {
                 if (load.isDone()) {
                   throw new AssertionError("a write failed", load.exceptionNow());
                 }
-                long held = number(leader, "held");
-                mostHeld.accumulateAndGet(held, Math::max);
-                return held == 0 && number(leader, "applied") <= number(wiped, "applied");
+                long heldLogBytes = queryNumber(leader, "held");
+                maxHeldLogBytes.accumulateAndGet(heldLogBytes, Math::max);
+                return heldLogBytes == 0
+                    && queryNumber(leader, "applied") <= queryNumber(wiped, "applied");
               });
     }
     System.out.printf(
@@ -133,8 +139,10 @@ class CatchUpIT {
         STATE_BYTES >> 20,
         TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos),
         written.get() >> 20,
-        mostHeld.get() >> 20);
-    assertThat(mostHeld).as("log held beyond the retained tail").hasValueGreaterThan(2 * LOG_BYTES);
+        maxHeldLogBytes.get() >> 20);
+    assertThat(maxHeldLogBytes)
+        .as("log held beyond the retained tail")
+        .hasValueGreaterThan(2 * LOG_BYTES);
   }
 
   private static ConditionFactory eventually() {
@@ -144,16 +152,19 @@ class CatchUpIT {
   private String leader() {
     return eventually()
         .until(
-            () -> NAMES.stream().filter(name -> ask(name, "leads").equals("true")).findFirst(),
+            () ->
+                NAMES.stream()
+                    .filter(name -> sendCommand(name, "leads").equals("true"))
+                    .findFirst(),
             Optional::isPresent)
         .orElseThrow();
   }
 
-  private long number(String name, String operation) {
-    return (long) Double.parseDouble(ask(name, operation));
+  private long queryNumber(String name, String operation) {
+    return (long) Double.parseDouble(sendCommand(name, operation));
   }
 
-  private String ask(String name, String operation) {
+  private String sendCommand(String name, String operation) {
     Process process = Objects.requireNonNull(processes.get(name));
     synchronized (process) {
       try {

@@ -49,7 +49,10 @@ final class CatchUpProcess {
   static final long STATE_BYTES = Long.getLong("raftoral.catchup.mib", 2048) << 20;
   static final long LOG_BYTES = Math.max(1 << 20, STATE_BYTES / 256);
 
-  /** The default rate, at the default state size. */
+  /**
+   * The snapshot transfer rate. It scales with the state, and equals the product's default at 2
+   * GiB.
+   */
   static final long TRANSFER_BYTES_PER_SECOND = Math.max(8 << 20, STATE_BYTES / 32);
 
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);

@@ -25,17 +25,17 @@ class CertificateMonitorTest {
 
   private final AtomicLong aheadMs = new AtomicLong();
 
-  private List<String> warnings(Duration lifetime, Duration later) throws Exception {
+  private List<String> warnings(Duration lifetime, Duration elapsed) throws Exception {
     TlsContext tls =
         TlsContext.load(
             new TestAuthority(directory).issue(CertificateIdentity.node("shop", "n1"), lifetime));
-    aheadMs.set(later.toMillis());
+    aheadMs.set(elapsed.toMillis());
     try (VirtualThreadRuntime runtime =
             new VirtualThreadRuntime("n1", () -> System.currentTimeMillis() + aheadMs.get());
-        CertificateMonitor watch = new CertificateMonitor(runtime, "n1", new Security.Tls(tls))) {
-      assertThat(watch.remainingSeconds())
-          .isCloseTo((double) lifetime.minus(later).toSeconds(), Offset.offset(600.0));
-      return watch.warnings();
+        CertificateMonitor monitor = new CertificateMonitor(runtime, "n1", new Security.Tls(tls))) {
+      assertThat(monitor.remainingSeconds())
+          .isCloseTo((double) lifetime.minus(elapsed).toSeconds(), Offset.offset(600.0));
+      return monitor.warnings();
     }
   }
 
@@ -88,9 +88,10 @@ class CertificateMonitorTest {
   @Test
   void noExpiryIsReportedWithoutACertificate() {
     try (VirtualThreadRuntime runtime = new VirtualThreadRuntime("n1");
-        CertificateMonitor watch = new CertificateMonitor(runtime, "n1", Security.loopbackOnly())) {
-      assertThat(watch.remainingSeconds()).isNaN();
-      assertThat(watch.warnings()).isEmpty();
+        CertificateMonitor monitor =
+            new CertificateMonitor(runtime, "n1", Security.loopbackOnly())) {
+      assertThat(monitor.remainingSeconds()).isNaN();
+      assertThat(monitor.warnings()).isEmpty();
     }
   }
 }

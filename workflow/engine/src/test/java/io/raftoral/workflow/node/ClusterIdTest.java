@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Idempotency keys distinguish clusters with the same name, and stay the same after a restore. */
 @Timeout(120)
 class ClusterIdTest {
-  private static final WorkflowType<String, String> KEY =
+  private static final WorkflowType<String, String> RETURN_KEY =
       WorkflowType.of(
           "key",
           1,
@@ -29,20 +29,22 @@ class ClusterIdTest {
   @TempDir private Path directory;
 
   private NodeBuilder node(String directoryName, String cluster) {
-    return new TestCluster(directory.resolve(directoryName), 1, KEY).builder("n1").cluster(cluster);
+    return new TestCluster(directory.resolve(directoryName), 1, RETURN_KEY)
+        .builder("n1")
+        .cluster(cluster);
   }
 
   /** Returns the key of the run's only effect, without the run number and position. */
   private static String key(RaftoralNode node, String id) {
-    String key = node.client().start(KEY, id, "").result();
+    String key = node.client().start(RETURN_KEY, id, "").result();
     return key.substring(0, key.indexOf("/" + id + "/"));
   }
 
   @Test
   void aNewClusterWithTheSameNameUsesDifferentIdempotencyKeys() {
     List<String> keys = new ArrayList<>();
-    for (String one : List.of("former", "fresh")) {
-      try (RaftoralNode node = node(one, "shop").start()) {
+    for (String dataDirectory : List.of("former", "fresh")) {
+      try (RaftoralNode node = node(dataDirectory, "shop").start()) {
         keys.add(key(node, "o-1"));
       }
     }
@@ -55,16 +57,16 @@ class ClusterIdTest {
 
   @Test
   void theFirstWorkflowHasTheClusterIdEvenIfANodeStartsLate() {
-    try (TestCluster three = new TestCluster(directory, 3, KEY)) {
-      three.start("n1");
-      three.start("n2");
-      String first = key(three.leader(), "o-1");
+    try (TestCluster threeNodes = new TestCluster(directory, 3, RETURN_KEY)) {
+      threeNodes.start("n1");
+      threeNodes.start("n2");
+      String first = key(threeNodes.leader(), "o-1");
       assertThat(first).matches(".*-[0-9a-f]{16}");
-      three.leader().client().queues().put("bank", QueueLimits.atMost(1));
+      threeNodes.leader().client().queues().put("bank", QueueLimits.atMost(1));
 
-      three.start("n3");
-      three.converged();
-      assertThat(key(three.node("n3"), "o-2")).isEqualTo(first);
+      threeNodes.start("n3");
+      threeNodes.converged();
+      assertThat(key(threeNodes.node("n3"), "o-2")).isEqualTo(first);
     }
   }
 
@@ -82,8 +84,8 @@ class ClusterIdTest {
       assertThat(key(node, "o-2")).isEqualTo(old);
     }
     List<String> copies = new ArrayList<>();
-    for (String one : List.of("copy", "copy of a second node")) {
-      NodeBuilder copy = node(one, "copy");
+    for (String dataDirectory : List.of("copy", "copy of a second node")) {
+      NodeBuilder copy = node(dataDirectory, "copy");
       copy.restore(file);
       try (RaftoralNode node = copy.start()) {
         copies.add(key(node, "o-2"));

@@ -237,20 +237,20 @@ class ClusterTest {
   void aListingDuringChurnContainsEachRetainedRunOnce() {
     try (TestCluster cluster = cluster().startAll()) {
       List<RaftoralClient> clients = cluster.nodes().stream().map(RaftoralNode::client).toList();
-      List<String> staying = IntStream.range(0, 20).mapToObj(i -> "staying " + i).toList();
-      staying.forEach(id -> clients.getFirst().start(ORDER, id, new Order("x", 1)));
+      List<String> existingIds = IntStream.range(0, 20).mapToObj(i -> "staying " + i).toList();
+      existingIds.forEach(id -> clients.getFirst().start(ORDER, id, new Order("x", 1)));
       List<String> listed = new ArrayList<>();
       RunFilter next = new RunFilter("order", null, 3, "");
       for (int page = 0; page == 0 || !next.pageToken().isEmpty(); page++) {
-        // Each page comes from another node, which has to know what the one before it has
-        // acknowledged.
+        // Each page is read from a different node, which must see all writes that the previous
+        // node has acknowledged.
         RaftoralClient client = clients.get(page % clients.size());
         client.start(ORDER, "coming " + page, new Order("y", 1)).result();
         RunPage runs = client.list(next);
         runs.runs().forEach(run -> listed.add(run.workflowId()));
         next = next.after(runs);
       }
-      assertThat(listed).doesNotHaveDuplicates().containsAll(staying);
+      assertThat(listed).doesNotHaveDuplicates().containsAll(existingIds);
     }
   }
 

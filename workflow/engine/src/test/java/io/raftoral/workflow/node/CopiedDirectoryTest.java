@@ -80,8 +80,8 @@ class CopiedDirectoryTest {
   }
 
   /**
-   * A cleanup of /tmp can cause this. Open files keep working, so the loss would otherwise show
-   * only after a restart.
+   * A cleanup of /tmp can remove a running node's directory. Open files keep working, so the loss
+   * would otherwise show only after a restart.
    */
   @Test
   void aNodeWhoseDirectoryIsRemovedSaysSo() throws IOException {
@@ -102,8 +102,8 @@ class CopiedDirectoryTest {
   }
 
   /**
-   * A failed machine does not close its connections, so its node may return while the old one still
-   * appears open.
+   * A failed machine does not close its connections, so its node may return while its old
+   * connection still appears open.
    */
   @Test
   void aRestartedNodeIsAcceptedImmediately() {

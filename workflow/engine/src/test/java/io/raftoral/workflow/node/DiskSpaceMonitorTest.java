@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 is the leader, nodes 2 and 3 are voters, and node 4 is a learner. */
+/**
+ * Tests what the leader does when it or other members are low on disk space. Node 1 is the leader,
+ * nodes 2 and 3 are voters, and node 4 is a learner.
+ */
 class DiskSpaceMonitorTest {
   private static final long MIB = 1 << 20;
 
@@ -20,7 +23,7 @@ class DiskSpaceMonitorTest {
         node, Status.Replication.REPLICATE, match, match + 1, node == 4, false, 0, active, 0, 0);
   }
 
-  private static DiskSpaceMonitor.LowDiskAction advice(
+  private static DiskSpaceMonitor.LowDiskAction chooseAction(
       NodeCondition own, Map<Long, NodeCondition> others, Status.Peer... peers) {
     ConfState members =
         new ConfState(List.of(1L, 2L, 3L), List.of(4L), List.of(), List.of(), false);
@@ -53,15 +56,15 @@ class DiskSpaceMonitorTest {
     return new NodeCondition(mib * MIB, false);
   }
 
-  private static final Status.Peer[] ALL = {
+  private static final Status.Peer[] HEALTHY_PEERS = {
     peer(2, 5_000, true), peer(3, 5_000, true), peer(4, 5_000, true)
   };
 
   @Test
   void aLeaderContinuesIfItAndMostVotersHaveFreeSpace() {
-    assertThat(advice(ample(900), Map.of(2L, low(1)), ALL))
+    assertThat(chooseAction(ample(900), Map.of(2L, low(1)), HEALTHY_PEERS))
         .isEqualTo(DiskSpaceMonitor.LowDiskAction.NONE);
-    assertThat(advice(ample(900), Map.of(), ALL))
+    assertThat(chooseAction(ample(900), Map.of(), HEALTHY_PEERS))
         .as("nodes of release 0.1.0")
         .isEqualTo(DiskSpaceMonitor.LowDiskAction.NONE);
   }
@@ -69,35 +72,38 @@ class DiskSpaceMonitorTest {
   @Test
   void leadershipMovesToTheVoterWithTheMostFreeSpace() {
     Map<Long, NodeCondition> others = Map.of(2L, ample(900), 3L, ample(4_000), 4L, ample(9_000));
-    assertThat(advice(low(100), others, ALL))
+    assertThat(chooseAction(low(100), others, HEALTHY_PEERS))
         .isEqualTo(new DiskSpaceMonitor.LowDiskAction(3, null));
   }
 
   @Test
   void anUnresponsiveOrLaggingVoterIsSkipped() {
     Map<Long, NodeCondition> others = Map.of(2L, ample(900), 3L, ample(4_000));
-    assertThat(advice(low(100), others, peer(2, 4_900, true), peer(3, 5_000, false)).successor())
+    assertThat(
+            chooseAction(low(100), others, peer(2, 4_900, true), peer(3, 5_000, false)).successor())
         .isEqualTo(2);
-    assertThat(advice(low(100), others, peer(2, 4_900, true), peer(3, 3_000, true)).successor())
+    assertThat(
+            chooseAction(low(100), others, peer(2, 4_900, true), peer(3, 3_000, true)).successor())
         .isEqualTo(2);
   }
 
   @Test
   void withoutAClearlyBetterVoterTheLeaderStaysAndRejectsNewWork() {
-    DiskSpaceMonitor.LowDiskAction alike =
-        advice(low(100), Map.of(2L, low(110), 3L, ample(260)), ALL);
-    assertThat(alike.successor()).isEqualTo(Message.NOBODY);
-    assertThat(alike.refusal()).contains("n1 has only 100 MiB");
+    DiskSpaceMonitor.LowDiskAction withSimilarSpace =
+        chooseAction(low(100), Map.of(2L, low(110), 3L, ample(260)), HEALTHY_PEERS);
+    assertThat(withSimilarSpace.successor()).isEqualTo(Message.NOBODY);
+    assertThat(withSimilarSpace.refusal()).contains("n1 has only 100 MiB");
 
-    assertThat(advice(low(0), Map.of(), ALL).refusal())
+    assertThat(chooseAction(low(0), Map.of(), HEALTHY_PEERS).refusal())
         .as("nodes of release 0.1.0")
         .contains("n1 has only 0 MiB");
   }
 
   @Test
   void aLeaderRejectsNewWorkIfMostVotersLackFreeSpace() {
-    DiskSpaceMonitor.LowDiskAction advice = advice(ample(900), Map.of(2L, low(1), 3L, low(2)), ALL);
-    assertThat(advice.successor()).isEqualTo(Message.NOBODY);
-    assertThat(advice.refusal()).contains("n2 1 MiB, n3 2 MiB");
+    DiskSpaceMonitor.LowDiskAction action =
+        chooseAction(ample(900), Map.of(2L, low(1), 3L, low(2)), HEALTHY_PEERS);
+    assertThat(action.successor()).isEqualTo(Message.NOBODY);
+    assertThat(action.refusal()).contains("n2 1 MiB, n3 2 MiB");
   }
 }

@@ -84,14 +84,14 @@ class ExactlyOnceTest {
 
   @Test
   void requestsTakeEffectOnceThoughTheirAnswersAreLost() {
-    AtomicInteger asked = new AtomicInteger();
+    AtomicInteger requestCount = new AtomicInteger();
     try (TestCluster cluster = new TestCluster(directory, 3, COLLECTOR, POLLER).startAll();
         RaftoralClient client =
             RemoteClient.connect(
                 ClientOptions.of(cluster.addresses()).withTimeout(TestCluster.MAX_WAIT),
-                address -> new LossyChannel(address, asked))) {
+                address -> new LossyChannel(address, requestCount))) {
       cluster.leader();
-      everythingOnce(client, "lossy");
+      assertEachRequestTakesEffectOnce(client, "lossy");
       WorkflowHandle<String> ended = client.start("collector", "terminated", "0");
       ended.terminate("because");
       assertThat(ended.describe().summary().status()).isEqualTo(RunStatus.TERMINATED);
@@ -105,17 +105,17 @@ class ExactlyOnceTest {
   /** A channel that drops every second response after the node has executed the request. */
   private static final class LossyChannel implements RequestChannel {
     private final RequestChannel node;
-    private final AtomicInteger asked;
+    private final AtomicInteger requestCount;
 
-    LossyChannel(HostPort address, AtomicInteger asked) {
+    LossyChannel(HostPort address, AtomicInteger requestCount) {
       node =
           NettyRequestChannel.connect(address.host(), address.port(), "", Security.loopbackOnly());
-      this.asked = asked;
+      this.requestCount = requestCount;
     }
 
     @Override
     public CompletableFuture<byte[]> request(byte[] body, Duration timeout) {
-      boolean lost = asked.getAndIncrement() % 2 == 0;
+      boolean lost = requestCount.getAndIncrement() % 2 == 0;
       return node.request(body, timeout)
           .thenCompose(
               answer ->
@@ -144,7 +144,7 @@ class ExactlyOnceTest {
                   // Each client connects to only one node, which is killed from time to time.
                   try (RaftoralClient client =
                       RaftoralClient.connect(List.of(address), TestCluster.MAX_WAIT)) {
-                    everythingOnce(client, "through " + address);
+                    assertEachRequestTakesEffectOnce(client, "through " + address);
                   }
                 },
                 Thread::startVirtualThread));
@@ -164,7 +164,7 @@ class ExactlyOnceTest {
     }
   }
 
-  private static void everythingOnce(RaftoralClient client, String prefix) {
+  private static void assertEachRequestTakesEffectOnce(RaftoralClient client, String prefix) {
     String collector = prefix + " collector";
     String poller = prefix + " poller";
     withRetries(() -> client.start("collector", collector, "1"));

@@ -31,7 +31,7 @@ final class FakeMachineCluster implements AutoCloseable {
   /**
    * Starts nodes n1, n2 and so on.
    *
-   * @param machines by the names of the nodes
+   * @param machines returns the clock and disk usage for a node's name
    */
   FakeMachineCluster(
       Path directory,
@@ -89,7 +89,7 @@ final class FakeMachineCluster implements AutoCloseable {
     return nodes.firstEntry().getValue().client();
   }
 
-  /** The one node that is active; waits for it. */
+  /** Waits until exactly one node is the active leader, and returns its status. */
   NodeStatus leader() {
     return await()
         .atMost(TestCluster.MAX_WAIT)

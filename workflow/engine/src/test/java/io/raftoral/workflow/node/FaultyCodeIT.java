@@ -35,32 +35,44 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Application code that never returns, on real processes with two carrier threads and 256 MiB of heap each. */
+/**
+ * Application code that never returns, on real processes with two carrier threads and 256 MiB of
+ * heap each.
+ */
 @Isolated
 @Timeout(300)
 class FaultyCodeIT {
-  /** More CPU-bound threads than two carriers are compensated for within minutes. */
-  private static final int HOGS = 20;
+  /**
+   * The number of CPU-bound threads that starve a node. The node adds carrier threads to
+   * compensate, but would need minutes to add this many.
+   */
+  private static final int SPINNING_THREADS = 20;
 
   @TempDir private Path directory;
   private final Map<String, String> peers = new TreeMap<>();
-  private final Map<String, Child> nodes = new TreeMap<>();
+  private final Map<String, NodeProcess> nodes = new TreeMap<>();
   private @Nullable RaftoralClient client;
   private boolean everyNode;
   private int quickRuns;
 
-  private final class Child {
+  private final class NodeProcess {
     private final Process process;
     private final BufferedReader output;
     private final Writer input;
 
-    Child(String name) throws IOException {
+    NodeProcess(String name) throws IOException {
       process =
           new ProcessBuilder(
                   Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                  "-Xmx256m", "-XX:+ExitOnOutOfMemoryError", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:ActiveProcessorCount=2",
-                  "--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow",
-                  "-cp", System.getProperty("java.class.path"),
+                  "-Xmx256m",
+                  "-XX:+ExitOnOutOfMemoryError",
+                  "-XX:+UseSerialGC",
+                  "-XX:TieredStopAtLevel=1",
+                  "-XX:ActiveProcessorCount=2",
+                  "--enable-native-access=ALL-UNNAMED",
+                  "--sun-misc-unsafe-memory-access=allow",
+                  "-cp",
+                  System.getProperty("java.class.path"),
                   FaultyCodeNode.class.getName(),
                   name,
                   peers.get(name),
@@ -73,7 +85,7 @@ class FaultyCodeIT {
       input = process.outputWriter();
     }
 
-    String ask(String command) {
+    String sendCommand(String command) {
       try {
         input.write(command + "\n");
         input.flush();
@@ -89,7 +101,7 @@ class FaultyCodeIT {
     }
 
     int spinning() {
-      return Integer.parseInt(ask("spinning"));
+      return Integer.parseInt(sendCommand("spinning"));
     }
   }
 
@@ -101,25 +113,29 @@ class FaultyCodeIT {
     return Objects.requireNonNull(client);
   }
 
-  private Child node(String name) {
+  private NodeProcess node(String name) {
     return Objects.requireNonNull(nodes.get(name));
   }
 
-  private void start(int size, boolean shared) throws IOException {
-    everyNode = shared;
+  private void start(int size, boolean everyNodeOwns) throws IOException {
+    everyNode = everyNodeOwns;
     FreePorts.find(size).forEach(port -> peers.put("n" + (peers.size() + 1), "127.0.0.1:" + port));
     for (String name : peers.keySet()) {
-      nodes.put(name, new Child(name));
+      nodes.put(name, new NodeProcess(name));
     }
-    nodes.values().forEach(node -> assertThat(node.ask("problems")).isEqualTo("[]"));
+    nodes.values().forEach(node -> assertThat(node.sendCommand("problems")).isEqualTo("[]"));
     client = RaftoralClient.connect(ClientOptions.of(List.copyOf(peers.values())));
-    await().until(() -> statuses().stream().filter(node -> node.share() > 0.2).count() == (shared ? size : 1));
-    otherWorkContinues();
+    await()
+        .until(
+            () ->
+                statuses().stream().filter(node -> node.share() > 0.2).count()
+                    == (everyNodeOwns ? size : 1));
+    assertOtherWorkContinues();
   }
 
   @AfterEach
   void stop() throws InterruptedException {
-    for (Child node : nodes.values()) {
+    for (NodeProcess node : nodes.values()) {
       node.process.destroyForcibly().waitFor();
     }
     if (client != null) {
@@ -130,8 +146,8 @@ class FaultyCodeIT {
   private void restart(String name) throws IOException, InterruptedException {
     node(name).input.close();
     assertThat(node(name).process.waitFor()).isZero();
-    nodes.put(name, new Child(name));
-    assertThat(node(name).ask("problems")).isEqualTo("[]");
+    nodes.put(name, new NodeProcess(name));
+    assertThat(node(name).sendCommand("problems")).isEqualTo("[]");
   }
 
   private List<NodeStatus> statuses() {
@@ -142,70 +158,102 @@ class FaultyCodeIT {
     return statuses().stream().filter(node -> node.node().equals(name)).findFirst().orElseThrow();
   }
 
-  private void otherWorkContinues() {
-    List<WorkflowHandle<Integer>> runs = IntStream.range(0, 6).mapToObj(_ -> client().start(QUICK, "quick" + quickRuns++, 1)).toList();
+  private void assertOtherWorkContinues() {
+    List<WorkflowHandle<Integer>> runs =
+        IntStream.range(0, 6)
+            .mapToObj(_ -> client().start(QUICK, "quick" + quickRuns++, 1))
+            .toList();
     assertThat(runs).allSatisfy(run -> assertThat(run.result()).isEqualTo(2));
   }
 
-  private List<WorkflowHandle<String>> startFaulty(String place, int count) {
-    return IntStream.range(0, count).mapToObj(i -> client().start(FAULTY, place + i, place)).toList();
+  private List<WorkflowHandle<String>> startFaulty(String loopLocation, int count) {
+    return IntStream.range(0, count)
+        .mapToObj(i -> client().start(FAULTY, loopLocation + i, loopLocation))
+        .toList();
   }
 
   @ParameterizedTest(name = "every node owns workflows: {0}")
   @ValueSource(booleans = {false, true})
-  void endlessLoopsStopNoOtherWorkAndAreReportedUntilTheNodeRestarts(boolean shared) throws Exception {
-    start(3, shared);
+  void endlessLoopsStopNoOtherWorkAndAreReportedUntilTheNodeRestarts(boolean everyNodeOwns)
+      throws Exception {
+    start(3, everyNodeOwns);
     List<WorkflowHandle<String>> loops = startFaulty("code", 2);
     await().until(() -> nodes.values().stream().allMatch(node -> node.spinning() >= 2));
-    otherWorkContinues();
+    assertOtherWorkContinues();
 
     loops.forEach(loop -> loop.terminate("it loops"));
-    await().untilAsserted(
-        () -> assertThat(statuses()).allSatisfy(node -> assertThat(node.warnings()).anyMatch(warning -> warning.contains("leaked threads"))));
-    assertThat(node("n1").ask("problems")).contains("leaked-threads", "FaultyCodeNode.java");
-    assertThat(node("n1").ask("available")).isEqualTo("true");
-    otherWorkContinues();
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(statuses())
+                    .allSatisfy(
+                        node ->
+                            assertThat(node.warnings())
+                                .anyMatch(warning -> warning.contains("leaked threads"))));
+    assertThat(node("n1").sendCommand("problems"))
+        .contains("leaked-threads", "FaultyCodeNode.java");
+    assertThat(node("n1").sendCommand("available")).isEqualTo("true");
+    assertOtherWorkContinues();
 
     restart("n1");
-    otherWorkContinues();
+    assertOtherWorkContinues();
     assertThat(node("n1").spinning()).isZero();
   }
 
   @Test
   void runsCanBeTerminatedOnANodeThatTheirLoopsHaveStarved() throws Exception {
     start(1, false);
-    List<WorkflowHandle<String>> loops = startFaulty("code", HOGS);
-    await().until(() -> node("n1").ask("available").equals("false"));
-    assertThat(node("n1").ask("problems")).contains("carriers-starved", "held by workflow code");
+    List<WorkflowHandle<String>> loops = startFaulty("code", SPINNING_THREADS);
+    await().until(() -> node("n1").sendCommand("available").equals("false"));
+    assertThat(node("n1").sendCommand("problems"))
+        .contains("carriers-starved", "held by workflow code");
 
     loops.forEach(loop -> loop.terminate("it loops"));
     restart("n1");
-    otherWorkContinues();
+    assertOtherWorkContinues();
     assertThat(node("n1").spinning()).isZero();
   }
 
   @Test
   void loopsInEveryOtherPartOfAWorkflowAreContainedToo() throws Exception {
     start(1, false);
-    Child node = node("n1");
-    for (String place : List.of("branch", "condition", "computation", "serializer", "handler", "validator", "variable", "interceptor")) {
-      node.ask("trap");
-      List<WorkflowHandle<String>> loops = startFaulty(place, 2);
+    NodeProcess node = node("n1");
+    for (String loopLocation :
+        List.of(
+            "branch",
+            "condition",
+            "computation",
+            "serializer",
+            "handler",
+            "validator",
+            "variable",
+            "interceptor")) {
+      node.sendCommand("trap");
+      List<WorkflowHandle<String>> loops = startFaulty(loopLocation, 2);
       List<Thread> updates = new ArrayList<>();
       for (WorkflowHandle<String> loop : loops) {
-        if (place.equals("handler")) {
+        if (loopLocation.equals("handler")) {
           loop.signal("go", "");
-        } else if (place.equals("validator")) {
-          updates.add(Thread.ofPlatform().start(() -> assertThatThrownBy(() -> loop.update("go", String.class, "")).isNotNull()));
+        } else if (loopLocation.equals("validator")) {
+          updates.add(
+              Thread.ofPlatform()
+                  .start(
+                      () ->
+                          assertThatThrownBy(() -> loop.update("go", String.class, ""))
+                              .isNotNull()));
         }
       }
-      await().alias(place).until(() -> node.spinning() >= 2);
-      otherWorkContinues();
+      await().alias(loopLocation).until(() -> node.spinning() >= 2);
+      assertOtherWorkContinues();
       assertThat(loops.getFirst().describe().summary().endedAt()).isNull();
       loops.forEach(loop -> loop.terminate("it loops"));
-      await().alias(place).until(() -> node.ask("problems").contains("leaked-threads"));
-      node.ask("release");
-      await().alias(place).until(() -> node.ask("problems").equals("[]") && node.spinning() == 0);
+      await()
+          .alias(loopLocation)
+          .until(() -> node.sendCommand("problems").contains("leaked-threads"));
+      node.sendCommand("release");
+      await()
+          .alias(loopLocation)
+          .until(() -> node.sendCommand("problems").equals("[]") && node.spinning() == 0);
       for (Thread update : updates) {
         update.join();
       }
@@ -214,63 +262,77 @@ class FaultyCodeIT {
 
   @ParameterizedTest(name = "every node owns workflows: {0}")
   @ValueSource(booleans = {false, true})
-  void aLoopingQueryFailsWithoutRetriesAndHoldsOneThread(boolean shared) throws Exception {
-    start(3, shared);
+  void aLoopingQueryFailsWithoutRetriesAndHoldsOneThread(boolean everyNodeOwns) throws Exception {
+    start(3, everyNodeOwns);
     WorkflowHandle<Integer> run = client().start(QUICK, "queried", 1);
     assertThatThrownBy(() -> run.query("loops", String.class))
-        .isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.retryable()).isFalse())
+        .isInstanceOfSatisfying(
+            RefusedException.class, refused -> assertThat(refused.retryable()).isFalse())
         .hasMessageContaining("timed out");
-    assertThat(nodes.values().stream().mapToInt(Child::spinning).sum()).isEqualTo(1);
-    await().until(() -> statuses().stream().flatMap(node -> node.warnings().stream()).anyMatch(warning -> warning.contains("\"loops\"")));
+    assertThat(nodes.values().stream().mapToInt(NodeProcess::spinning).sum()).isEqualTo(1);
+    await()
+        .until(
+            () ->
+                statuses().stream()
+                    .flatMap(node -> node.warnings().stream())
+                    .anyMatch(warning -> warning.contains("\"loops\"")));
     assertThat(run.query("fine", String.class)).isEqualTo("fine");
-    otherWorkContinues();
+    assertOtherWorkContinues();
   }
 
   @ParameterizedTest(name = "every node owns workflows: {0}")
   @ValueSource(booleans = {false, true})
-  void aNodeStarvedByHostThreadsReportsItHandsOffItsShareAndRecovers(boolean shared) throws Exception {
-    start(3, shared);
+  void aNodeStarvedByHostThreadsReportsItHandsOffItsShareAndRecovers(boolean everyNodeOwns)
+      throws Exception {
+    start(3, everyNodeOwns);
     String name = statuses().stream().filter(NodeStatus::active).findFirst().orElseThrow().node();
-    for (int i = 0; i < HOGS; i++) {
-      node(name).ask("hog");
+    for (int i = 0; i < SPINNING_THREADS; i++) {
+      node(name).sendCommand("hog");
     }
-    await().until(() -> node(name).ask("available").equals("false"));
-    assertThat(node(name).ask("problems")).contains("carriers-starved", "host-hog");
+    await().until(() -> node(name).sendCommand("available").equals("false"));
+    assertThat(node(name).sendCommand("problems")).contains("carriers-starved", "host-hog");
     await().until(() -> status(name).reachable() && status(name).share() == 0);
-    otherWorkContinues();
+    assertOtherWorkContinues();
 
-    node(name).ask("release");
-    await().until(() -> node(name).ask("problems").equals("[]") && (!shared || status(name).share() > 0.2));
-    otherWorkContinues();
+    node(name).sendCommand("release");
+    await()
+        .until(
+            () ->
+                node(name).sendCommand("problems").equals("[]")
+                    && (!everyNodeOwns || status(name).share() > 0.2));
+    assertOtherWorkContinues();
   }
 
   @ParameterizedTest(name = "every node owns workflows: {0}")
   @ValueSource(booleans = {false, true})
-  void cpuBoundEffectsAreReportedAndProbesDoNotFillTheHeap(boolean shared) throws Exception {
-    start(1, shared);
-    Child node = node("n1");
-    List<WorkflowHandle<String>> effects = startFaulty("effect", HOGS);
-    await().until(() -> node.ask("available").equals("false"));
-    assertThat(node.ask("problems")).contains("carriers-starved", "side effects");
-    await().during(Duration.ofSeconds(3)).until(() -> Integer.parseInt(node.ask("queued")) < 20_000);
+  void cpuBoundEffectsAreReportedAndProbesDoNotFillTheHeap(boolean everyNodeOwns) throws Exception {
+    start(1, everyNodeOwns);
+    NodeProcess node = node("n1");
+    List<WorkflowHandle<String>> effects = startFaulty("effect", SPINNING_THREADS);
+    await().until(() -> node.sendCommand("available").equals("false"));
+    assertThat(node.sendCommand("problems")).contains("carriers-starved", "side effects");
+    await()
+        .during(Duration.ofSeconds(3))
+        .until(() -> Integer.parseInt(node.sendCommand("queued")) < 20_000);
 
-    node.ask("release");
+    node.sendCommand("release");
     assertThat(effects).allSatisfy(effect -> assertThat(effect.result()).isEqualTo("released"));
-    await().until(() -> node.ask("problems").equals("[]"));
+    await().until(() -> node.sendCommand("problems").equals("[]"));
   }
 
   @ParameterizedTest(name = "every node owns workflows: {0}")
   @ValueSource(booleans = {false, true})
-  void cpuBoundEffectsOnPlatformThreadsLeaveTheCarriersFree(boolean shared) throws Exception {
-    start(1, shared);
-    Child node = node("n1");
-    List<WorkflowHandle<String>> effects = startFaulty("platform", HOGS);
+  void cpuBoundEffectsOnPlatformThreadsLeaveTheCarriersFree(boolean everyNodeOwns)
+      throws Exception {
+    start(1, everyNodeOwns);
+    NodeProcess node = node("n1");
+    List<WorkflowHandle<String>> effects = startFaulty("platform", SPINNING_THREADS);
     await().until(() -> node.spinning() == 8);
-    otherWorkContinues();
+    assertOtherWorkContinues();
     assertThat(node.spinning()).isEqualTo(8);
-    assertThat(node.ask("problems")).isEqualTo("[]");
+    assertThat(node.sendCommand("problems")).isEqualTo("[]");
 
-    node.ask("release");
+    node.sendCommand("release");
     assertThat(effects).allSatisfy(effect -> assertThat(effect.result()).isEqualTo("released"));
   }
 }

@@ -24,8 +24,9 @@ import jdk.management.VirtualThreadSchedulerMXBean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The child process of {@link FaultyCodeIT}: a node whose workflows loop. It answers each line of standard input with one line that
- * starts with {@link #REPLY}, and ends with its input.
+ * The child process of {@link FaultyCodeIT}: a node whose workflows loop. It answers each line of
+ * standard input with one line that starts with {@link #REPLY}, and exits when standard input is
+ * closed.
  */
 final class FaultyCodeNode {
   static final String REPLY = "reply: ";
@@ -33,17 +34,25 @@ final class FaultyCodeNode {
   private static final AtomicInteger SPINNING = new AtomicInteger();
   private static volatile boolean released;
 
-  /** The input names the place that loops. */
-  static final WorkflowType<String, String> FAULTY = WorkflowType.of("faulty", 1, String.class, String.class, FaultyCodeNode::faulty);
+  /**
+   * A workflow whose input selects the part of it that loops, such as a branch or a signal handler.
+   */
+  static final WorkflowType<String, String> FAULTY =
+      WorkflowType.of("faulty", 1, String.class, String.class, FaultyCodeNode::faulty);
 
   static final WorkflowType<Integer, Integer> QUICK =
-      WorkflowType.of("quick", 1, Integer.class, Integer.class, (run, number) -> run.sideEffect("add", Integer.class, _ -> number + 1).call())
+      WorkflowType.of(
+              "quick",
+              1,
+              Integer.class,
+              Integer.class,
+              (run, number) -> run.sideEffect("add", Integer.class, _ -> number + 1).call())
           .withQuery("loops", String.class, (_, _) -> spin())
           .withQuery("fine", String.class, (_, _) -> "fine");
 
   private FaultyCodeNode() {}
 
-  /** Its serializer loops. */
+  /** A value whose JSON serialization loops. */
   record Endless(String text) {
     @JsonValue
     String json() {
@@ -68,7 +77,8 @@ final class FaultyCodeNode {
       case "computation" -> run.compute("loop", String.class, FaultyCodeNode::spin);
       case "serializer" -> run.<Object>replicated("value", Object.class, "").set(new Endless(""));
       case "handler" -> run.onSignal("go", String.class, _ -> spin());
-      case "validator" -> run.onUpdate("go", String.class, String.class, _ -> spin(), value -> value);
+      case "validator" ->
+          run.onUpdate("go", String.class, String.class, _ -> spin(), value -> value);
       case "variable" -> pollVariable(run.replicated("done", Boolean.class, false));
       case "effect" -> {
         return run.sideEffect("loop", String.class, _ -> spin()).call();
@@ -92,7 +102,8 @@ final class FaultyCodeNode {
 
   private static final class LoopingInterceptor implements WorkflowInterceptor {
     @Override
-    public <T extends @Nullable Object> T run(InterceptedRun run, Callable<T> code) throws Exception {
+    public <T extends @Nullable Object> T run(InterceptedRun run, Callable<T> code)
+        throws Exception {
       if (run.workflowId().startsWith("interceptor")) {
         spin();
       }
@@ -114,7 +125,8 @@ final class FaultyCodeNode {
             .register(FAULTY)
             .register(QUICK)
             .start()) {
-      BufferedReader input = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+      BufferedReader input =
+          new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
       for (String line = input.readLine(); line != null; line = input.readLine()) {
         System.out.println(REPLY + execute(node, line));
       }
@@ -122,6 +134,11 @@ final class FaultyCodeNode {
     System.exit(0);
   }
 
+  /**
+   * Executes a command from the test. "hog" starts a spinning thread outside any workflow,
+   * "release" ends all loops, and "trap" makes later loops spin again. The other commands return
+   * measurements.
+   */
   private static Object execute(RaftoralNode node, String command) {
     return switch (command) {
       case "hog" -> Thread.ofVirtual().name("host-hog").start(FaultyCodeNode::spin).getName();
@@ -130,7 +147,9 @@ final class FaultyCodeNode {
         yield released;
       }
       case "spinning" -> SPINNING.get();
-      case "queued" -> ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class).getQueuedVirtualThreadCount();
+      case "queued" ->
+          ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class)
+              .getQueuedVirtualThreadCount();
       case "available" -> node.health().available();
       case "problems" -> node.health().problems();
       default -> throw new IllegalArgumentException(command);

@@ -28,7 +28,7 @@ class HangingLogTest {
           (context, whom) ->
               context.sideEffect("greet", String.class, effect -> "hello " + whom).call());
 
-  private final CountDownLatch read = new CountDownLatch(1);
+  private final CountDownLatch pipeUnblocked = new CountDownLatch(1);
 
   @TempDir private Path directory;
 
@@ -37,9 +37,9 @@ class HangingLogTest {
     @Override
     public void write(int b) {
       try {
-        read.await();
+        pipeUnblocked.await();
       } catch (InterruptedException e) {
-        read.countDown();
+        pipeUnblocked.countDown();
         Thread.currentThread().interrupt();
       }
     }
@@ -75,7 +75,7 @@ class HangingLogTest {
       assertThat(cluster.leader().client().start(GREETING, "last", "you").result())
           .isEqualTo("hello you");
     } finally {
-      read.countDown();
+      pipeUnblocked.countDown();
       System.setErr(original);
     }
   }

@@ -22,7 +22,7 @@ class ListenerThreadTest {
 
   @Test
   void aBlockedListenerDelaysNothingAndLaterReceivesAllEventsInOrder() {
-    CountDownLatch free = new CountDownLatch(1);
+    CountDownLatch releaseListener = new CountDownLatch(1);
     try (ListenerThread thread =
         new ListenerThread(
             "n1",
@@ -30,7 +30,7 @@ class ListenerThreadTest {
               @Override
               public void activated(String node, long term) {
                 try {
-                  free.await();
+                  releaseListener.await();
                 } catch (InterruptedException e) {
                   Thread.currentThread().interrupt();
                 }
@@ -49,7 +49,7 @@ class ListenerThreadTest {
       IntStream.range(0, 2 * ListenerThread.MAX_QUEUED_EVENTS)
           .forEach(_ -> thread.runBlocked("n1", "w", PROBLEM));
       assertThat(terms).isEmpty();
-      free.countDown();
+      releaseListener.countDown();
       await().until(() -> terms.size() == 3);
       assertThat(terms).containsExactly(1L, -1L, 2L);
     }

@@ -33,8 +33,8 @@ class LongWaitTest {
 
   @Test
   void anOpenRunIsReportedAsRunningAndCanBeAwaitedToCompletion() {
-    try (TestCluster one = new TestCluster(directory, 1, WAITING).startAll();
-        RaftoralClient client = one.remote()) {
+    try (TestCluster cluster = new TestCluster(directory, 1, WAITING).startAll();
+        RaftoralClient client = cluster.remote()) {
       WorkflowHandle<String> run = client.start(WAITING, "w", "");
       assertThatThrownBy(() -> run.result(SHORT))
           .isInstanceOfSatisfying(
@@ -47,7 +47,7 @@ class LongWaitTest {
     }
   }
 
-  private static void assertSaysWhy(RaftoralClient client) {
+  private static void assertReportsMissingType(RaftoralClient client) {
     assertThatThrownBy(() -> client.handle("w").result(SHORT))
         .isInstanceOfSatisfying(
             StillRunningException.class,
@@ -59,22 +59,22 @@ class LongWaitTest {
 
   @Test
   void aRunThatNoNodeCanRunSaysWhy() {
-    TestCluster one = new TestCluster(directory, 1, WAITING).startAll();
-    one.leader().client().start(WAITING, "w", "");
-    one.stop(one.leader());
+    TestCluster cluster = new TestCluster(directory, 1, WAITING).startAll();
+    cluster.leader().client().start(WAITING, "w", "");
+    cluster.stop(cluster.leader());
 
-    String address = one.address("n1");
-    try (RaftoralNode without =
+    String address = cluster.address("n1");
+    try (RaftoralNode nodeWithoutType =
             Raftoral.node("n1")
                 .listen(address)
                 .peers(Map.of("n1", address))
-                .dataDir(one.directory("n1"))
+                .dataDir(cluster.directory("n1"))
                 .electionTimeout(TestCluster.ELECTION_TIMEOUT)
                 .start();
-        RaftoralClient remote = one.remote()) {
-      for (RaftoralClient client : new RaftoralClient[] {without.client(), remote}) {
+        RaftoralClient remote = cluster.remote()) {
+      for (RaftoralClient client : new RaftoralClient[] {nodeWithoutType.client(), remote}) {
         // Retry, because on a busy machine the response may arrive after the client's timeout.
-        await().atMost(TestCluster.MAX_WAIT).untilAsserted(() -> assertSaysWhy(client));
+        await().atMost(TestCluster.MAX_WAIT).untilAsserted(() -> assertReportsMissingType(client));
       }
     }
   }

@@ -54,7 +54,7 @@ class LostDirectoryTest {
               task -> Thread.ofPlatform().start(task));
     }
 
-    void awaitMore() {
+    void awaitProgress() {
       int before = ended.get();
       await().atMost(TestCluster.MAX_WAIT).until(() -> ended.get() > before + 20 || done.isDone());
     }
@@ -94,20 +94,20 @@ class LostDirectoryTest {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {
       int ended;
       try (Load load = new Load(cluster)) {
-        load.awaitMore();
+        load.awaitProgress();
         String follower = cluster.follower().name();
         cluster.kill(cluster.node(follower));
         delete(cluster.directory(follower));
         cluster.start(follower);
         awaitRole(cluster, follower, "follower");
-        load.awaitMore();
+        load.awaitProgress();
 
         String leader = cluster.leader().name();
         cluster.kill(cluster.node(leader));
         delete(cluster.directory(leader));
         cluster.start(leader);
         awaitRole(cluster, leader, "follower");
-        load.awaitMore();
+        load.awaitProgress();
 
         // Kill the third node, so that the cluster depends on the two recovered ones.
         String third =
@@ -117,11 +117,11 @@ class LostDirectoryTest {
                 .findFirst()
                 .orElseThrow();
         cluster.kill(cluster.node(third));
-        load.awaitMore();
+        load.awaitProgress();
         delete(cluster.directory(third));
         cluster.start(third);
         awaitRole(cluster, third, "follower");
-        load.awaitMore();
+        load.awaitProgress();
         ended = load.ended.get();
       }
       assertThat(cluster.converged().nodes()).hasSize(3);
@@ -132,7 +132,7 @@ class LostDirectoryTest {
     }
   }
 
-  /** Rolling restarts rely on this flag. */
+  /** Rolling restarts rely on the {@code caughtUp} flag of a node's health. */
   @Test
   void aWipedNodeIsNotCaughtUpUntilAMajorityAdmitsIt() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {
@@ -146,16 +146,16 @@ class LostDirectoryTest {
       cluster.kill(lost);
       delete(cluster.directory(lost.name()));
       cluster.kill(other);
-      RaftoralNode again = cluster.start(lost.name());
+      RaftoralNode restartedNode = cluster.start(lost.name());
 
       // Wait until the node knows the leader, or the leader has stepped down.
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .until(() -> again.health().leader() != null || leader.health().leader() == null);
-      assertThat(again.health().caughtUp()).isFalse();
+          .until(() -> restartedNode.health().leader() != null || leader.health().leader() == null);
+      assertThat(restartedNode.health().caughtUp()).isFalse();
 
       cluster.start(other.name());
-      await().atMost(TestCluster.MAX_WAIT).until(() -> again.health().caughtUp());
+      await().atMost(TestCluster.MAX_WAIT).until(() -> restartedNode.health().caughtUp());
     }
   }
 
@@ -167,17 +167,17 @@ class LostDirectoryTest {
       cluster.leader().client().addNode("n4", address, false);
       start(cluster, address).kill();
       delete(directory.resolve("n4"));
-      load.awaitMore();
-      try (RaftoralNode again = start(cluster, address)) {
-        load.awaitMore();
+      load.awaitProgress();
+      try (RaftoralNode restartedNode = start(cluster, address)) {
+        load.awaitProgress();
         int last = load.ended.get() - 1;
         await()
             .atMost(TestCluster.MAX_WAIT)
             .ignoreExceptions()
             .until(
-                () -> again.client().handle("load-" + last, Integer.class).result(),
+                () -> restartedNode.client().handle("load-" + last, Integer.class).result(),
                 result -> result == 2 * last);
-        assertThat(again.status().appliedIndex()).isPositive();
+        assertThat(restartedNode.status().appliedIndex()).isPositive();
       }
     }
   }
@@ -200,16 +200,16 @@ class LostDirectoryTest {
     Path file = directory.resolve("backup");
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll();
         Load load = new Load(cluster)) {
-      load.awaitMore();
+      load.awaitProgress();
       cluster.leader().client().backup(file, false);
       String lost = cluster.follower().name();
       cluster.kill(cluster.node(lost));
       delete(cluster.directory(lost));
-      load.awaitMore();
+      load.awaitProgress();
       cluster.builder(lost).rejoin(file);
       cluster.start(lost);
       awaitRole(cluster, lost, "follower");
-      load.awaitMore();
+      load.awaitProgress();
     }
   }
 

@@ -30,9 +30,13 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated
 @Timeout(900)
 class ManyWaitsIT {
+  /** The number of future chains, each of which starts a run and then waits for its result. */
   private static final int CHAINS = 100_000;
 
-  /** The chains share fewer runs if this is set, for a quicker check. */
+  /**
+   * The number of distinct runs. Lower it for a quicker test, in which several chains wait for the
+   * same run.
+   */
   private static final int RUNS = Integer.getInteger("raftoral.runs", CHAINS);
 
   private static final int THREADS = 4_000;

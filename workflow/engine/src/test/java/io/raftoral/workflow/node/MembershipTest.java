@@ -40,7 +40,7 @@ class MembershipTest {
       WorkflowType.of("twice", 1, Integer.class, Integer.class, (context, n) -> 2 * n);
 
   @TempDir private Path directory;
-  private final String fourth = "127.0.0.1:" + FreePorts.next();
+  private final String fourthAddress = "127.0.0.1:" + FreePorts.next();
 
   private NodeBuilder joining(TestCluster cluster, String name, String address) {
     return Raftoral.node(name)
@@ -71,9 +71,9 @@ class MembershipTest {
       RaftoralNode dead = cluster.follower();
       cluster.kill(dead);
 
-      client.addNode("n4", fourth);
-      client.addNode("n4", fourth);
-      try (RaftoralNode successor = joining(cluster, "n4", fourth).start()) {
+      client.addNode("n4", fourthAddress);
+      client.addNode("n4", fourthAddress);
+      try (RaftoralNode successor = joining(cluster, "n4", fourthAddress).start()) {
         awaitRole(client, "n4", "follower");
         client.removeNode(dead.name());
         client.removeNode(dead.name());
@@ -94,8 +94,8 @@ class MembershipTest {
   @Test
   void joinedAndInitialMembersReconnectAfterAllWereKilled() {
     try (TestCluster cluster = new TestCluster(directory, 3, TWICE).startAll()) {
-      cluster.leader().client().addNode("n4", fourth);
-      RaftoralNode joined = joining(cluster, "n4", fourth).start();
+      cluster.leader().client().addNode("n4", fourthAddress);
+      RaftoralNode joined = joining(cluster, "n4", fourthAddress).start();
       awaitRole(cluster.leader().client(), "n4", "follower");
       joined.client().start(TWICE, "before", 1).result();
       joined.kill();
@@ -104,10 +104,11 @@ class MembershipTest {
       // Two initial members are not a majority of four.
       cluster.start("n1");
       cluster.start("n2");
-      try (RaftoralNode again = joining(cluster, "n4", fourth).start()) {
-        assertThat(again.client().handle("before", Integer.class).result(TestCluster.MAX_WAIT))
+      try (RaftoralNode restartedNode = joining(cluster, "n4", fourthAddress).start()) {
+        assertThat(
+                restartedNode.client().handle("before", Integer.class).result(TestCluster.MAX_WAIT))
             .isEqualTo(2);
-        assertThat(again.client().start(TWICE, "after", 2).result()).isEqualTo(4);
+        assertThat(restartedNode.client().start(TWICE, "after", 2).result()).isEqualTo(4);
       }
     }
   }
@@ -120,15 +121,15 @@ class MembershipTest {
         RaftoralClient client = cluster.remote()) {
       client.start(TWICE, "before", 1).result();
       cluster.kill(cluster.node("n3"));
-      client.addNode("n4", fourth);
-      try (RaftoralNode joined = joining(cluster, "n4", fourth).start()) {
+      client.addNode("n4", fourthAddress);
+      try (RaftoralNode joined = joining(cluster, "n4", fourthAddress).start()) {
         awaitRole(client, "n4", "follower", "leader");
         client.removeNode("n1");
         cluster.stop(cluster.node("n1"));
         await()
             .atMost(TestCluster.MAX_WAIT)
             .ignoreExceptionsMatching(
-                refused -> refused instanceof RefusedException known && known.retryable())
+                refused -> refused instanceof RefusedException refusal && refusal.retryable())
             .until(
                 () -> {
                   cluster.node("n2").transferLeadership();
@@ -140,8 +141,10 @@ class MembershipTest {
             files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
           }
         }
-        RaftoralNode back = cluster.start("n3");
-        await().atMost(TestCluster.MAX_WAIT).until(() -> "n4".equals(back.status().leader()));
+        RaftoralNode restartedMember = cluster.start("n3");
+        await()
+            .atMost(TestCluster.MAX_WAIT)
+            .until(() -> "n4".equals(restartedMember.status().leader()));
         awaitRole(joined.client(), "n3", "follower");
         cluster.kill(cluster.node("n2"));
         assertThat(joined.client().start(TWICE, "after", 21).result()).isEqualTo(42);
@@ -164,15 +167,15 @@ class MembershipTest {
     try (restored) {
       RaftoralClient client = restored.start("n1").client();
       assertThat(client.clusterStatus().nodes()).extracting(NodeStatus::node).containsExactly("n1");
-      client.addNode("n4", fourth);
-      try (RaftoralNode joined = joining(restored, "n4", fourth).start()) {
+      client.addNode("n4", fourthAddress);
+      try (RaftoralNode joined = joining(restored, "n4", fourthAddress).start()) {
         awaitRole(client, "n4", "follower");
         assertThat(joined.client().handle("before", Integer.class).result()).isEqualTo(2);
       }
       assertThat(DataDirectory.readIdentity(directory.resolve("n4")).origin())
           .isEqualTo(backup.id());
-      try (RaftoralNode again = joining(restored, "n4", fourth).start()) {
-        assertThat(again.client().start(TWICE, "after", 2).result()).isEqualTo(4);
+      try (RaftoralNode restartedNode = joining(restored, "n4", fourthAddress).start()) {
+        assertThat(restartedNode.client().start(TWICE, "after", 2).result()).isEqualTo(4);
       }
     }
   }
@@ -217,8 +220,8 @@ class MembershipTest {
   void aLearnerVotesOnlyAfterPromotion() {
     try (TestCluster cluster = new TestCluster(directory, 1, TWICE).startAll()) {
       RaftoralClient client = cluster.leader().client();
-      client.addNode("n4", fourth, false);
-      try (RaftoralNode learner = joining(cluster, "n4", fourth).start()) {
+      client.addNode("n4", fourthAddress, false);
+      try (RaftoralNode learner = joining(cluster, "n4", fourthAddress).start()) {
         awaitRole(client, "n4", "learner");
         assertThat(learner.client().start(TWICE, "a", 2).result()).isEqualTo(4);
         assertThat(learner.status().role()).isEqualTo("learner");
@@ -247,16 +250,19 @@ class MembershipTest {
                       .hasMessageContaining("there would be no majority")
                       .hasMessageContaining(dead.name()));
       assertThatThrownBy(() -> client.removeNode("n9")).hasMessageContaining("no node is named n9");
-      assertThatThrownBy(() -> client.addNode("n1", fourth))
+      assertThatThrownBy(() -> client.addNode("n1", fourthAddress))
           .hasMessageContaining("n1 is a member at");
       assertThatThrownBy(() -> client.addNode("n4", cluster.address("n1")))
           .hasMessageContaining("address of n1");
-      assertThatThrownBy(() -> client.addNode("n 4", fourth))
+      assertThatThrownBy(() -> client.addNode("n 4", fourthAddress))
           .isInstanceOf(ConfigurationException.class);
       assertThatThrownBy(
-              () -> joining(cluster, "n4", fourth).clientTimeout(Duration.ofSeconds(1)).start())
+              () ->
+                  joining(cluster, "n4", fourthAddress)
+                      .clientTimeout(Duration.ofSeconds(1))
+                      .start())
           .isInstanceOf(ConfigurationException.class)
-          .hasMessageContaining("raftoral cluster add n4=" + fourth);
+          .hasMessageContaining("raftoral cluster add n4=" + fourthAddress);
     }
   }
 }

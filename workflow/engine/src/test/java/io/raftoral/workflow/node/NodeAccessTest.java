@@ -38,7 +38,10 @@ import org.slf4j.helpers.SubstituteLogger;
 
 /** Checks every node request against every role. A new request needs a row in {@link #ALLOWED}. */
 class NodeAccessTest extends RequestServerFixture {
-  /** "service" is a starter and a reader, and "joiner" is a node that is not a member. */
+  /**
+   * The callers that may send each request. The caller "service" has the starter and reader roles,
+   * and "joiner" is a node that is not a member.
+   */
   private static final String ALLOWED =
       """
       AcceptBuild: member operator
@@ -132,7 +135,8 @@ class NodeAccessTest extends RequestServerFixture {
     Stream.of("operator", "reader", "starter", "service", "worker", "proxy", "unlisted", "n2")
         .forEach(name -> callers.put(name, client(name)));
     callers.put("member", MEMBER);
-    // A node does not get the roles of the client with its name, nor the client "n2" the reverse.
+    // A node named "operator" must not get the roles of the client with that name. Likewise,
+    // the client named "n2" must not get the rights of node n2.
     callers.put("joiner", CertificateIdentity.node("c", "operator"));
     for (boolean strict : List.of(false, true)) {
       List<String> rows = new ArrayList<>();
@@ -326,7 +330,10 @@ class NodeAccessTest extends RequestServerFixture {
         : Stream.of(type);
   }
 
-  /** Returns a value of a type, or null if that needs more than defaults. Node IDs are n2's. */
+  /**
+   * Returns a sample value of a type, or null if none can be built from default values. All numbers
+   * are 2, so that node IDs refer to n2.
+   */
   private static @Nullable Object sample(Class<?> type) {
     if (type.isEnum()) {
       return type.getEnumConstants()[0];

@@ -50,7 +50,7 @@ class NodeBootstrapTest {
     return addresses.computeIfAbsent(name, _ -> "127.0.0.1:" + FreePorts.next());
   }
 
-  private String list(Collection<String> names) {
+  private String peerList(Collection<String> names) {
     return names.stream().map(name -> name + "=" + address(name)).collect(Collectors.joining(","));
   }
 
@@ -84,8 +84,8 @@ class NodeBootstrapTest {
     }
   }
 
-  private void grow(List<String> initial, String... later) {
-    peers = list(initial);
+  private void bootstrapAndAddNodes(List<String> initial, String... later) {
+    peers = peerList(initial);
     initial.forEach(name -> start(builder(name).peers(peers).bootstrap(BootstrapPolicy.ALL)));
     node("n1").client().start(TWICE, "paid", 21).result();
     Stream.of(later).forEach(this::add);
@@ -109,7 +109,7 @@ class NodeBootstrapTest {
 
   @Test
   void wipedSoleInitialMemberCatchesUp() {
-    grow(List.of("n1"), "n2", "n3");
+    bootstrapAndAddNodes(List.of("n1"), "n2", "n3");
     wipe("n1");
     start(builder("n1").peers(peers).bootstrapWait(DEADLINE));
     assertAllHaveTheRun();
@@ -117,7 +117,7 @@ class NodeBootstrapTest {
 
   @Test
   void wipedMajorityOfInitialMembersCatchesUpAfterTheThirdHasRestarted() {
-    grow(List.of("n1", "n2", "n3"), "n4", "n5");
+    bootstrapAndAddNodes(List.of("n1", "n2", "n3"), "n4", "n5");
     node("n3").kill();
     List.of("n1", "n2").forEach(this::wipe);
     List.of("n1", "n2").forEach(name -> start(builder(name).peers(peers).bootstrapWait(DEADLINE)));
@@ -128,18 +128,19 @@ class NodeBootstrapTest {
 
   @Test
   void mistakenBootstrapStopsForGoodWhenTheOriginalClusterReturns() {
-    grow(List.of("n1"), "n2", "n3");
+    bootstrapAndAddNodes(List.of("n1"), "n2", "n3");
     killNodes();
     wipe("n1");
-    RaftoralNode mistaken = start(builder("n1").peers(peers));
-    mistaken.client().start(TWICE, "lost", 1).result();
+    RaftoralNode wronglyBootstrappedNode = start(builder("n1").peers(peers));
+    wronglyBootstrappedNode.client().start(TWICE, "lost", 1).result();
     List.of("n2", "n3").forEach(name -> start(builder(name).join(peers)));
     await()
         .atMost(DEADLINE)
         .untilAsserted(
             () ->
-                assertThat(mistaken.health().failure()).contains("bootstrapped a second cluster"));
-    mistaken.close();
+                assertThat(wronglyBootstrappedNode.health().failure())
+                    .contains("bootstrapped a second cluster"));
+    wronglyBootstrappedNode.close();
     assertThatThrownBy(() -> start(builder("n1").peers(peers)))
         .hasMessageContaining("bootstrapped a second cluster");
     assertThat(node("n2").client().handle("paid", Integer.class).result()).isEqualTo(42);
@@ -147,7 +148,7 @@ class NodeBootstrapTest {
 
   @Test
   void nameOfAnInitialMemberIsReusedAtAnotherAddress() {
-    grow(List.of("n1", "n2", "n3"));
+    bootstrapAndAddNodes(List.of("n1", "n2", "n3"));
     node("n1").client().removeNode("n3");
     wipe("n3");
     addresses.remove("n3");
@@ -161,13 +162,13 @@ class NodeBootstrapTest {
 
   @Test
   void clusterThatMovedEntirelyReconnectsAndStoresTheNewAddresses() {
-    grow(List.of("n1", "n2"), "n3");
+    bootstrapAndAddNodes(List.of("n1", "n2"), "n3");
     List<String> names = List.copyOf(nodes.keySet());
     Function<String, NodeBuilder> original =
         name -> name.equals("n3") ? builder(name).join(peers) : builder(name).peers(peers);
     killNodes();
     addresses.clear();
-    names.forEach(name -> start(original.apply(name).addresses(list(names))));
+    names.forEach(name -> start(original.apply(name).addresses(peerList(names))));
     names.forEach(name -> node("n1").client().updateAddress(name, address(name)));
     assertAllHaveTheRun();
 

@@ -38,7 +38,7 @@ class NodeLifecycleTest {
 
   @TempDir private Path directory;
 
-  private NodeBuilder alone() {
+  private NodeBuilder singleNode() {
     return Raftoral.node("n1")
         .listen("127.0.0.1:0")
         .peers("n1=127.0.0.1:0")
@@ -49,7 +49,7 @@ class NodeLifecycleTest {
 
   @Test
   void aSingleNodeServesOnAnEphemeralPort() {
-    try (RaftoralNode node = alone().start();
+    try (RaftoralNode node = singleNode().start();
         RaftoralClient remote =
             RaftoralClient.connect(List.of(node.address()), TestCluster.MAX_WAIT)) {
       assertThat(node.name()).isEqualTo("n1");
@@ -64,7 +64,7 @@ class NodeLifecycleTest {
 
   @Test
   void aClientCanBeMadeBeforeItsNodeStarts() {
-    NodeBuilder builder = alone();
+    NodeBuilder builder = singleNode();
     RaftoralClient client = builder.client();
     assertThatThrownBy(client::clusterStatus)
         .isInstanceOf(NodeStoppedException.class)
@@ -104,7 +104,7 @@ class NodeLifecycleTest {
   @Test
   void anInjectorSuppliesConstructorArguments() {
     NodeBuilder builder =
-        alone()
+        singleNode()
             .dependencies(
                 parameter -> new AtomicReference<>("a " + parameter.getType().getSimpleName()))
             .register(Greeting.class);
@@ -117,7 +117,7 @@ class NodeLifecycleTest {
   @Test
   void acknowledgedWritesSurviveKillAndClose() {
     for (int i = 0; i < 3; i++) {
-      RaftoralNode node = alone().start();
+      RaftoralNode node = singleNode().start();
       assertThat(node.client().start(TWICE, "run " + i, i).result()).isEqualTo(2 * i);
       for (int before = 0; before < i; before++) {
         assertThat(node.client().handle("run " + before, Integer.class).result())
@@ -133,7 +133,7 @@ class NodeLifecycleTest {
 
   @Test
   void stoppingTwiceIsHarmlessAndAStoppedNodeSaysSo() {
-    RaftoralNode node = alone().start();
+    RaftoralNode node = singleNode().start();
     node.close();
     node.close();
     node.kill();
@@ -147,18 +147,18 @@ class NodeLifecycleTest {
   @Test
   void aPortInUseIsNamedAndNothingStaysOpen() throws IOException {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      String taken = "127.0.0.1:" + other.getLocalPort();
-      assertThatThrownBy(() -> alone().listen(taken).start())
+      String usedAddress = "127.0.0.1:" + other.getLocalPort();
+      assertThatThrownBy(() -> singleNode().listen(usedAddress).start())
           .isInstanceOf(ConfigurationException.class)
-          .hasMessageContaining(taken);
+          .hasMessageContaining(usedAddress);
     }
-    alone().start().close();
+    singleNode().start().close();
   }
 
   @Test
   void aDirectoryBelongsToOneNodeAtATime() {
-    try (RaftoralNode node = alone().start()) {
-      assertThatThrownBy(() -> alone().start())
+    try (RaftoralNode node = singleNode().start()) {
+      assertThatThrownBy(() -> singleNode().start())
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining(directory.resolve("n1").toString());
       assertThat(node.client().start(TWICE, "unharmed", 1).result()).isEqualTo(2);
@@ -167,8 +167,8 @@ class NodeLifecycleTest {
 
   @Test
   void aDirectoryOfAnotherNodeOrClusterOrOfOtherPeersIsRefused() {
-    alone().start().close();
-    assertThatThrownBy(() -> alone().cluster("other").start())
+    singleNode().start().close();
+    assertThatThrownBy(() -> singleNode().cluster("other").start())
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("raftoral")
         .hasMessageContaining("other");
@@ -182,25 +182,26 @@ class NodeLifecycleTest {
         .hasMessageContaining("n1")
         .hasMessageContaining("n2");
     List<Integer> ports = FreePorts.find(2);
-    String two = "n1=127.0.0.1:" + ports.get(0) + ",n2=127.0.0.1:" + ports.get(1);
-    assertThatThrownBy(() -> alone().listen("127.0.0.1:" + ports.get(0)).peers(two).start())
+    String twoPeers = "n1=127.0.0.1:" + ports.get(0) + ",n2=127.0.0.1:" + ports.get(1);
+    assertThatThrownBy(
+            () -> singleNode().listen("127.0.0.1:" + ports.get(0)).peers(twoPeers).start())
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("members");
-    alone().start().close();
+    singleNode().start().close();
   }
 
   @Test
   void anInvalidDirectoryPathIsRejected() throws IOException {
     Path file = Files.writeString(directory.resolve("file"), "x");
-    assertThatThrownBy(() -> alone().dataDir(file).start())
+    assertThatThrownBy(() -> singleNode().dataDir(file).start())
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(file.toString());
-    assertThatThrownBy(() -> alone().dataDir(file.resolve("below")).start())
+    assertThatThrownBy(() -> singleNode().dataDir(file.resolve("below")).start())
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(file.toString());
     Path foreign = Files.createDirectory(directory.resolve("foreign"));
     Files.writeString(foreign.resolve("letter.txt"), "x");
-    assertThatThrownBy(() -> alone().dataDir(foreign).start())
+    assertThatThrownBy(() -> singleNode().dataDir(foreign).start())
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining(foreign.toString());
     assertThat(foreign.resolve("letter.txt")).hasContent("x");
@@ -216,7 +217,7 @@ class NodeLifecycleTest {
             reported.complete(cause);
           }
         };
-    try (RaftoralNode node = alone().listener(listener).start();
+    try (RaftoralNode node = singleNode().listener(listener).start();
         RaftoralClient remote =
             RaftoralClient.connect(List.of(node.address()), Duration.ofMillis(300))) {
       node.client().start(TWICE, "a", 1).result();
@@ -231,7 +232,7 @@ class NodeLifecycleTest {
       assertThat(refused.code()).isEqualTo(RefusedException.Code.UNAVAILABLE);
       assertThat(refused).hasMessageContaining("the disk is gone");
     }
-    RaftoralNode again = alone().start();
+    RaftoralNode again = singleNode().start();
     assertThat(again.client().handle("a", Integer.class).result()).isEqualTo(2);
     again.close();
   }
@@ -245,7 +246,7 @@ class NodeLifecycleTest {
             throw new IllegalStateException("thrown by the test");
           }
         };
-    try (RaftoralNode node = alone().listener(listener).start()) {
+    try (RaftoralNode node = singleNode().listener(listener).start()) {
       assertThat(node.client().start(TWICE, "a", 1).result()).isEqualTo(2);
     }
   }

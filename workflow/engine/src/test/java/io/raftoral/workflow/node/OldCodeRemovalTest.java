@@ -19,10 +19,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Deciding whether old code can be removed takes every node into account. */
+/**
+ * Tests the search for runs that still need the old code path of a {@code changed(...)} version
+ * marker. The result tells users whether they can remove that path, so it must take every node's
+ * code into account.
+ */
 @Timeout(120)
 class OldCodeRemovalTest {
-  private static final RunFilter OLD_WAY = RunFilter.ALL.withUnchanged("sms");
+  private static final RunFilter NEEDS_OLD_CODE = RunFilter.ALL.withUnchanged("sms");
 
   @TempDir private Path directory;
 
@@ -34,15 +38,16 @@ class OldCodeRemovalTest {
         String.class,
         (context, input) -> {
           context.receive("begin", String.class);
-          String way = !old && context.changed("sms") ? "sms" : "mail";
-          var _ = context.sideEffect(way, String.class, effect -> way).call();
+          String channel = !old && context.changed("sms") ? "sms" : "mail";
+          var _ = context.sideEffect(channel, String.class, effect -> channel).call();
           return context.receive("pay", String.class);
         });
   }
 
-  private static List<String> ids(RaftoralClient client) {
-    List<String> listed = client.list(OLD_WAY).runs().stream().map(RunSummary::workflowId).toList();
-    assertThat(client.search(RunSearch.ALL.withFilter(OLD_WAY)).matches())
+  private static List<String> runsNeedingOldCode(RaftoralClient client) {
+    List<String> listed =
+        client.list(NEEDS_OLD_CODE).runs().stream().map(RunSummary::workflowId).toList();
+    assertThat(client.search(RunSearch.ALL.withFilter(NEEDS_OLD_CODE)).matches())
         .extracting(match -> match.run().workflowId())
         .isEqualTo(listed);
     return listed;
@@ -60,28 +65,30 @@ class OldCodeRemovalTest {
       await()
           .atMost(TestCluster.MAX_WAIT)
           .until(() -> client.describe("new").summary().checkpoints() == 3);
-      await().atMost(TestCluster.MAX_WAIT).untilAsserted(() -> assertThat(ids(client)).isEmpty());
+      await()
+          .atMost(TestCluster.MAX_WAIT)
+          .untilAsserted(() -> assertThat(runsNeedingOldCode(client)).isEmpty());
 
       client.handle("new").signal("pay", "r2", "");
       await()
           .atMost(TestCluster.MAX_WAIT)
           .until(() -> client.describe("new").summary().status() == RunStatus.COMPLETED);
-      assertThat(ids(client)).isEmpty();
+      assertThat(runsNeedingOldCode(client)).isEmpty();
       cluster.start("n3");
       await()
           .atMost(TestCluster.MAX_WAIT)
           .untilAsserted(
               () ->
-                  assertThatThrownBy(() -> client.list(OLD_WAY))
+                  assertThatThrownBy(() -> client.list(NEEDS_OLD_CODE))
                       .hasMessageContaining("on node n3"));
-      assertThatThrownBy(() -> client.search(RunSearch.ALL.withFilter(OLD_WAY)))
+      assertThatThrownBy(() -> client.search(RunSearch.ALL.withFilter(NEEDS_OLD_CODE)))
           .hasMessageContaining("on node n3");
     }
   }
 
   @Test
   void nodesWithoutARunsCodeLeaveItsMarkerCheckToOthers() {
-    AtomicBoolean released = new AtomicBoolean();
+    AtomicBoolean markerDeployed = new AtomicBoolean();
     WorkflowType<String, String> render =
         WorkflowType.of(
                 "render",
@@ -89,8 +96,8 @@ class OldCodeRemovalTest {
                 String.class,
                 String.class,
                 (context, input) -> {
-                  String way = released.get() && context.changed("sms") ? "sms" : "mail";
-                  var _ = context.sideEffect(way, String.class, effect -> way).call();
+                  String channel = markerDeployed.get() && context.changed("sms") ? "sms" : "mail";
+                  var _ = context.sideEffect(channel, String.class, effect -> channel).call();
                   return context.receive("go", String.class);
                 })
             .withRunsOn(WorkflowType.SOME_NODES);
@@ -108,7 +115,7 @@ class OldCodeRemovalTest {
       await()
           .atMost(TestCluster.MAX_WAIT)
           .until(() -> client.describe("old").summary().checkpoints() == 1);
-      released.set(true);
+      markerDeployed.set(true);
       client.start(render, "new", "");
       await()
           .atMost(TestCluster.MAX_WAIT)
@@ -117,7 +124,7 @@ class OldCodeRemovalTest {
       await()
           .atMost(TestCluster.MAX_WAIT)
           .ignoreExceptions()
-          .untilAsserted(() -> assertThat(ids(client)).containsExactly("old"));
+          .untilAsserted(() -> assertThat(runsNeedingOldCode(client)).containsExactly("old"));
       assertThat(client.list(RunFilter.ALL.withChanged("sms")).runs())
           .extracting(RunSummary::workflowId)
           .containsExactly("new");
@@ -125,7 +132,7 @@ class OldCodeRemovalTest {
       await()
           .atMost(TestCluster.MAX_WAIT)
           .until(() -> client.describe("old").summary().status() == RunStatus.COMPLETED);
-      assertThat(ids(client)).isEmpty();
+      assertThat(runsNeedingOldCode(client)).isEmpty();
     }
   }
 }

@@ -59,11 +59,11 @@ class OwnersClusterTest {
             count -> count == nodes);
   }
 
-  private Map<String, Long> order(TestCluster cluster, String prefix) {
+  private Map<String, Long> runOrdersAndCountByNode(TestCluster cluster, String prefix) {
     List<WorkflowHandle<String>> handles = new ArrayList<>();
     for (int i = 0; i < ORDERS; i++) {
-      RaftoralNode asked = cluster.nodes().get(i % cluster.nodes().size());
-      handles.add(asked.client().start(orders, prefix + i, ""));
+      RaftoralNode contactedNode = cluster.nodes().get(i % cluster.nodes().size());
+      handles.add(contactedNode.client().start(orders, prefix + i, ""));
     }
     return handles.stream()
         .collect(Collectors.groupingBy(WorkflowHandle::result, Collectors.counting()));
@@ -75,22 +75,22 @@ class OwnersClusterTest {
       cluster.owners = Owners.EVERY_NODE;
       cluster.startAll();
       awaitShares(cluster, 3);
-      assertThat(order(cluster, "first-"))
+      assertThat(runOrdersAndCountByNode(cluster, "first-"))
           .hasSize(3)
           .allSatisfy((node, count) -> assertThat(count).isGreaterThan(5));
 
       cluster.kill(cluster.follower());
-      assertThat(order(cluster, "second-")).hasSize(2);
+      assertThat(runOrdersAndCountByNode(cluster, "second-")).hasSize(2);
       awaitShares(cluster, 2);
       assertThat(charged.values()).allSatisfy(nodes -> assertThat(nodes).hasSize(1));
     }
   }
 
-  /** Effects that began and did not end yet, and how many were interrupted. */
-  private final AtomicInteger begun = new AtomicInteger();
+  /** The number of calls of {@link #pay} that have started. */
+  private final AtomicInteger startedPayments = new AtomicInteger();
 
   private final AtomicInteger interrupted = new AtomicInteger();
-  private final CountDownLatch go = new CountDownLatch(1);
+  private final CountDownLatch releasePayments = new CountDownLatch(1);
 
   private final WorkflowType<String, String> slow =
       WorkflowType.of(
@@ -101,18 +101,18 @@ class OwnersClusterTest {
           (context, order) -> context.sideEffect("pay", String.class, this::pay).call());
 
   private String pay(EffectContext effect) throws InterruptedException {
-    begun.incrementAndGet();
+    startedPayments.incrementAndGet();
     try {
-      go.await();
-    } catch (InterruptedException cut) {
+      releasePayments.await();
+    } catch (InterruptedException interruption) {
       interrupted.incrementAndGet();
-      throw cut;
+      throw interruption;
     }
     return charge(effect);
   }
 
-  private static double share(RaftoralNode asked, String name) {
-    return asked.client().clusterStatus().nodes().stream()
+  private static double share(RaftoralNode contactedNode, String name) {
+    return contactedNode.client().clusterStatus().nodes().stream()
         .filter(node -> node.node().equals(name))
         .findFirst()
         .orElseThrow()
@@ -131,7 +131,7 @@ class OwnersClusterTest {
       for (int i = 0; i < ORDERS; i++) {
         handles.add(other.client().start(slow, "slow-" + i, ""));
       }
-      await().atMost(TestCluster.MAX_WAIT).until(begun::get, count -> count == ORDERS);
+      await().atMost(TestCluster.MAX_WAIT).until(startedPayments::get, count -> count == ORDERS);
 
       CompletableFuture<Void> closing =
           CompletableFuture.runAsync(
@@ -143,10 +143,10 @@ class OwnersClusterTest {
       assertThat(interrupted).hasValue(0);
       assertThat(closing).isNotDone();
 
-      go.countDown();
+      releasePayments.countDown();
       closing.join();
       assertThat(handles.stream().map(WorkflowHandle::result))
-          .as("who has paid")
+          .as("the nodes that executed the payments")
           .contains(leader.name(), other.name());
       assertThat(charged.values())
           .hasSize(ORDERS)
@@ -173,17 +173,19 @@ class OwnersClusterTest {
                       .filter(node -> node.share() == 1)
                       .toList(),
               all -> all.size() == 1 && all.getFirst().role().equals("leader"));
-      assertThat(order(cluster, "one-")).hasSize(1);
+      assertThat(runOrdersAndCountByNode(cluster, "one-")).hasSize(1);
 
       RaftoralNode leader = cluster.leader();
-      CompletableFuture<Void> closing = closeInAnHour(leader);
+      CompletableFuture<Void> closing = closeWithLongTimeout(leader);
       await().atMost(TestCluster.MAX_WAIT).until(closing::isDone);
       cluster.stop(leader);
-      assertThat(order(cluster, "next-")).hasSize(1).doesNotContainKey(leader.name());
+      assertThat(runOrdersAndCountByNode(cluster, "next-"))
+          .hasSize(1)
+          .doesNotContainKey(leader.name());
     }
   }
 
-  private static CompletableFuture<Void> closeInAnHour(RaftoralNode node) {
+  private static CompletableFuture<Void> closeWithLongTimeout(RaftoralNode node) {
     return CompletableFuture.runAsync(
         () -> node.close(Duration.ofHours(1)), task -> Thread.ofPlatform().daemon().start(task));
   }
@@ -196,7 +198,7 @@ class OwnersClusterTest {
       awaitShares(cluster, 3);
 
       List<CompletableFuture<Void>> closing =
-          cluster.nodes().stream().map(OwnersClusterTest::closeInAnHour).toList();
+          cluster.nodes().stream().map(OwnersClusterTest::closeWithLongTimeout).toList();
 
       await()
           .atMost(TestCluster.MAX_WAIT)
@@ -207,28 +209,28 @@ class OwnersClusterTest {
 
   @Test
   void theRunsOfAStalledLeaderFailOver() {
-    AtomicReference<String> hanging = new AtomicReference<>("");
+    AtomicReference<String> stalledNode = new AtomicReference<>("");
     CompletableFuture<Boolean> repaired = new CompletableFuture<>();
-    NodeListener hangs =
+    NodeListener stallingListener =
         new NodeListener() {
           @Override
           public void checkpointApplied(String node, String workflowId, long position, long term) {
-            if (node.equals(hanging.get())) {
+            if (node.equals(stalledNode.get())) {
               repaired.join();
             }
           }
         };
     try (TestCluster cluster = new TestCluster(directory, 3, orders, slow)) {
       cluster.owners = Owners.EVERY_NODE;
-      cluster.others = (name, builder) -> builder.listener(hangs);
+      cluster.others = (name, builder) -> builder.listener(stallingListener);
       cluster.startAll();
       awaitShares(cluster, 3);
       String leader = await().until(() -> cluster.node("n1").status().leader(), Objects::nonNull);
       RaftoralNode other = cluster.node(leader.equals("n1") ? "n2" : "n1");
       WorkflowHandle<String> open = other.client().start(slow, "open", "");
       try {
-        hanging.set(leader);
-        go.countDown();
+        stalledNode.set(leader);
+        releasePayments.countDown();
         await().atMost(TestCluster.MAX_WAIT).until(() -> other.status().share() > 0.45);
         for (int i = 0; i < ORDERS; i++) {
           assertThat(other.client().start(orders, "order-" + i, "").result()).isNotEqualTo(leader);

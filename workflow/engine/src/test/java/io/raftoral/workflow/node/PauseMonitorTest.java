@@ -38,9 +38,9 @@ class PauseMonitorTest {
 
   @Test
   void aLongOversleepCountsAsAPause() {
-    try (PauseMonitor watch = new PauseMonitor("n1", Duration.ofSeconds(1), latencies)) {
+    try (PauseMonitor monitor = new PauseMonitor("n1", Duration.ofSeconds(1), latencies)) {
       for (long ms : new long[] {50, 70, 149, 150, 1_250}) {
-        slept(watch, ms, ms);
+        simulateSleep(monitor, ms, ms);
       }
     }
     assertThat(pausesMs).containsExactly(100L, 1_200L);
@@ -52,17 +52,19 @@ class PauseMonitorTest {
    */
   @Test
   void machineSuspensionIsDetectedFromTheWallClock() {
-    try (PauseMonitor watch = new PauseMonitor("n1", Duration.ofSeconds(1), latencies)) {
-      slept(watch, 51, 90_050);
-      slept(watch, 51, 900);
-      slept(watch, 51, -90_000);
-      slept(watch, 350, 200);
+    try (PauseMonitor monitor = new PauseMonitor("n1", Duration.ofSeconds(1), latencies)) {
+      simulateSleep(monitor, 51, 90_050);
+      simulateSleep(monitor, 51, 900);
+      simulateSleep(monitor, 51, -90_000);
+      simulateSleep(monitor, 350, 200);
     }
     assertThat(pausesMs).containsExactly(90_000L, 300L);
   }
 
-  private static void slept(PauseMonitor watch, long ms, long dayMs) {
-    watch.recordSleep(
-        TimeUnit.MILLISECONDS.toNanos(ms), TimeUnit.MILLISECONDS.toNanos(dayMs), System.nanoTime());
+  private static void simulateSleep(PauseMonitor monitor, long ms, long wallClockMs) {
+    monitor.recordSleep(
+        TimeUnit.MILLISECONDS.toNanos(ms),
+        TimeUnit.MILLISECONDS.toNanos(wallClockMs),
+        System.nanoTime());
   }
 }

@@ -91,7 +91,7 @@ class PayloadStoreIT {
   void aStoreThatHangsDelaysOnlyRequestsWithLargeValues() throws IOException {
     ObjectStore files = objects();
     CompletableFuture<Boolean> recovered = new CompletableFuture<>();
-    AtomicInteger hanging = new AtomicInteger();
+    AtomicInteger blockedDownloads = new AtomicInteger();
     ObjectStore slow =
         new ObjectStore() {
           @Override
@@ -101,7 +101,7 @@ class PayloadStoreIT {
 
           @Override
           public Optional<byte[]> get(String name) throws IOException {
-            hanging.incrementAndGet();
+            blockedDownloads.incrementAndGet();
             recovered.join();
             return files.get(name);
           }
@@ -120,9 +120,9 @@ class PayloadStoreIT {
       RaftoralClient client = node.client();
       var starts =
           IntStream.range(0, 3).mapToObj(n -> client.startAsync(TYPE, "large" + n, LARGE)).toList();
-      await().atMost(MAX_WAIT).until(() -> hanging.get() >= 2);
+      await().atMost(MAX_WAIT).until(() -> blockedDownloads.get() >= 2);
       assertThat(finish(client.start(TYPE, "small", ""))).isEqualTo("b!");
-      assertThat(hanging).hasValue(2);
+      assertThat(blockedDownloads).hasValue(2);
       recovered.complete(true);
       for (var start : starts) {
         CompletableFuture<String> result = start.join().resultAsync(MAX_WAIT);
@@ -133,7 +133,7 @@ class PayloadStoreIT {
   }
 
   @Test
-  void aClientOfAnOlderReleaseIsRefusedTheReference() throws Exception {
+  void aClientOfAnOlderReleaseGetsAnErrorInsteadOfAPayloadReference() throws Exception {
     try (RaftoralNode node = node(objects()).start()) {
       var _ = finish(node.client().start(TYPE, "w", LARGE));
       byte[] call = ClientCodec.encode(new ClientCodec.Call(new Request.AwaitEnd("w"), false));
@@ -189,7 +189,7 @@ class PayloadStoreIT {
 
   @ParameterizedTest
   @ValueSource(ints = {2_000_000, 3_500_000})
-  void anOutageThatOutlastsTheTimeoutAndLeaseDoesNotLoseAGatewaysResult(int chars)
+  void aStoreOutageLongerThanTheTimeoutAndLeaseDoesNotLoseATaskResult(int chars)
       throws IOException {
     TaskType<String, String> render =
         TaskType.<String, String>of("render", String.class, String.class)
@@ -238,7 +238,7 @@ class PayloadStoreIT {
             RaftoralClient.connect(
                 ClientOptions.of(List.of(node.address())).withTimeout(MAX_WAIT), store)) {
       WorkflowHandle<String> first = client.start(TYPE, "first", input);
-      // Only 256 waits get requests of their own.
+      // The client sends separate requests for only 256 waits. The others share a session.
       var waits = IntStream.range(0, 400).mapToObj(_ -> first.resultAsync(MAX_WAIT)).toList();
       assertThat(finish(client.start(TYPE, "second", input + "2"))).isEqualTo(input + "2b!");
       first.signal("go", "?");

@@ -174,7 +174,7 @@ class PlaintextLeakTest {
   }
 
   /** Exercises a cluster, and returns the locations that contain the secret in plaintext. */
-  private List<String> leaks(String name, @Nullable ValueCodec codec) throws IOException {
+  private List<String> findLeaks(String name, @Nullable ValueCodec codec) throws IOException {
     ByteArrayOutputStream log = new ByteArrayOutputStream();
     PrintStream original = System.err;
     System.setErr(new PrintStream(log, true, StandardCharsets.UTF_8));
@@ -182,8 +182,8 @@ class PlaintextLeakTest {
     Path backup = directory.resolve(name + "-backup");
     try (TestCluster cluster = cluster(name, codec);
         RaftoralClient client = client(cluster.startAll(), codec)) {
-      works(client, "good");
-      fails(client);
+      runSuccessfulWorkflow(client, "good");
+      runFailingWorkflow(client);
       client
           .schedules()
           .create(
@@ -229,7 +229,7 @@ class PlaintextLeakTest {
     return leaks;
   }
 
-  private static void works(RaftoralClient client, String id) {
+  private static void runSuccessfulWorkflow(RaftoralClient client, String id) {
     WorkflowHandle<String> run = client.start(EVERYTHING, id, new Person(SECRET, 0));
     assertThat(run.<String>update("greet", String.class, SECRET)).isEqualTo("hello " + SECRET);
     assertThatThrownBy(() -> run.<String>update("greet", String.class, "no " + SECRET))
@@ -245,7 +245,7 @@ class PlaintextLeakTest {
         .hasMessageContaining("with another input");
   }
 
-  private static void fails(RaftoralClient client) {
+  private static void runFailingWorkflow(RaftoralClient client) {
     WorkflowHandle<String> run = client.start(EVERYTHING, "bad", new Person("bad " + SECRET, 1));
     run.signal("go", SECRET);
     assertThatThrownBy(run::result)
@@ -260,15 +260,16 @@ class PlaintextLeakTest {
 
   @Test
   void aSecretIsInNoFileNorLogNorBackup() throws IOException {
-    assertThat(leaks("open", null))
-        .as("what is there without a codec")
+    assertThat(findLeaks("open", null))
+        .as("without encryption, the search finds the secret")
         .contains("log", "open-backup")
         .hasSizeGreaterThan(4);
-    assertThat(leaks("secret", CODEC)).isEmpty();
+    assertThat(findLeaks("secret", CODEC)).isEmpty();
   }
 
-  private static final EncryptionKeys OLD = EncryptionKeys.NONE.withEncrypting("k1", new byte[32]);
-  private static final byte[] NEW = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
+  private static final EncryptionKeys OLD_KEYS =
+      EncryptionKeys.NONE.withEncrypting("k1", new byte[32]);
+  private static final byte[] NEW_KEY = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
 
   private static final WorkflowType<String, String> WAITING =
       WorkflowType.of(
@@ -285,7 +286,7 @@ class PlaintextLeakTest {
           });
 
   /** Nodes whose keys can be changed while they run. */
-  private TestCluster waiting(Map<String, EncryptionKeys> keys) {
+  private TestCluster clusterWithKeys(Map<String, EncryptionKeys> keys) {
     TestCluster cluster = new TestCluster(directory, 3, WAITING);
     cluster.others =
         (node, builder) ->
@@ -296,15 +297,15 @@ class PlaintextLeakTest {
   @Test
   void aNewKeyCanBeRolledOutNodeByNode() {
     Map<String, EncryptionKeys> keys =
-        new ConcurrentHashMap<>(Map.of("n1", OLD, "n2", OLD, "n3", OLD));
-    try (TestCluster cluster = waiting(keys).startAll()) {
+        new ConcurrentHashMap<>(Map.of("n1", OLD_KEYS, "n2", OLD_KEYS, "n3", OLD_KEYS));
+    try (TestCluster cluster = clusterWithKeys(keys).startAll()) {
       WorkflowHandle<String> run = cluster.node("n1").client().start(WAITING, "w", "a");
       run.signal("go", "1");
       for (String node : List.of("n1", "n2", "n3")) {
-        keys.put(node, OLD.withDecrypting("k2", NEW));
+        keys.put(node, OLD_KEYS.withDecrypting("k2", NEW_KEY));
       }
       String leader = cluster.leader().name();
-      keys.put(leader, OLD.withEncrypting("k2", NEW));
+      keys.put(leader, OLD_KEYS.withEncrypting("k2", NEW_KEY));
       run.signal("go", "2");
       // Equal inputs are deduplicated whichever key encrypted them.
       for (String node : List.of("n1", "n2", "n3")) {
@@ -322,11 +323,12 @@ class PlaintextLeakTest {
   @Test
   void aNodeWithoutTheKeyWaitsForItAndTheWorkflowContinues() {
     Map<String, EncryptionKeys> keys =
-        new ConcurrentHashMap<>(Map.of("n1", OLD, "n2", OLD, "n3", OLD));
-    try (TestCluster cluster = waiting(keys).startAll()) {
+        new ConcurrentHashMap<>(Map.of("n1", OLD_KEYS, "n2", OLD_KEYS, "n3", OLD_KEYS));
+    try (TestCluster cluster = clusterWithKeys(keys).startAll()) {
       WorkflowHandle<String> run = cluster.leader().client().start(WAITING, "w", "a");
-      String late = cluster.follower().name();
-      keys.replaceAll((node, old) -> node.equals(late) ? old : old.withEncrypting("k2", NEW));
+      String nodeWithoutKey = cluster.follower().name();
+      keys.replaceAll(
+          (node, old) -> node.equals(nodeWithoutKey) ? old : old.withEncrypting("k2", NEW_KEY));
       run.signal("go", "1");
       await()
           .atMost(TestCluster.MAX_WAIT)
@@ -338,7 +340,7 @@ class PlaintextLeakTest {
           .atMost(TestCluster.MAX_WAIT)
           .until(
               () -> cluster.leader().client().describe("w").variables().containsValue("\"1a2a\""));
-      keys.put(late, OLD.withDecrypting("k2", NEW));
+      keys.put(nodeWithoutKey, OLD_KEYS.withDecrypting("k2", NEW_KEY));
       await()
           .atMost(TestCluster.MAX_WAIT)
           .until(
@@ -372,17 +374,17 @@ class PlaintextLeakTest {
       client.handle("w").signal("go", "2");
       client.handle("w").signal("go", "3");
       assertThat(client.handle("w", String.class).result()).isEqualTo("1a2a3a");
-      try (RaftoralClient without = client(cluster, null)) {
+      try (RaftoralClient clientWithoutCodec = client(cluster, null)) {
         // The request of a client without the codec is stored encrypted, but that client cannot
         // read the result.
-        WorkflowHandle<String> run = without.start(WAITING, "x", "b");
+        WorkflowHandle<String> run = clientWithoutCodec.start(WAITING, "x", "b");
         List.of("1", "2", "3").forEach(value -> run.signal("go", value));
         assertThat(client.handle("x", String.class).result()).isEqualTo("1b2b3b");
         assertThatThrownBy(run::result)
             .isInstanceOf(PayloadException.class)
             .hasMessageContaining("encrypted (key k1, 53 bytes)")
             .hasMessageContaining("value codec");
-        assertThat(without.describe("x").variables())
+        assertThat(clientWithoutCodec.describe("x").variables())
             .containsEntry("got", "\"encrypted (key k1, 53 bytes)\"");
       }
     }

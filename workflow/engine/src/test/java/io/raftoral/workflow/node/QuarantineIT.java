@@ -32,7 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Processes with a capped heap, under a supervisor that restarts them, execute runs that kill them.
+ * Tests that a run that repeatedly crashes its node is quarantined, while other runs complete. The
+ * nodes are processes with a capped heap, and a supervisor restarts them after each crash.
  */
 @Timeout(value = 6, unit = TimeUnit.MINUTES)
 class QuarantineIT {
@@ -48,12 +49,13 @@ class QuarantineIT {
   private final List<Process> processes = new ArrayList<>();
   private List<String> addresses = List.of();
   private String owners = "leader";
-  private List<Integer> safeNodes = List.of();
+  private List<Integer> nodesInSafeMode = List.of();
   private int crashes;
 
   /**
-   * The input says what a run does. Harmful ones stop when the file {@code fixed} exists, and slow
-   * ones wait for {@code service}.
+   * Returns a workflow whose input selects its behaviour. "allocate", "halt" and "exit" crash the
+   * process unless the file {@code fixed} exists, and "slow" waits until the file {@code service}
+   * exists.
    */
   static WorkflowType<String, String> type(Path directory) {
     return WorkflowType.of(
@@ -61,12 +63,12 @@ class QuarantineIT {
   }
 
   private static String run(WorkflowContext context, String kind, Path directory) {
-    List<byte[]> hoard = new ArrayList<>();
+    List<byte[]> allocations = new ArrayList<>();
     while (kind.equals("allocate") && !Files.exists(directory.resolve("fixed"))) {
-      hoard.add(new byte[1 << 20]);
+      allocations.add(new byte[1 << 20]);
     }
     return context
-        .sideEffect("call", String.class, _ -> call(kind, directory) + hoard.size())
+        .sideEffect("call", String.class, _ -> call(kind, directory) + allocations.size())
         .withRetry(RetryPolicy.exponential(2, Duration.ofMillis(100)))
         .call();
   }
@@ -193,7 +195,7 @@ class QuarantineIT {
   }
 
   private void terminateInSafeMode(String policy) throws Exception {
-    safeNodes = List.of(0, 1, 2);
+    nodesInSafeMode = List.of(0, 1, 2);
     startNodes(3, policy);
     try (RaftoralClient client = connect()) {
       client.start(type(directory), "poison", "allocate");
@@ -207,8 +209,8 @@ class QuarantineIT {
           .until(() -> String.valueOf(client.describe("innocent").problem()).contains("safe mode"));
       client.handle("poison", String.class).terminate("it allocates without limit");
 
-      // Killed, so that it recovers from its log. It must then get the work from the nodes that
-      // stay in safe mode.
+      // Kill a follower and restart it in normal mode, so that it recovers from its log. It must
+      // then take over the runs from the nodes that stay in safe mode.
       int follower =
           IntStream.range(0, 3)
               .filter(i -> !client.clusterStatus().nodes().get(i).active())
@@ -222,7 +224,7 @@ class QuarantineIT {
   }
 
   private synchronized void leaveSafeMode(int node) throws InterruptedException {
-    safeNodes = safeNodes.stream().filter(other -> other != node).toList();
+    nodesInSafeMode = nodesInSafeMode.stream().filter(other -> other != node).toList();
     processes.get(node).destroyForcibly().waitFor();
     processes.set(node, launch(node));
   }
@@ -287,7 +289,7 @@ class QuarantineIT {
               peers,
               directory.toString(),
               owners,
-              String.valueOf(safeNodes.contains(node)))
+              String.valueOf(nodesInSafeMode.contains(node)))
           .redirectErrorStream(true)
           .redirectOutput(
               ProcessBuilder.Redirect.appendTo(directory.resolve("n" + node + ".log").toFile()))

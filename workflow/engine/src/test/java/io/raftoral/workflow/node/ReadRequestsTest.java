@@ -35,17 +35,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests how a node serves read-only requests. Most first wait for a read barrier, which completes
+ * when the node has applied all committed entries.
+ */
 class ReadRequestsTest extends RequestServerFixture {
   @Test
   void aFollowerWithoutAShadowAsksTheLeaderForTheRunsActivity() throws Exception {
     replica.role = FOLLOWS_N2;
     replica.knows("id");
     RunSummary summary = new RunSummary("id", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 7);
-    Answer told =
+    Answer response =
         new Answer.Described(
             new RunDescription(summary, "1", null, null, null, Map.of(), List.of(), null));
-    others.add(() -> bytes(told));
-    assertThat(ask(new Request.Describe("id"), LONG)).isEqualTo(told);
+    others.add(() -> bytes(response));
+    assertThat(ask(new Request.Describe("id"), LONG)).isEqualTo(response);
     assertThat(forwarded).singleElement().matches(ClientCodec.Call::forwarded);
 
     for (Supplier<CompletableFuture<byte[]>> none :
@@ -71,10 +75,10 @@ class ReadRequestsTest extends RequestServerFixture {
 
   @Test
   void readsWaitUntilTheReplicaIsUpToDate() throws Exception {
-    AtomicInteger asked = new AtomicInteger();
+    AtomicInteger barrierRequests = new AtomicInteger();
     replica.onBarrier =
         () -> {
-          if (asked.incrementAndGet() < 3) {
+          if (barrierRequests.incrementAndGet() < 3) {
             return FakeReplica.noBarrier();
           }
           replica.knows("id");
@@ -258,7 +262,7 @@ class ReadRequestsTest extends RequestServerFixture {
     assertThat(ask(new Request.History("w", "from"), LONG))
         .isInstanceOfSatisfying(
             Answer.History.class,
-            told -> assertThat(told.page().entries().getFirst().value()).isEqualTo("from"));
+            response -> assertThat(response.page().entries().getFirst().value()).isEqualTo("from"));
     assertRefused(ask(new Request.History("other", ""), LONG), Refusal.UNKNOWN_WORKFLOW);
     replica.onBarrier = FakeReplica::noBarrier;
     assertRefused(ask(new Request.History("w", ""), SHORT), Refusal.NO_LEADER);
@@ -274,13 +278,13 @@ class ReadRequestsTest extends RequestServerFixture {
 
   @Test
   void concurrentRequestsShareOneStateDigest() throws Exception {
-    CountDownLatch held = new CountDownLatch(1);
+    CountDownLatch releaseDigest = new CountDownLatch(1);
     AtomicInteger computed = new AtomicInteger();
     StateImage.Digest digest = new StateImage.Digest(7, "seven");
     replica.onDigest =
         () -> {
           computed.incrementAndGet();
-          awaitQuietly(held);
+          awaitQuietly(releaseDigest);
           return digest;
         };
     replica.onStatus = () -> CompletableFuture.completedFuture(status("n1"));
@@ -288,7 +292,7 @@ class ReadRequestsTest extends RequestServerFixture {
         server.serve(new Request.AskNode(), true, Deadline.after(LONG));
     CompletableFuture<Answer> second =
         server.serve(new Request.AskNode(), true, Deadline.after(LONG));
-    held.countDown();
+    releaseDigest.countDown();
     assertThat(first.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));
     assertThat(second.get(60, TimeUnit.SECONDS)).isEqualTo(new Answer.Node(status("n1")));
     assertThat(computed).hasValue(1);

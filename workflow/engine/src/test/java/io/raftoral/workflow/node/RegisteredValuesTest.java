@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class RegisteredValuesTest {
   interface Animal {}
 
-  private static final WorkflowType<List<Animal>, String> LOSING =
+  private static final WorkflowType<List<Animal>, String> LOSSY_WORKFLOW =
       WorkflowType.of(
               "losing",
               1,
@@ -29,7 +29,7 @@ class RegisteredValuesTest {
                       context.sideEffect("free", BitSet.class, call -> new BitSet()).call()))
           .withQuery("later", CompletableFuture.class, (run, none) -> new CompletableFuture<>());
 
-  private static final WorkflowType<String, String> FINE = FineWorkflow.TYPE;
+  private static final WorkflowType<String, String> VALID_WORKFLOW = FineWorkflow.TYPE;
 
   /** A separate class, because the lint checks all workflows of a class together. */
   private static final class FineWorkflow {
@@ -58,14 +58,14 @@ class RegisteredValuesTest {
   @Test
   void aWorkflowWithLossyValuesStillRegistersByDefault() {
     NodeBuilder node = Raftoral.node("n1");
-    assertThat(node.register(LOSING)).isSameAs(node);
+    assertThat(node.register(LOSSY_WORKFLOW)).isSameAs(node);
   }
 
   @Test
   void strictRegistrationReportsAllErrorsTogether() {
     NodeBuilder strict = Raftoral.node("n1").lint(LintPolicy.parse("error"));
-    assertThat(strict.register(FINE)).isSameAs(strict);
-    assertThatThrownBy(() -> strict.register(LOSING))
+    assertThat(strict.register(VALID_WORKFLOW)).isSameAs(strict);
+    assertThatThrownBy(() -> strict.register(LOSSY_WORKFLOW))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("workflow type losing version 1")
         .hasMessageContaining(

@@ -24,7 +24,10 @@ class ReplacedCodeTest {
     }
   }
 
-  /** Has loaded a class from a jar that may be replaced. */
+  /**
+   * Simulates a jar that is overwritten: once {@code replaced} is set, all class files read as
+   * empty.
+   */
   private static final class Loader extends ClassLoader {
     private volatile boolean replaced;
 

@@ -27,7 +27,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 
-/** Node n1 of three, with a fake replica and fake peer channels. */
+/**
+ * Base class for tests of request handling. It sets up the {@link RequestServer} of node n1 in a
+ * cluster of three, with a fake replica and fake peer channels.
+ */
 abstract class RequestServerFixture {
   static final Request.Start START = new Request.Start("t", 1, "id", new byte[] {'1'});
   static final RoleChange LEADS = new RoleChange(1, 1, true);
@@ -37,8 +40,15 @@ abstract class RequestServerFixture {
   static final Duration LONG = Duration.ofMinutes(10);
   final FakeReplica replica = new FakeReplica();
   final RequestThreads threads = new RequestThreads("n1", 100);
+
+  /**
+   * The responses that the other nodes will give, in order. When it is empty, they are unreachable.
+   */
   final Queue<Supplier<CompletableFuture<byte[]>>> others = new ArrayDeque<>();
+
+  /** The calls that n1 has sent to other nodes. */
   final Queue<ClientCodec.Call> forwarded = new ArrayDeque<>();
+
   final RequestServer server =
       new RequestServer(
           replica,

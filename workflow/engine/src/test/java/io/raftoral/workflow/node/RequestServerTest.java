@@ -22,6 +22,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
+/** Tests how a node routes, retries and limits requests, mostly requests to start a workflow. */
 class RequestServerTest extends RequestServerFixture {
   @Test
   void theLeaderHandlesAStartLocally() throws Exception {
@@ -161,10 +162,10 @@ class RequestServerTest extends RequestServerFixture {
   @Test
   void persistentOverloadIsReportedToTheEmbeddedClientAtTheDeadline() {
     replica.role = LEADS;
-    AtomicInteger asked = new AtomicInteger();
+    AtomicInteger attempts = new AtomicInteger();
     replica.onStart =
         () -> {
-          asked.incrementAndGet();
+          attempts.incrementAndGet();
           return CompletableFuture.failedFuture(
               FakeReplica.refused(RefusedException.Code.OVERLOADED));
         };
@@ -173,7 +174,7 @@ class RequestServerTest extends RequestServerFixture {
         .isInstanceOfSatisfying(
             RefusedException.class,
             refused -> assertThat(refused.code()).isEqualTo(RefusedException.Code.OVERLOADED));
-    assertThat(asked).as("it tries again while there is time").hasValueGreaterThan(1);
+    assertThat(attempts).as("the client retries until its deadline").hasValueGreaterThan(1);
   }
 
   @Test
@@ -216,21 +217,21 @@ class RequestServerTest extends RequestServerFixture {
     RequestThreads busy = new RequestThreads("busy", 1);
     try {
       CompletableFuture<Answer> answer = new CompletableFuture<>();
-      CountDownLatch held = new CountDownLatch(1);
+      CountDownLatch releaseThreads = new CountDownLatch(1);
       replica.role = FOLLOWS_N2;
       others.add(
           () -> {
             replica.role = LEADS;
             for (int i = 0; i < 3; i++) {
-              busy.submit(new CompletableFuture<>(), () -> awaitQuietly(held));
+              busy.submit(new CompletableFuture<>(), () -> awaitQuietly(releaseThreads));
             }
             return failed(Reason.CONNECTION_LOST, true);
           });
-      RequestServer.PendingRequest asked =
+      RequestServer.PendingRequest pendingRequest =
           new RequestServer.PendingRequest(START, false, Deadline.after(LONG), answer);
-      new CommandRouter(START, asked, replica, members(), busy).run();
+      new CommandRouter(START, pendingRequest, replica, members(), busy).run();
       assertRefused(answer.get(60, TimeUnit.SECONDS), Refusal.OUTCOME_UNKNOWN);
-      held.countDown();
+      releaseThreads.countDown();
     } finally {
       busy.close();
     }

@@ -66,9 +66,9 @@ class RestrictedTypeClusterTest {
   @Test
   void runsOfARestrictedTypeCanBeManagedThroughAnyNode() {
     try (TestCluster cluster = cluster()) {
-      for (String asked : List.of("n1", "n3")) {
-        RaftoralClient client = cluster.node(asked).client();
-        String id = "page-" + asked;
+      for (String contactedNode : List.of("n1", "n3")) {
+        RaftoralClient client = cluster.node(contactedNode).client();
+        String id = "page-" + contactedNode;
         WorkflowHandle<String> run = client.start(render, id, "hello");
         await()
             .atMost(TestCluster.MAX_WAIT)
@@ -80,13 +80,15 @@ class RestrictedTypeClusterTest {
         run.signal("go", "ran on ");
         assertThat(run.result()).isEqualTo("ran on n2");
 
-        WorkflowHandle<String> outer = client.start(parent, "outer-" + asked, "inner-" + asked);
+        WorkflowHandle<String> outer =
+            client.start(parent, "outer-" + contactedNode, "inner-" + contactedNode);
         await()
             .atMost(TestCluster.MAX_WAIT)
             .ignoreExceptions()
             .untilAsserted(
-                () -> assertThat(client.describe("inner-" + asked).owner()).isEqualTo("n2"));
-        client.handle("inner-" + asked, String.class).signal("go", "child on ");
+                () ->
+                    assertThat(client.describe("inner-" + contactedNode).owner()).isEqualTo("n2"));
+        client.handle("inner-" + contactedNode, String.class).signal("go", "child on ");
         assertThat(outer.result()).isEqualTo("child on n2");
       }
     }
@@ -98,18 +100,19 @@ class RestrictedTypeClusterTest {
       RaftoralClient client = cluster.node("n1").client();
       WorkflowHandle<String> run = client.start(render, "page", "hello");
       cluster.kill(cluster.node("n2"));
-      String missing =
+      String expectedProblem =
           "no node is up that can run workflow type render version 1; start one that has it";
       await()
           .atMost(TestCluster.MAX_WAIT)
-          .untilAsserted(() -> assertThat(client.describe("page").problem()).isEqualTo(missing));
+          .untilAsserted(
+              () -> assertThat(client.describe("page").problem()).isEqualTo(expectedProblem));
       assertThat(client.describe("page").activities())
           .extracting(RunActivity::kind)
           .containsExactly("blocked");
       try (RaftoralClient withShortTimeout =
           RaftoralClient.connect(cluster.addresses(), Duration.ofSeconds(2))) {
         assertThatThrownBy(() -> withShortTimeout.start(render, "second", "hello"))
-            .hasMessageContaining(missing);
+            .hasMessageContaining(expectedProblem);
       }
 
       cluster.start("n2");
@@ -123,23 +126,23 @@ class RestrictedTypeClusterTest {
     try (TestCluster cluster = cluster()) {
       // The first start waits until all members have announced their workflow types.
       cluster.node("n1").client().start(render, "first", "page");
-      for (String asked : List.of("n1", "n3")) {
-        RaftoralClient client = cluster.node(asked).client();
+      for (String contactedNode : List.of("n1", "n3")) {
+        RaftoralClient client = cluster.node(contactedNode).client();
         client
             .schedules()
             .create(
-                "by-" + asked,
+                "by-" + contactedNode,
                 ScheduleTiming.every(Duration.ofDays(1)),
                 render,
                 "page",
                 ScheduleOptions.DEFAULT);
-        client.schedules().trigger("by-" + asked);
+        client.schedules().trigger("by-" + contactedNode);
         await()
             .atMost(TestCluster.MAX_WAIT)
             .untilAsserted(
                 () ->
                     assertThat(client.stream(RunFilter.ALL))
-                        .filteredOn(run -> run.workflowId().startsWith("by-" + asked))
+                        .filteredOn(run -> run.workflowId().startsWith("by-" + contactedNode))
                         .singleElement()
                         .satisfies(
                             run ->

@@ -55,7 +55,7 @@ class SchedulesTest {
 
       Instant from = Instant.parse("2020-01-01T00:00:00Z");
       schedules.backfill("yearly", from, Instant.parse("2023-01-01T00:00:00Z"));
-      // One after the other: the second one begins when the first has ended.
+      // Backfilled runs execute sequentially, so wait until the last one has started.
       await().until(() -> schedules.describe("yearly").waiting() == 0);
       assertThat(remote.handle("yearly@2021-01-01T00:00:00Z", String.class).result())
           .isEqualTo("y");

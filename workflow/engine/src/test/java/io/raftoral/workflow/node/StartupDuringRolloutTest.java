@@ -38,12 +38,12 @@ class StartupDuringRolloutTest {
                 context
                     .sideEffect("count", Integer.class, call -> reports.incrementAndGet())
                     .call());
-    try (TestCluster three = new TestCluster(directory, 3, ECHO).startAll()) {
-      three.leader().client().start(ECHO, "first", "").result(TestCluster.MAX_WAIT);
-      three.others = (name, builder) -> builder.register(report);
+    try (TestCluster cluster = new TestCluster(directory, 3, ECHO).startAll()) {
+      cluster.leader().client().start(ECHO, "first", "").result(TestCluster.MAX_WAIT);
+      cluster.others = (name, builder) -> builder.register(report);
       for (String name : List.of("n1", "n2", "n3")) {
-        three.stop(three.node(name));
-        RaftoralClient client = three.start(name).client();
+        cluster.stop(cluster.node(name));
+        RaftoralClient client = cluster.start(name).client();
         client
             .schedules()
             .put(
@@ -62,7 +62,7 @@ class StartupDuringRolloutTest {
         }
       }
       await().atMost(TestCluster.MAX_WAIT).until(() -> reports.get() > 0);
-      assertThat(three.node("n3").client().start(report, "late", "").result(TestCluster.MAX_WAIT))
+      assertThat(cluster.node("n3").client().start(report, "late", "").result(TestCluster.MAX_WAIT))
           .isPositive();
     }
   }

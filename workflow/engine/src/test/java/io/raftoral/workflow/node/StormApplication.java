@@ -23,8 +23,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The nodes and workers of {@link WorkerStormIT}, in two releases. Release 2 adds a version of the
- * workflow with a further task, which only its workers handle.
+ * The node and worker programs that the fault-injection test {@link WorkerStormIT} starts as
+ * separate processes. Each runs as application release 1 or 2. Release 2 adds a workflow version
+ * with one more task, which only workers of release 2 handle.
+ *
+ * <p>The test can <em>pin</em> a task, which keeps the task running until the test unpins it; see
+ * {@link #pinFile}.
  *
  * <p>A process prints {@link #STARTED} when it is up. When its standard input ends, it prints
  * {@link #CLOSING} and shuts down gracefully.
@@ -42,13 +46,22 @@ final class StormApplication {
   private static final Duration LEASE = Duration.ofSeconds(15);
   private static final Duration DRAIN = Duration.ofMinutes(1);
 
-  /** How long a pinned task works after its release, so that a shutdown has to wait for it. */
+  /**
+   * How long a pinned task keeps running after it has been unpinned, so that a shutdown has to wait
+   * for it.
+   */
   private static final long PINNED_WORK_MS = 500;
 
-  /** The input of a task. Its value is the result of the last step that has one. */
+  /**
+   * The input of a task. {@code value} is the latest known task result, or the workflow's input if
+   * there is none.
+   */
   record Step(int number, long value) {}
 
-  /** The result of a task, which names its execution in the ledger. */
+  /**
+   * The result of a task, with the ID under which the {@link StormLedger} has recorded its
+   * execution.
+   */
   record Receipt(String execution, long value) {
     static final Receipt UNKNOWN = new Receipt("", 0);
   }
@@ -83,7 +96,10 @@ final class StormApplication {
     return directory.resolve("hold");
   }
 
-  /** At-most-once tasks have the same retry policy, which must never repeat them. */
+  /**
+   * Returns a task type with retries. At-most-once tasks get retries too, to check that a retry
+   * policy never repeats them.
+   */
   private static TaskType<Step, Receipt> task(String name) {
     return TaskType.of(name, Step.class, Receipt.class)
         .withRetry(RetryPolicy.exponential(10, Duration.ofMillis(10)));

@@ -15,11 +15,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Compares the results of {@link WorkerStormIT}'s workflows with the ledger. Only an {@link Outage}
- * excuses a lost execution, so deployments and scaling must not lose any.
+ * Compares the results of {@link WorkerStormIT}'s workflows with the task executions in the {@link
+ * StormLedger}. An execution is <em>lost</em> if its result did not reach the workflow. That is
+ * allowed only during an {@link Outage}, and never because of a deployment or scaling.
  */
 final class StormAudit {
-  /** A workflow that has completed, with the times between which it was open at most. */
+  /** A completed run. The times were taken before it was started and after its result arrived. */
   record Run(String id, long input, long startNanos, long endNanos, Order order) {}
 
   /**

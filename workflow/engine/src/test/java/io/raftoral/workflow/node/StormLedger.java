@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What the handlers of {@link WorkerStormIT} really did, recorded outside the cluster. Each entry
- * is a single write to a file in append mode, so it survives a kill and is never interleaved.
+ * A file outside the cluster in which the workers of {@link WorkerStormIT} record every task
+ * execution. Each entry is a single write to a file in append mode, so it survives a kill and is
+ * never interleaved.
  */
 final class StormLedger {
   /** What can happen to an execution after it has begun. */
@@ -85,7 +86,7 @@ final class StormLedger {
     return List.copyOf(executions.values());
   }
 
-  /** Returns the executions so far that have an event. */
+  /** Returns the executions so far for which {@code event} was recorded. */
   synchronized List<Execution> executionsWith(Event event) throws IOException {
     return executions().stream()
         .filter(execution -> events.getOrDefault(execution.id(), Set.of()).contains(event))

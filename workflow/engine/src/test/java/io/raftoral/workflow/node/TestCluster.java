@@ -48,10 +48,10 @@ final class TestCluster implements AutoCloseable {
   private final SortedMap<String, RaftoralNode> running = new ConcurrentSkipListMap<>();
 
   /** The peer lists of the nodes that are misconfigured. */
-  private final Map<String, SortedMap<String, String>> mistaken = new ConcurrentHashMap<>();
+  private final Map<String, SortedMap<String, String>> wrongPeerLists = new ConcurrentHashMap<>();
 
-  /** The current term of each active node. */
-  private final Map<String, Long> active = new ConcurrentHashMap<>();
+  /** The term of each node that currently acts as the leader. */
+  private final Map<String, Long> leaderTerms = new ConcurrentHashMap<>();
 
   /** Nodes {@code n1} to {@code n<size>}, none of which runs yet. */
   TestCluster(Path directory, int size, WorkflowType<?, ?>... types) {
@@ -85,7 +85,7 @@ final class TestCluster implements AutoCloseable {
 
   /** Configures {@code node} with the address {@code wrong} for {@code other}. */
   void misconfigureAddress(String node, String other, String wrong) {
-    mistaken.computeIfAbsent(node, _ -> new TreeMap<>(peers)).put(other, wrong);
+    wrongPeerLists.computeIfAbsent(node, _ -> new TreeMap<>(peers)).put(other, wrong);
   }
 
   RaftoralNode start(String name) {
@@ -98,26 +98,26 @@ final class TestCluster implements AutoCloseable {
     NodeBuilder builder =
         Raftoral.node(name)
             .listen(address(name))
-            .peers(mistaken.getOrDefault(name, peers))
+            .peers(wrongPeerLists.getOrDefault(name, peers))
             .dataDir(directory(name))
             .electionTimeout(ELECTION_TIMEOUT)
             .owners(owners)
-            .listener(new Watch());
+            .listener(new LeaderTracker());
     types.forEach(builder::register);
     others.accept(name, builder);
     return builder;
   }
 
-  /** Tracks which nodes are active. */
-  private final class Watch implements NodeListener {
+  /** Keeps {@link #leaderTerms} up to date. */
+  private final class LeaderTracker implements NodeListener {
     @Override
     public void activated(String node, long term) {
-      active.put(node, term);
+      leaderTerms.put(node, term);
     }
 
     @Override
     public void deactivated(String node, long term) {
-      active.remove(node, term);
+      leaderTerms.remove(node, term);
     }
   }
 
@@ -145,20 +145,20 @@ final class TestCluster implements AutoCloseable {
     return List.copyOf(running.values());
   }
 
-  /** The node that is active, once there is one. */
+  /** Waits until a node is the active leader, and returns it. */
   RaftoralNode leader() {
     return await()
         .atMost(MAX_WAIT)
         .until(
             () ->
                 running.values().stream()
-                    .filter(node -> active.containsKey(node.name()))
+                    .filter(node -> leaderTerms.containsKey(node.name()))
                     .findFirst(),
             Optional::isPresent)
         .orElseThrow();
   }
 
-  /** A node that runs and is not active. */
+  /** Returns a running node other than the leader. */
   RaftoralNode follower() {
     RaftoralNode leader = leader();
     return running.values().stream()
@@ -170,13 +170,13 @@ final class TestCluster implements AutoCloseable {
   void kill(RaftoralNode node) {
     running.remove(node.name());
     node.kill();
-    active.remove(node.name());
+    leaderTerms.remove(node.name());
   }
 
   void stop(RaftoralNode node) {
     running.remove(node.name());
     node.close();
-    active.remove(node.name());
+    leaderTerms.remove(node.name());
   }
 
   void killAll() {

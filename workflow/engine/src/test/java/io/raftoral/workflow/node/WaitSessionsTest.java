@@ -33,7 +33,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A remote client with many waits and a node's sessions, without a network or an engine. */
+/**
+ * Tests {@link WaitSessions} with a remote client, but without a network or an engine. A client
+ * sends a separate request for each of its first {@link #DIRECT_WAITS} waits for a result. Further
+ * waits share one session on the node.
+ */
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class WaitSessionsTest {
   private static final Duration LONG = Duration.ofMinutes(10);
@@ -42,8 +46,8 @@ class WaitSessionsTest {
   private final FakeReplica replica = new FakeReplica();
   private final RequestThreads threads = new RequestThreads("n1", 100);
   private final Map<String, CompletableFuture<Answer>> ends = new ConcurrentHashMap<>();
-  private final Queue<CompletableFuture<Answer>> registered = new ConcurrentLinkedQueue<>();
-  private final Set<String> askedDirectly = ConcurrentHashMap.newKeySet();
+  private final Queue<CompletableFuture<Answer>> sessionWaits = new ConcurrentLinkedQueue<>();
+  private final Set<String> directlyAwaitedIds = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean loseNextResult = new AtomicBoolean();
   private volatile boolean olderRelease;
   private volatile WaitSessions sessions = sessions(LONG.toMillis());
@@ -81,7 +85,7 @@ class WaitSessionsTest {
         threads,
         (wait, _) -> {
           CompletableFuture<Answer> response = end(((Request.AwaitEnd) wait).workflowId()).copy();
-          registered.add(response);
+          sessionWaits.add(response);
           return response;
         },
         checkMs);
@@ -89,7 +93,7 @@ class WaitSessionsTest {
 
   private CompletableFuture<Answer> serve(Request request) {
     if (request instanceof Request.AwaitEnd wait) {
-      askedDirectly.add(wait.workflowId());
+      directlyAwaitedIds.add(wait.workflowId());
       return end(wait.workflowId());
     }
     CompletableFuture<Answer> response = new CompletableFuture<>();
@@ -123,7 +127,7 @@ class WaitSessionsTest {
   @BeforeEach
   void useUpTheDirectWaits() {
     IntStream.range(0, DIRECT_WAITS).forEach(i -> assertThat(result("direct-" + i)).isNotDone());
-    await(() -> askedDirectly.size() == DIRECT_WAITS);
+    await(() -> directlyAwaitedIds.size() == DIRECT_WAITS);
   }
 
   @AfterEach
@@ -135,13 +139,13 @@ class WaitSessionsTest {
   @Test
   void waitsShareARequestButReceiveTheirOwnResults() {
     var results = IntStream.range(0, 1_500).mapToObj(i -> result("w" + i)).toList();
-    await(() -> registered.size() == results.size());
+    await(() -> sessionWaits.size() == results.size());
 
     IntStream.range(0, results.size()).forEach(i -> finish("w" + i, "" + i));
 
     IntStream.range(0, results.size())
         .forEach(i -> assertThat(results.get(i).join()).isEqualTo("" + i));
-    assertThat(askedDirectly).hasSize(DIRECT_WAITS);
+    assertThat(directlyAwaitedIds).hasSize(DIRECT_WAITS);
   }
 
   @Test
@@ -150,18 +154,18 @@ class WaitSessionsTest {
     finish("w", "1");
 
     assertThat(result("w").join()).isEqualTo("1");
-    assertThat(registered).hasSize(2);
+    assertThat(sessionWaits).hasSize(2);
   }
 
   @Test
   void aNewSessionEndsTheOneThatItReplaces() {
     var open = result("open");
-    await(() -> !registered.isEmpty());
+    await(() -> !sessionWaits.isEmpty());
     loseNextResult.set(true);
     finish("w", "1");
 
     assertThat(result("w").join()).isEqualTo("1");
-    assertThat(registered.element()).isCancelled();
+    assertThat(sessionWaits.element()).isCancelled();
     assertThat(open).isNotDone();
   }
 
@@ -171,7 +175,7 @@ class WaitSessionsTest {
     finish("w", large);
 
     assertThat(result("w").join()).isEqualTo(large);
-    assertThat(askedDirectly).contains("w");
+    assertThat(directlyAwaitedIds).contains("w");
   }
 
   @Test
@@ -195,7 +199,7 @@ class WaitSessionsTest {
   void aWaitThatAnOverloadedNodeRejectsIsRepeated() {
     end("w").complete(RequestThreads.OVERLOADED);
     var result = result("w");
-    await(() -> !registered.isEmpty());
+    await(() -> !sessionWaits.isEmpty());
 
     ends.remove("w");
     finish("w", "1");
@@ -206,11 +210,11 @@ class WaitSessionsTest {
   @Test
   void aCancelledWaitIsRemovedFromTheNode() {
     var result = result("w");
-    await(() -> !registered.isEmpty());
+    await(() -> !sessionWaits.isEmpty());
 
     result.cancel(false);
 
-    await(registered.element()::isCancelled);
+    await(sessionWaits.element()::isCancelled);
   }
 
   @Test
@@ -218,7 +222,7 @@ class WaitSessionsTest {
     replica.onBarrier = FakeReplica::noBarrier;
     sessions = sessions(10);
     var result = result("w");
-    await(() -> registered.stream().anyMatch(CompletableFuture::isCancelled));
+    await(() -> sessionWaits.stream().anyMatch(CompletableFuture::isCancelled));
 
     sessions = sessions(LONG.toMillis());
     finish("w", "1");
@@ -229,7 +233,7 @@ class WaitSessionsTest {
   @Test
   void closingTheClientFailsItsWaits() {
     var result = result("w");
-    await(() -> !registered.isEmpty());
+    await(() -> !sessionWaits.isEmpty());
 
     client.close();
 

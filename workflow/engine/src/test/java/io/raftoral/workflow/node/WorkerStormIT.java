@@ -123,7 +123,7 @@ class WorkerStormIT {
     for (Disruption disruption : schedule) {
       log(disruption + ", seed " + SEED);
       inject(disruption);
-      // The next outage must not excuse what this disruption has lost.
+      // Let these runs finish, so that the audit cannot attribute their losses to the next outage.
       awaitRunsStartedSoFar();
       processes.forEach((name, process) -> assertThat(process.isAlive()).as(name).isTrue());
     }
@@ -258,7 +258,7 @@ class WorkerStormIT {
     startWorkers(WORKERS);
   }
 
-  /** Shuts processes down gracefully, and checks that their running tasks finish and count. */
+  /** Shuts processes down gracefully, and checks that their running tasks finish. */
   private void shutDown(List<String> names) throws Exception {
     List<Execution> pinned = pinTasks(names);
     log("shutting down " + names);

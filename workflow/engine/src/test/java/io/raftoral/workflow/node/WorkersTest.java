@@ -79,9 +79,9 @@ class WorkersTest {
   }
 
   private static List<WorkflowHandle<Integer>> start(
-      RaftoralClient through, String task, int runs, String text) {
+      RaftoralClient caller, String task, int runs, String text) {
     return IntStream.range(0, runs)
-        .mapToObj(i -> through.start(COUNT, task + "-" + i, new Job(task, text)))
+        .mapToObj(i -> caller.start(COUNT, task + "-" + i, new Job(task, text)))
         .toList();
   }
 
@@ -97,8 +97,8 @@ class WorkersTest {
     return take(task, MAX_WAIT);
   }
 
-  private static int waiting(RaftoralClient through, String task) {
-    return through.tasks().status().tasks().stream()
+  private static int waiting(RaftoralClient caller, String task) {
+    return caller.tasks().status().tasks().stream()
         .filter(each -> each.name().equals(task))
         .mapToInt(TaskStatus.Demand::waiting)
         .sum();

@@ -27,7 +27,7 @@ class WrongAddressTest {
     try (TestCluster cluster = new TestCluster(directory, 3, GREETING)) {
       cluster.misconfigureAddress("n2", "n3");
       cluster.startAll();
-      lose(cluster, "n1");
+      makeLeaderThenKillAndAssertFailover(cluster, "n1");
     }
   }
 
@@ -37,7 +37,7 @@ class WrongAddressTest {
       cluster.misconfigureAddress("n2", "n3");
       cluster.misconfigureAddress("n3", "n2");
       cluster.startAll();
-      lose(cluster, "n1");
+      makeLeaderThenKillAndAssertFailover(cluster, "n1");
     }
   }
 
@@ -49,7 +49,7 @@ class WrongAddressTest {
       cluster.misconfigureAddress(
           "n2", "n3", cluster.address("n3").replace("127.0.0.1", "127.0.0.9"));
       cluster.startAll();
-      lose(cluster, "n1");
+      makeLeaderThenKillAndAssertFailover(cluster, "n1");
     }
   }
 
@@ -60,7 +60,7 @@ class WrongAddressTest {
       String wrong = "127.0.0.1:" + FreePorts.find(1).getFirst();
       List.of("n1", "n2", "n3").forEach(node -> cluster.misconfigureAddress(node, "n3", wrong));
       cluster.startAll();
-      lose(cluster, "n1");
+      makeLeaderThenKillAndAssertFailover(cluster, "n1");
     }
   }
 
@@ -86,7 +86,7 @@ class WrongAddressTest {
         .orElseThrow();
   }
 
-  private static void lose(TestCluster cluster, String name) {
+  private static void makeLeaderThenKillAndAssertFailover(TestCluster cluster, String name) {
     await()
         .atMost(TestCluster.MAX_WAIT)
         .until(

@@ -62,7 +62,7 @@ class WrongClockTest {
     return Objects.requireNonNull(machines).leader();
   }
 
-  private void timeIsRight(String id) {
+  private void assertWorkflowTimeIsCorrect(String id) {
     long now = client().start(NOW, id, 0L).result();
     assertThat(now - System.currentTimeMillis()).isBetween(-MINUTE, MINUTE);
   }
@@ -70,20 +70,20 @@ class WrongClockTest {
   @Test
   void aLeaderWithAWrongClockStepsDownWithoutShiftingGroupTime() {
     start(3);
-    String wrong = leader().node();
+    String skewedNode = leader().node();
     client().start(NOW, "month", 30 * DAY);
-    aheadMs.put(wrong, 31 * DAY);
-    timeIsRight("at once");
+    aheadMs.put(skewedNode, 31 * DAY);
+    assertWorkflowTimeIsCorrect("at once");
 
-    await().atMost(TestCluster.MAX_WAIT).until(() -> !leader().node().equals(wrong));
-    timeIsRight("after");
+    await().atMost(TestCluster.MAX_WAIT).until(() -> !leader().node().equals(skewedNode));
+    assertWorkflowTimeIsCorrect("after");
     assertThat(client().describe("month").summary().status()).isEqualTo(RunStatus.RUNNING);
     await()
         .atMost(TestCluster.MAX_WAIT)
         .until(
             () ->
                 client().clusterStatus().nodes().stream()
-                    .filter(node -> node.node().equals(wrong))
+                    .filter(node -> node.node().equals(skewedNode))
                     .flatMap(node -> node.warnings().stream())
                     .anyMatch(warning -> warning.contains("clock is 31 days ahead")));
   }
@@ -93,9 +93,9 @@ class WrongClockTest {
     aheadMs.put("n1", 31 * DAY);
     aheadMs.put("n2", -MINUTE / 60);
     start(3);
-    timeIsRight("first");
+    assertWorkflowTimeIsCorrect("first");
     await().atMost(TestCluster.MAX_WAIT).until(() -> !leader().node().equals("n1"));
-    timeIsRight("second");
+    assertWorkflowTimeIsCorrect("second");
   }
 
   @Test
@@ -111,7 +111,9 @@ class WrongClockTest {
                     > System.currentTimeMillis() + DAY / 2);
     aheadMs.put("n1", 0L);
     long ahead = client().start(NOW, "after", 0L).result();
-    assertThat(ahead).as("never back").isGreaterThan(System.currentTimeMillis() + DAY / 2);
+    assertThat(ahead)
+        .as("the workflow clock never goes backwards")
+        .isGreaterThan(System.currentTimeMillis() + DAY / 2);
     await()
         .atMost(TestCluster.MAX_WAIT)
         .until(() -> leader().warnings().toString().contains("10% slower"));

@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  * slots in the owner table, and these are assigned only to nodes that {@linkplain TypePlacement can
  * run it}.
  *
+ * <p>Each node <em>announces</em> its types through the log. It encodes other properties, such as
+ * its labels, as <em>pseudo-types</em>: entries of that list whose names start with {@code #}.
+ *
  * <p>A member that has never announced anything is ignored for types: it has not been up yet, and a
  * new cluster must work with a majority. For the format it counts as the oldest release, because
  * writes in a newer format cannot be undone.
@@ -45,8 +48,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
   public static final TypeVersion SHARING_MARKER = new TypeVersion("#owners", 1);
 
   /**
-   * The pseudo-type of a gated node with a new build. It executes nothing, so it need not have
-   * every type.
+   * The pseudo-type that a node announces while its new build lacks a type and the replay check
+   * keeps work away from it. Such a node executes nothing, so it need not have every type.
    */
   private static final TypeVersion CANARY_MARKER = new TypeVersion("#canary", 1);
 
@@ -68,7 +71,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile OwnerTable owners = OwnerTable.NONE;
   private volatile LongPredicate reachable = _ -> true;
 
-  /** The configuration from which {@link #setMembers} was derived. Confined to the apply thread. */
+  /** The configuration from which {@link #members} was derived. Confined to the apply thread. */
   private ConfState configuration = ConfState.EMPTY;
 
   /** Returns the types that are registered on this node. */
@@ -147,8 +150,9 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   /**
-   * Whether an exporter is configured but has no watermark yet. Retention must wait, because the
-   * deployment that adds an exporter may also shorten the retention period.
+   * Whether an exporter is configured but the replicated state does not track its progress yet.
+   * Retention must wait, because the deployment that adds an exporter may also shorten the
+   * retention period.
    */
   public boolean hasUnregisteredExporter() {
     List<String> announced =
@@ -163,11 +167,13 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   /** Returns the pseudo-types that this node announces in addition to its types and format. */
   public Stream<TypeVersion> announced(EngineConfig.Sharing sharing) {
-    Stream<TypeVersion> needs = TypePlacement.pseudoTypes(labels, types.registered());
+    Stream<TypeVersion> pseudoTypes = TypePlacement.pseudoTypes(labels, types.registered());
     if (gated && deployments.dropsType()) {
-      needs = Stream.concat(needs, Stream.of(CANARY_MARKER));
+      pseudoTypes = Stream.concat(pseudoTypes, Stream.of(CANARY_MARKER));
     }
-    return sharing.everyNode() ? Stream.concat(Stream.of(SHARING_MARKER), needs) : needs;
+    return sharing.everyNode()
+        ? Stream.concat(Stream.of(SHARING_MARKER), pseudoTypes)
+        : pseudoTypes;
   }
 
   /** The group's format. */
@@ -256,11 +262,11 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   @Override
   public boolean canRunHere(TypeVersion type) {
-    WorkflowType<?, ?> known = types.find(type.type(), type.version());
-    return known != null
-        && (known.runsOn().equals(WorkflowType.EVERY_NODE)
-            || known.runsOn().equals(WorkflowType.SOME_NODES)
-            || labels.contains(known.runsOn()));
+    WorkflowType<?, ?> candidate = types.find(type.type(), type.version());
+    return candidate != null
+        && (candidate.runsOn().equals(WorkflowType.EVERY_NODE)
+            || candidate.runsOn().equals(WorkflowType.SOME_NODES)
+            || labels.contains(candidate.runsOn()));
   }
 
   @Override
@@ -293,7 +299,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
   public boolean isLimited(String type, int version) {
     return limitedTypes().stream()
         .anyMatch(
-            known -> known.type().equals(type) && (version == 0 || known.version() == version));
+            candidate ->
+                candidate.type().equals(type) && (version == 0 || candidate.version() == version));
   }
 
   /**
@@ -341,7 +348,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
       return;
     }
     Map<Long, NodeTypes> announced = nodes;
-    List<String> older =
+    List<String> outdatedMembers =
         members.stream()
             .filter(
                 member -> announced.get(member) == null || announced.get(member).format() < needed)
@@ -355,9 +362,9 @@ public final class ClusterCapabilities implements Ownership.Policy {
         RefusedException.Code.UNAVAILABLE,
         what
             + " needs every member of the cluster to run a newer release"
-            + (older.isEmpty()
+            + (outdatedMembers.isEmpty()
                 ? "; they now do, so try again"
-                : ", which is missing on " + String.join(", ", older)));
+                : ", which is missing on " + String.join(", ", outdatedMembers)));
   }
 
   /** Returns the announcements of all nodes. */
@@ -380,11 +387,11 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   /** The newest version of a type that can be started, {@link #NONE} if there is none. */
   public int newestStartableVersion(String type) {
-    Stream<Integer> elsewhere =
+    Stream<Integer> versionsWithSlots =
         owners.types().stream()
-            .filter(known -> known.type().equals(type))
+            .filter(candidate -> candidate.type().equals(type))
             .map(TypeVersion::version);
-    return Stream.concat(types.versions(type).stream(), elsewhere)
+    return Stream.concat(types.versions(type).stream(), versionsWithSlots)
         .filter(version -> startable(new TypeVersion(type, version)))
         .max(Comparator.naturalOrder())
         .orElse(NONE);
@@ -456,7 +463,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     reachable = isReachable;
   }
 
-  /** Whether a member is up that has announced its types without this one. */
+  /** Whether {@code type} is missing from the announcement of some reachable member. */
   public boolean isMissingOnReachableMember(TypeVersion type) {
     Map<Long, NodeTypes> announced = nodes;
     return members.stream()
@@ -504,8 +511,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
    * announcement.
    */
   private boolean isLimited(TypeVersion type) {
-    WorkflowType<?, ?> here = types.find(type.type(), type.version());
-    return here != null && !here.runsOn().equals(WorkflowType.EVERY_NODE)
+    WorkflowType<?, ?> localType = types.find(type.type(), type.version());
+    return localType != null && !localType.runsOn().equals(WorkflowType.EVERY_NODE)
         || limitedTypes().contains(type);
   }
 

@@ -24,10 +24,15 @@ import java.util.stream.Stream;
 
 /**
  * Compares this node's build with those of the other members and with the completed {@link
- * Rollouts}. Thread-safe.
+ * Rollouts}. A {@link Build} describes a node's workflow code: for each type version, a hash of the
+ * code (its fingerprint) and its version markers, which are the calls of {@code changed} and {@code
+ * version}. Thread-safe.
  */
 public final class Deployments {
-  /** The event time for a branch whose last outcome was produced by this incarnation. */
+  /**
+   * The {@code lastEventMs} for {@link #activeVersion} if the branch has produced its last outcome
+   * itself, instead of reading it from the journal.
+   */
   public static final long NOW = Long.MAX_VALUE;
 
   private final String node;
@@ -36,7 +41,7 @@ public final class Deployments {
   private final Supplier<Snapshot> state;
 
   /**
-   * A version marker that only some members have, and that runs therefore do not take yet.
+   * A version marker that only some members have, so that runs do not take its new code path yet.
    *
    * @param waitingFor the names of the members that lack the marker or its newest version
    */
@@ -70,7 +75,10 @@ public final class Deployments {
     schemas = new SchemaRegistry(types, () -> state.get().schemas());
   }
 
-  /** The names on which stored values depend, in this build and others. */
+  /**
+   * Returns the schemas of this and other builds: the field, parameter and message names on which
+   * stored values depend.
+   */
   public SchemaRegistry schemas() {
     return schemas;
   }
@@ -85,7 +93,7 @@ public final class Deployments {
     return local.toAnnouncement();
   }
 
-  /** Whether the applied state has this process's build as that of its node. */
+  /** Whether this node's announcement of its current build has been applied. */
   public boolean isAnnounced() {
     return members().anyMatch(member -> member.name().equals(node) && member.build().equals(local));
   }
@@ -164,7 +172,9 @@ public final class Deployments {
     return codeOf(members(), typeOf(run)).anyMatch(code -> code.fingerprint() != own);
   }
 
-  /** Whether these are the announcements of the members that this view has. */
+  /**
+   * Whether {@code announced} lists the same members and builds as the applied deployment state.
+   */
   boolean matchesAnnouncements(List<NodeTypes> announced) {
     List<Member> members = state.get().members();
     return members.size() == announced.size()

@@ -35,7 +35,7 @@ public final class GroupClock {
   /**
    * The clock's state at its last reading.
    *
-   * @param remainderNanos the sub-millisecond remainder of {@code shownMs}
+   * @param remainderNanos the sub-millisecond remainder of {@code timeMs}
    * @param readAtNanos when the reading was taken, on the monotonic clock
    * @param skewChecked whether the wall clock is checked against other nodes, so that {@link
    *     #followWallClock} is called periodically
@@ -50,13 +50,14 @@ public final class GroupClock {
       long correctionMs) {
     /** Returns this reading advanced to now; the same instance within one millisecond. */
     Reading advancedTo(long nowNanos, long wallMs) {
-      long passedNanos = Math.max(0, nowNanos - readAtNanos);
-      long steadyMs = timeMs + (remainderNanos + passedNanos) / NANOS_PER_MS;
-      boolean stillFollows = followsWallClock && !(skewChecked && wallMs - steadyMs > MAX_JUMP_MS);
+      long elapsedNanos = Math.max(0, nowNanos - readAtNanos);
+      long monotonicMs = timeMs + (remainderNanos + elapsedNanos) / NANOS_PER_MS;
+      boolean stillFollows =
+          followsWallClock && !(skewChecked && wallMs - monotonicMs > MAX_JUMP_MS);
       long nanos =
           remainderNanos
-              + passedNanos
-              - (stillFollows && wallMs < steadyMs ? passedNanos / SLEW_DIVISOR : 0);
+              + elapsedNanos
+              - (stillFollows && wallMs < monotonicMs ? elapsedNanos / SLEW_DIVISOR : 0);
       long ms = timeMs + nanos / NANOS_PER_MS;
       boolean isBehind = stillFollows && wallMs > ms;
       if (ms == timeMs && !isBehind && stillFollows == followsWallClock) {
@@ -83,9 +84,15 @@ public final class GroupClock {
               timeMs, remainderNanos, readAtNanos, ms, followsWallClock, skewChecked, correctionMs);
     }
 
-    Reading withMode(boolean nowFollows, boolean nowCompared, long nowCorrectionMs) {
+    Reading withMode(boolean newFollowsWallClock, boolean newSkewChecked, long newCorrectionMs) {
       return new Reading(
-          timeMs, remainderNanos, readAtNanos, appliedMs, nowFollows, nowCompared, nowCorrectionMs);
+          timeMs,
+          remainderNanos,
+          readAtNanos,
+          appliedMs,
+          newFollowsWallClock,
+          newSkewChecked,
+          newCorrectionMs);
     }
   }
 
@@ -118,8 +125,8 @@ public final class GroupClock {
     return before.advancedTo(runtime.nanoTime(), wallMs(before));
   }
 
-  private long wallMs(Reading with) {
-    return runtime.nowMs() + with.correctionMs;
+  private long wallMs(Reading current) {
+    return runtime.nowMs() + current.correctionMs;
   }
 
   /** Advances the clock to at least the timestamp of an applied command. */
@@ -144,7 +151,7 @@ public final class GroupClock {
         });
   }
 
-  /** Follows the local wall clock from now on, adding the correction {@code changedMs}. */
+  /** Follows the local wall clock from now on, adding {@code correctionMs} to it. */
   public void followWallClock(long correctionMs) {
     reading.updateAndGet(
         before -> {

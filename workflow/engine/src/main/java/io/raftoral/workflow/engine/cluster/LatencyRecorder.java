@@ -29,7 +29,7 @@ public interface LatencyRecorder {
   /** Records an attempt of a side effect that ran on this node. */
   void effectEnded(String workflowType, String effect, EffectEnd end, long nanos);
 
-  /** Records a finished run. Called only on the node that was the leader at the time. */
+  /** Records a finished run. Called only on the node that owned the run when it ended. */
   void runEnded(String workflowType, RunStatus status, long millis);
 
   /**

@@ -75,7 +75,7 @@ public final class Proposer {
 
     @Override
     public boolean isWanted() {
-      return listener instanceof CommandRelay.RetryableListener lasting && lasting.isWanted();
+      return listener instanceof CommandRelay.RetryableListener retryable && retryable.isWanted();
     }
 
     @Override

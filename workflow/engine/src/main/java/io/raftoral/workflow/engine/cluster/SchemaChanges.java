@@ -22,8 +22,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How this node's schema of one type version differs from those of other builds. Methods return a
- * description of the problem with its remedy, or null. Immutable.
+ * Detects code changes, such as a renamed field or reordered parameters, that would make this node
+ * misread stored values. It compares the local {@link TypeSchema} of one workflow type version with
+ * those of other builds. Each {@code check} method returns a description of the problem and its
+ * remedy, or null if there is no problem. Immutable.
  */
 public final class SchemaChanges {
   static final SchemaChanges NONE =
@@ -36,14 +38,17 @@ public final class SchemaChanges {
   private final TypeSchema local;
 
   /**
-   * Of all versions, because schedules and continuations carry values from one version to the next.
+   * The deployed schemas of all versions of the type. Other versions matter because schedules and
+   * continuations carry values from one version to the next.
    */
   private final List<Period> history;
 
   /** The history, followed by the schemas that are being rolled out. */
-  private final List<TypeSchema> all;
+  private final List<TypeSchema> allSchemas;
 
   private final boolean classesDiffer;
+
+  /** The signals and updates that an earlier build accepted and this build does not. */
   private final Set<String> retiredMessages = new TreeSet<>();
 
   SchemaChanges(
@@ -56,12 +61,12 @@ public final class SchemaChanges {
     this.local = local;
     this.history = history;
     List<TypeSchema> deployed = history.stream().map(Period::schema).toList();
-    all =
+    allSchemas =
         Stream.concat(
                 deployed.stream(), announced.stream().filter(each -> !deployed.contains(each)))
             .toList();
     classesDiffer =
-        all.stream()
+        allSchemas.stream()
             .anyMatch(
                 schema ->
                     !schema.classes().equals(local.classes())
@@ -69,7 +74,8 @@ public final class SchemaChanges {
     for (Period period : history) {
       if (period.version == version && !computesNames) {
         retiredMessages.addAll(period.schema.handlers());
-        // Without a new name, a call may just have moved to code that the scan does not reach.
+        // Assume a rename only if this build has a new message name. Otherwise the receive call
+        // may just have moved to code that the bytecode scan does not reach.
         if (!Stream.concat(local.handlers().stream(), local.received().stream())
             .allMatch(period.schema::accepts)) {
           retiredMessages.addAll(period.schema.received());
@@ -89,7 +95,10 @@ public final class SchemaChanges {
     return classesDiffer ? DecodingLoss.find(decoded, json, this::isConfirmed) : null;
   }
 
-  /** Like {@link #checkValue}, for JSON that has not been decoded. Ignores JSON that cannot be. */
+  /**
+   * Like {@link #checkValue}, for JSON that has not been decoded. Returns null if the JSON cannot
+   * be decoded.
+   */
   public @Nullable String checkJson(Type type, byte[] json) {
     Payloads payloads = Payloads.ofRequests();
     try {
@@ -110,7 +119,7 @@ public final class SchemaChanges {
   }
 
   private boolean wasNumber(DecodingLoss.Conversion conversion) {
-    return all.stream()
+    return allSchemas.stream()
         .anyMatch(
             schema ->
                 counterpartNames(schema, conversion.className())
@@ -123,21 +132,22 @@ public final class SchemaChanges {
   }
 
   /**
-   * Whether an object fits no build of the class that reads it, but fits a different class of
-   * another build. Clients may omit properties, so a partial fit counts if the reader would keep
-   * nothing.
+   * Whether a stored object was written as a different class than the one that now reads it. That
+   * is the case if no build of the reading class has all stored properties, but a class of another
+   * build has exactly those. Clients may omit properties, so a subset is enough if the reading
+   * class has none of them.
    */
   private boolean wasOtherClass(DecodingLoss.Replacement replacement) {
     Set<String> stored = replacement.stored();
-    Set<String> read = local.classes().get(replacement.className());
-    if (read == null
-        || all.stream()
+    Set<String> readerProperties = local.classes().get(replacement.className());
+    if (readerProperties == null
+        || allSchemas.stream()
             .flatMap(schema -> counterparts(schema, replacement.className()).stream())
             .anyMatch(properties -> properties.containsAll(stored))) {
       return false;
     }
-    boolean keepsNothing = Collections.disjoint(read, stored);
-    return all.stream()
+    boolean keepsNothing = Collections.disjoint(readerProperties, stored);
+    return allSchemas.stream()
         .filter(schema -> !schema.classes().keySet().equals(local.classes().keySet()))
         .flatMap(schema -> schema.classes().values().stream())
         .anyMatch(
@@ -145,10 +155,13 @@ public final class SchemaChanges {
                 keepsNothing ? properties.containsAll(stored) : properties.equals(stored));
   }
 
-  /** Whether some build had the lost property instead of the missing one. */
+  /**
+   * Whether some build declared the stored property that decoding drops ({@code lost}) instead of
+   * the one that the stored value lacks ({@code missing}).
+   */
   private boolean wasDeclared(DecodingLoss.Rename rename) {
     boolean declared = false;
-    for (TypeSchema schema : all) {
+    for (TypeSchema schema : allSchemas) {
       for (Set<String> properties : counterparts(schema, rename.className())) {
         if (rename.lost().equals(rename.missing())) {
           declared |= properties.contains(rename.lost());
@@ -166,8 +179,9 @@ public final class SchemaChanges {
   }
 
   /**
-   * The class in another schema or, if it has been renamed or moved, all classes that this build
-   * lacks.
+   * Returns the properties that a class has in another schema. If that schema lacks the class, it
+   * may have been renamed or moved, so this returns the properties of every class that only that
+   * schema has.
    */
   private List<Set<String>> counterparts(TypeSchema other, String className) {
     return counterpartNames(other, className)
@@ -238,7 +252,7 @@ public final class SchemaChanges {
    * name.
    */
   public @Nullable String checkUnassigned(String variable, Set<String> stored) {
-    return all.stream()
+    return allSchemas.stream()
         .filter(
             schema ->
                 local.variables().contains(variable) && !schema.variables().contains(variable))
@@ -330,8 +344,8 @@ public final class SchemaChanges {
   }
 
   /**
-   * Compares with the last matching period or, for a value that is older than the history, with the
-   * first one.
+   * Compares a method's parameters with those of the last schema that was deployed before a value
+   * was written. If the value is older than the history, uses this version's first schema.
    */
   private @Nullable String parameterChange(String method, Predicate<Period> precedesValue) {
     return Stream.concat(

@@ -22,7 +22,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** Holds this node's schemas, and compares them with those in the replicated state. Thread-safe. */
+/**
+ * Holds the {@link TypeSchema} of each workflow type on this node, and compares it with the schemas
+ * that other builds have announced in the replicated state. Thread-safe.
+ */
 public final class SchemaRegistry {
   private static final Logger LOG = QueuedLog.of(SchemaRegistry.class);
 
@@ -69,8 +72,8 @@ public final class SchemaRegistry {
    */
   public static @Nullable Type messageType(WorkflowType<?, ?> workflow, String name) {
     Type declared =
-        workflow.code() instanceof SignalTypes known
-            ? known.updates().getOrDefault(name, known.signalType(name))
+        workflow.code() instanceof SignalTypes code
+            ? code.updates().getOrDefault(name, code.signalType(name))
             : null;
     Set<Type> scanned =
         PayloadScanner.uses(workflow.code()).messages().getOrDefault(name, Set.of());
@@ -83,8 +86,8 @@ public final class SchemaRegistry {
   }
 
   /**
-   * Returns the changes that apply to a run. Runs of older formats read their values as they always
-   * did.
+   * Returns the changes that apply to a run. Runs that started before {@link Format#FIFTH} are not
+   * checked, so they have none.
    */
   public SchemaChanges changes(RunInfo run) {
     return run.format() < Format.FIFTH ? SchemaChanges.NONE : changes(run.type(), run.version());
@@ -100,13 +103,13 @@ public final class SchemaRegistry {
       cache = current;
     }
     TypeVersion key = new TypeVersion(type, version);
-    Local own = local.get(key);
-    SchemaChanges known = current.changes.get(key);
-    if (known == null && own != null) {
-      known = compare(key, own, source);
-      current.changes.put(key, known);
+    Local localSchema = local.get(key);
+    SchemaChanges cachedChanges = current.changes.get(key);
+    if (cachedChanges == null && localSchema != null) {
+      cachedChanges = compare(key, localSchema, source);
+      current.changes.put(key, cachedChanges);
     }
-    return known == null ? SchemaChanges.NONE : known;
+    return cachedChanges == null ? SchemaChanges.NONE : cachedChanges;
   }
 
   /**
@@ -118,9 +121,9 @@ public final class SchemaRegistry {
   }
 
   private TypeSchema schemaOf(String type, int version) {
-    Local own = local.get(new TypeVersion(type, version));
-    return own != null
-        ? own.schema
+    Local localSchema = local.get(new TypeVersion(type, version));
+    return localSchema != null
+        ? localSchema.schema
         : state
             .get()
             .announced()
@@ -132,7 +135,8 @@ public final class SchemaRegistry {
             .orElse(TypeSchema.UNKNOWN);
   }
 
-  private static SchemaChanges compare(TypeVersion type, Local own, SchemaState.Schemas source) {
+  private static SchemaChanges compare(
+      TypeVersion type, Local localSchema, SchemaState.Schemas source) {
     List<SchemaChanges.Period> history =
         source.histories().getOrDefault(type.type(), SchemaHistory.EMPTY).entries().stream()
             .map(
@@ -145,6 +149,7 @@ public final class SchemaRegistry {
             .flatMap(Set::stream)
             .map(TypeSchema::parse)
             .toList();
-    return new SchemaChanges(type.version(), own.schema, own.computesNames, history, announced);
+    return new SchemaChanges(
+        type.version(), localSchema.schema, localSchema.computesNames, history, announced);
   }
 }

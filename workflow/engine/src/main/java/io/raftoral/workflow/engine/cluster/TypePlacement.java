@@ -11,13 +11,17 @@ import java.util.stream.Stream;
 
 /**
  * Encodes and evaluates the placement constraints of limited types, which only some nodes need to
- * have. Each node announces its labels and these constraints as pseudo-types, as it does its
- * format. No real workflow type can have such a name.
+ * have. Each node announces its labels and these constraints as pseudo-types: extra entries in its
+ * list of workflow types, with names that start with {@code #}. No real workflow type can have such
+ * a name.
  */
 final class TypePlacement {
   private static final String LABEL = "#label ";
 
-  /** Followed by a label, or {@link WorkflowType#SOME_NODES}, and the name of the type. */
+  /**
+   * The prefix of a placement constraint. It is followed by a label, or {@link
+   * WorkflowType#SOME_NODES}, and the name of the type.
+   */
   private static final String RUNS_ON = "#runs-on ";
 
   private TypePlacement() {}

@@ -22,16 +22,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The names on which the stored values of one version of a workflow type depend. Nodes announce it
- * as JSON, so its components must keep their names.
+ * The names on which the stored values of one version of a workflow type depend. {@link
+ * SchemaChanges} compares them between builds. Nodes announce this record as JSON, so its
+ * components must keep their names.
  *
  * @param classes the property names of each payload class
  * @param parameters the parameter names of each of the {@link DeclaredNames#methods} that has
  *     several; an empty list if they were not compiled in
  * @param handlers the signals and updates that the workflow declares
- * @param received those that its code names in calls of the plain API
+ * @param received the signals and updates that the workflow's code names in calls of the plain API
  * @param numbers the numeric properties of each payload class
- * @param parameterTypes how the parameters of each method read a number
+ * @param parameterTypes how each parameter of each method interprets a JSON number, for example as
+ *     a number or as a time
+ * @param voidEffects the names of the side effects that return nothing
  */
 record TypeSchema(
     Map<String, Set<String>> classes,

@@ -199,7 +199,9 @@ public final class WorkflowTypes {
     return cooperative;
   }
 
-  /** Reports a run that has the {@code THREADS} scheduler, if its code asks for the other one. */
+  /**
+   * Reports a run that has the {@code THREADS} scheduler, if its code asks for {@code COOPERATIVE}.
+   */
   public void warnIfDeclaredCooperative(RunInfo run) {
     WorkflowType<?, ?> type = find(run.type(), run.version());
     if (type != null && type.scheduling() == Scheduling.COOPERATIVE) {
@@ -241,7 +243,9 @@ public final class WorkflowTypes {
    * who compose a message. Thread-safe.
    */
   public static final class SeenMessages {
-    /** A bound is needed because names may be computed. */
+    /**
+     * The maximum number of signal names, and of update names. Code may compute any number of them.
+     */
     private static final int MAX_NAMES = 100;
 
     private final Map<String, Type> signals = new ConcurrentHashMap<>();

@@ -13,9 +13,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The runs that this build cannot replay. They are reviewed in rotation, because a run may finish
- * on another node, and a replay may have failed only because a key service was down. Not
- * thread-safe.
+ * The runs that this node's build cannot replay, as found by the {@link ReplayGate}, which also
+ * defines <em>regression</em> and <em>suspect</em>. The runs are rechecked in round-robin order,
+ * because a run may finish on another node, and a replay may have failed only because a key service
+ * was down. Not thread-safe.
  */
 final class BlockedRuns {
   /** With IDs and messages bounded as well, the table takes at most about 15 MB. */
@@ -32,8 +33,9 @@ final class BlockedRuns {
     final String message;
 
     /**
-     * Null if the replay failed. Otherwise the run is only a suspect: it replays, but the code then
-     * does not wait.
+     * What the code does after the last journal entry; null if the replay failed. If it is set, the
+     * run is only a suspect: it replays, but the code then throws, ends or continues instead of
+     * waiting.
      */
     final ReplayGuard.@Nullable Frontier frontier;
 
@@ -44,7 +46,7 @@ final class BlockedRuns {
     private Entry(
         Request.ReplayRuns.Run target,
         String workflowId,
-        String full,
+        String fullMessage,
         ReplayGuard.@Nullable Frontier frontier,
         long nowMs,
         long retryMs) {
@@ -53,7 +55,9 @@ final class BlockedRuns {
       this.workflowId = workflowId;
       this.frontier = frontier;
       message =
-          full.length() > MAX_MESSAGE_CHARS ? full.substring(0, MAX_MESSAGE_CHARS) + "…" : full;
+          fullMessage.length() > MAX_MESSAGE_CHARS
+              ? fullMessage.substring(0, MAX_MESSAGE_CHARS) + "…"
+              : fullMessage;
       foundMs = nowMs;
       lastOpenMs = nowMs;
       this.retryMs = retryMs;
@@ -65,7 +69,7 @@ final class BlockedRuns {
   private final long finishedHoldMs;
   private final SequencedMap<Long, Entry> entries = new LinkedHashMap<>();
 
-  /** Blocked runs that are no regressions, and were dropped to free capacity. */
+  /** The number of blocked runs that were not regressions and were dropped to free capacity. */
   private long evicted;
 
   /**
@@ -86,15 +90,18 @@ final class BlockedRuns {
       String message,
       ReplayGuard.@Nullable Frontier frontier,
       long nowMs) {
-    Entry known = entries.get(target.number());
-    if (known == null || (known.frontier == null) != (frontier == null)) {
+    Entry existing = entries.get(target.number());
+    if (existing == null || (existing.frontier == null) != (frontier == null)) {
       entries.put(
           target.number(),
           new Entry(target, workflowId, message, frontier, nowMs, nowMs + firstRetryMs));
     }
   }
 
-  /** Drops the suspects with which the peers agree. */
+  /**
+   * Drops the suspects that the peers' replays have not confirmed as regressions, and no longer
+   * can.
+   */
   void dropClearedSuspects(Predicate<Entry> mayBeRegression) {
     entries.values().removeIf(entry -> entry.frontier != null && !mayBeRegression.test(entry));
   }
@@ -137,7 +144,7 @@ final class BlockedRuns {
    */
   List<Entry> review(long nowMs, Predicate<Entry> mayBeRegression, Set<Long> neverExpiring) {
     List<Entry> due = new ArrayList<>();
-    for (int left = Math.min(REVIEWS_PER_CALL, entries.size()); left > 0; left--) {
+    for (int remaining = Math.min(REVIEWS_PER_CALL, entries.size()); remaining > 0; remaining--) {
       Entry entry = entries.pollFirstEntry().getValue();
       boolean isRun = entry.target.subject().isEmpty();
       if (!isRun || reader.isOpen(entry.workflowId, entry.run)) {

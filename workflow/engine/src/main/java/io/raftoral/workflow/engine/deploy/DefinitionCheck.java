@@ -21,8 +21,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks this build against what outlives every run: schedules, and the parameter order that
- * clients use. Each is a <em>subject</em>, which the replay check treats like a run. Thread-safe.
+ * Checks that this node's build is compatible with the stored schedules, and with the parameter
+ * order that deployed clients use for each workflow type. Each schedule or type is a
+ * <em>subject</em>, which the {@link ReplayGate} tracks in the same way as a run. Thread-safe.
  */
 public final class DefinitionCheck {
   private static final String SCHEDULE = "schedule ";
@@ -44,7 +45,10 @@ public final class DefinitionCheck {
     this.envelopes = envelopes;
   }
 
-  /** Lists all subjects, under negative numbers, which no run has. Reads the store. */
+  /**
+   * Lists all subjects. They get negative run numbers, so that they cannot collide with real runs.
+   * Reads the store.
+   */
   List<Request.ReplayRuns.Run> subjects() {
     List<String> names = new ArrayList<>();
     capabilities.types().names().forEach(type -> names.add(TYPE + type));

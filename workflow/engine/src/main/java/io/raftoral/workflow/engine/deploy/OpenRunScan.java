@@ -9,12 +9,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Enumerates the runs that were open when it was created, starting with a sample.
+ * Enumerates the runs that were open when the scan was created. It starts with a representative
+ * sample, which the {@link ReplayGate} replays before the node takes work.
  *
  * <p>The first pass takes an equal quota of each type and version, so that a million runs of one
  * type cannot hide ten of another. Runs are visited by slot, which is a hash of the workflow ID, so
- * the sample covers all ages. The second pass takes the runs that exceeded their quota, and first
- * fills the sample with them. Not thread-safe.
+ * the sample covers all ages. The second pass takes the runs that exceeded their quota. If the
+ * sample is not full yet, the first of these runs complete it. Not thread-safe.
  */
 final class OpenRunScan {
   /** Bounds the reads of one call, since most of the visited runs may belong to the other pass. */

@@ -11,8 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the replay check knows about another member, while that member has one build. Not
- * thread-safe.
+ * Asks another member to replay the runs that this node cannot, and keeps its results. The instance
+ * is replaced when the member's build changes. {@link ReplayGate} defines <em>gated</em>,
+ * <em>witness</em> and <em>suspect</em>. Not thread-safe.
  */
 final class Peer {
   private static final int RUNS_PER_REQUEST = 128;
@@ -25,7 +26,10 @@ final class Peer {
   /** For each run that the peer has reported on, whether it replayed the run. */
   private final Map<Long, Boolean> results = new HashMap<>();
 
-  /** Empty for a peer of release 0.4.0. */
+  /**
+   * For each run, what the peer's code does after the last journal entry. Release 0.4.0 does not
+   * report this.
+   */
   private final Map<Long, Answer.Replayed.Frontier> frontiers = new HashMap<>();
 
   private @Nullable CompletableFuture<Answer> request;
@@ -38,9 +42,9 @@ final class Peer {
   private enum State {
     UNKNOWN,
     UNGATED,
-    /** It has just become gated, but its results count until they time out. */
+    /** The peer has just become gated, but its results count until they time out. */
     LAPSING,
-    /** It is gated, or runs a release without the replay check. */
+    /** The peer is gated, or runs a release without the replay check. */
     DECLINED
   }
 
@@ -84,9 +88,8 @@ final class Peer {
       replayed.failed().forEach(run -> results.put(run, false));
       replayed.frontiers().forEach(frontier -> frontiers.put(frontier.run(), frontier));
     } else if (response instanceof Answer.Replayed) {
-      // Two builds can gate each other at the same moment. If both then opened at once, they would
-      // gate each other
-      // again, so the node with the lower ID opens first.
+      // Two nodes can gate each other at the same moment. If both then opened their gates at
+      // once, they would gate each other again, so the node with the lower ID opens first.
       state = node < self.node() && isWitness() ? State.LAPSING : State.DECLINED;
     } else if (response instanceof Answer.Refused refused
         && refused.refusal() == Answer.Refusal.BAD_REQUEST) {
@@ -100,16 +103,17 @@ final class Peer {
 
   /**
    * Whether the peer can replay the run, and is reachable and ungated, so that it could execute it.
-   * For a suspect, its code must also do less after the same journal entries.
+   * For a suspect, the peer's code must also do less than this node's after the same journal
+   * entries, for example wait where this node's code throws.
    */
   boolean vouchesFor(BlockedRuns.Entry entry) {
-    Answer.Replayed.Frontier theirs = frontiers.get(entry.run);
+    Answer.Replayed.Frontier peerFrontier = frontiers.get(entry.run);
     return isWitness()
         && results.getOrDefault(entry.run, false)
         && (entry.frontier == null
-            || theirs != null
-                && theirs.positions() == entry.frontier.positions()
-                && theirs.rank() < entry.frontier.kind().rank());
+            || peerFrontier != null
+                && peerFrontier.positions() == entry.frontier.positions()
+                && peerFrontier.rank() < entry.frontier.kind().rank());
   }
 
   /** Whether the peer cannot report on a run until the payload store is available. */
@@ -124,7 +128,8 @@ final class Peer {
 
   /** Whether the peer may still report that it can replay the run. */
   boolean isUndecided(BlockedRuns.Entry entry) {
-    // Any effect in flight makes a suspect, so a member that is down must not delay those for long.
+    // Any run with a side effect in flight can be a suspect, so suspects are common. Use a
+    // shorter timeout for them if the peer has never responded.
     long limitMs = entry.frontier != null && state == State.UNKNOWN ? timeoutMs / 5 : timeoutMs;
     return (state == State.UNKNOWN || state == State.UNGATED)
         && unconfirmedMs < limitMs

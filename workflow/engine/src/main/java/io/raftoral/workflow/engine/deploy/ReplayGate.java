@@ -38,11 +38,14 @@ import org.slf4j.Logger;
  * The replay check: a node that starts replays the open runs, and decides whether it may take work.
  *
  * <p>A run that blocks here is a <em>regression</em> only if a <em>witness</em> replays it: a
- * reachable, ungated member that could own it. Its build ID may be the same, because IDs omit
- * libraries and configuration. A run that replays is a regression too if the code then throws, ends
- * or continues, and the witness's does not. Under {@link ReplayCheck#ENFORCE} the node is
- * <em>gated</em> while it checks its sample and while it has a regression. Gating keeps work on a
- * node that can do it, and never stops work:
+ * reachable, ungated member that could own it. The witness may have the same build ID as this node,
+ * because build IDs do not cover libraries and configuration. A run is a <em>suspect</em> if it
+ * replays, but the code then throws, ends or continues instead of waiting. A suspect is a
+ * regression too if the witness's code does not do the same.
+ *
+ * <p>Under {@link ReplayCheck#ENFORCE} the node is <em>gated</em> (it takes no work) while it
+ * checks an initial sample of the runs, and while it has a regression. Gating keeps work on a node
+ * that can do it, and never stops work:
  *
  * <ul>
  *   <li>A regression implies an ungated node. Without one, as after a cold start, the gate opens.
@@ -52,9 +55,9 @@ import org.slf4j.Logger;
  *   <li>The initial check has a time limit, which pauses while the payload store is unavailable.
  * </ul>
  *
- * <p>A witness is given up only after it has been unresponsive for a while <em>with a leader
- * known</em>. A node that is cut off from the cluster could not work anyway, and must not conclude
- * that it has passed.
+ * <p>A member stops counting as a witness only after it has been unresponsive for a while <em>with
+ * a leader known</em>. A node that is cut off from the cluster could not work anyway, and must not
+ * conclude that it has passed.
  *
  * <p>The check runs in steps, one at a time, each on a new thread. Its fields are confined to those
  * steps unless they are volatile.
@@ -75,8 +78,8 @@ public final class ReplayGate {
   private static final int MAX_SAMPLE_REPLAYS = 256;
 
   /**
-   * With one step per {@link #BACKGROUND_STEP_MS}, this throttles the remainder to 200 runs per
-   * second.
+   * With one step per {@link #BACKGROUND_STEP_MS}, this throttles the replays after the sample to
+   * 200 runs per second.
    */
   private static final int MAX_BACKGROUND_REPLAYS = 40;
 
@@ -112,7 +115,10 @@ public final class ReplayGate {
     void handOver(long successor, boolean onlyIfSoleOwner);
   }
 
-  /** A replay in flight; {@code name} is the workflow ID or the subject. */
+  /**
+   * A replay in flight; {@code name} is the workflow ID or the name of a {@link DefinitionCheck}
+   * subject.
+   */
   private record Pending(
       Request.ReplayRuns.Run target,
       String name,
@@ -141,16 +147,16 @@ public final class ReplayGate {
   private final Queue<Request.ReplayRuns.Run> subjects = new ArrayDeque<>();
 
   /**
-   * The runs whose replay timed out. The rest of their type was skipped, so they count even after
-   * they finish.
+   * The runs whose replay timed out. The other runs of their type were then skipped, so these runs
+   * keep counting as blocked even after they finish.
    */
-  private final Set<Long> stuck = new HashSet<>();
+  private final Set<Long> timedOutRuns = new HashSet<>();
 
   /** The store's error for each pending replay that is being repeated because of an outage. */
   private final SortedMap<Long, String> postponed = new TreeMap<>();
 
   /** For how long the check has run, without the time that it waited for the payload store. */
-  private long usedMs;
+  private long checkDurationMs;
 
   private @Nullable OpenRunScan scan;
   private long startedMs;
@@ -267,7 +273,7 @@ public final class ReplayGate {
 
   /**
    * Opens the gate at the next step, for the lifetime of this process. Peers with the same build
-   * follow.
+   * then open their gates too.
    */
   public void accept() {
     if (!accepted) {
@@ -278,16 +284,15 @@ public final class ReplayGate {
   }
 
   /**
-   * Reports that the log holds another announcement of this node, which the stored state lacked
-   * after a crash.
+   * Reports that an earlier process of this node announced a different build. After a crash, that
+   * announcement may be only in the log, where the constructor could not see it.
    */
   public void onEarlierAnnouncementApplied() {
     buildChanged = true;
   }
 
   /**
-   * Reports a blocked replica. It may be of a run that started, or got further, after the scan.
-   * Does not block.
+   * Reports a blocked replica. Its run may have started or advanced after the scan. Does not block.
    */
   public void onReplicaBlocked(RunInfo run) {
     if (blockedShadows.size() < SHADOWS_PER_STEP) {
@@ -349,7 +354,7 @@ public final class ReplayGate {
     // A long gap between steps is this node's own pause, and says nothing about its peers.
     long elapsedMs =
         node.leader() == Message.NOBODY ? 0 : Math.min(nowMs - lastStepMs, 2 * BACKGROUND_STEP_MS);
-    usedMs += storeOutage() == null ? nowMs - lastStepMs : 0;
+    checkDurationMs += storeOutage() == null ? nowMs - lastStepMs : 0;
     lastStepMs = nowMs;
     collectResults(nowMs);
     pollPeers(elapsedMs);
@@ -386,7 +391,7 @@ public final class ReplayGate {
       if (result instanceof ReplayResult.Blocked(RunProblem cause)) {
         blocked.add(replay.target(), replay.name(), cause.message(), null, nowMs);
         if (cause.kind() == RunProblem.Kind.STUCK) {
-          stuck.add(run);
+          timedOutRuns.add(run);
         }
       } else if (result instanceof ReplayResult.Replayed(ReplayGuard.Frontier frontier)) {
         if (isSuspect(replay.target(), frontier)) {
@@ -426,7 +431,10 @@ public final class ReplayGate {
     return peers.values().stream().anyMatch(Peer::awaitsStore) ? "a peer cannot reach it" : null;
   }
 
-  /** Whether the running build may do less at the end of this journal. */
+  /**
+   * Whether this build acts after the run's last journal entry, where the deployed build may be
+   * waiting.
+   */
   private boolean isSuspect(Request.ReplayRuns.Run target, ReplayGuard.Frontier frontier) {
     if (frontier.kind() == ReplayGuard.Frontier.Kind.WAITS) {
       return false;
@@ -455,7 +463,7 @@ public final class ReplayGate {
                           each.fromScan()
                               || !each.target().subject().isEmpty()
                                   && !blocked.contains(each.target().number()));
-      sampling = (inFlight || !openRuns.hasReturnedSample()) && usedMs < SAMPLE_MS;
+      sampling = (inFlight || !openRuns.hasReturnedSample()) && checkDurationMs < SAMPLE_MS;
     }
     if (blocked.makeSpace(this::mayBeRegression)) {
       while (!subjects.isEmpty() && pending.size() < MAX_SAMPLE_REPLAYS) {
@@ -475,7 +483,8 @@ public final class ReplayGate {
     }
     if (pending.size() < MAX_SAMPLE_REPLAYS) {
       for (BlockedRuns.Entry due :
-          blocked.review(nowMs, this::mayBeRegression, inconclusiveRuns > 0 ? stuck : Set.of())) {
+          blocked.review(
+              nowMs, this::mayBeRegression, inconclusiveRuns > 0 ? timedOutRuns : Set.of())) {
         if (!pending.containsKey(due.run)) {
           replay(due.target, due.workflowId, false);
         }
@@ -525,7 +534,8 @@ public final class ReplayGate {
     boolean wasInitialCheck = initialCheck;
     if (initialCheck && !sampling) {
       initialCheck =
-          usedMs < INITIAL_CHECK_MS && blocked.entries().stream().anyMatch(this::isUndecided);
+          checkDurationMs < INITIAL_CHECK_MS
+              && blocked.entries().stream().anyMatch(this::isUndecided);
     }
     totalRuns = scanned ? checkedRuns : Math.max(totalRuns, checkedRuns);
     List<BlockedRuns.Entry> regressions =
@@ -560,7 +570,8 @@ public final class ReplayGate {
             .mapToLong(peer -> peer.node)
             .findFirst()
             .orElse(Message.NOBODY);
-    // A short check is cheaper than an election. A failed build must not start schedules either.
+    // A gated leader keeps leading during a short check, which is cheaper than an election.
+    // If its build has failed, it hands over at once, so that it starts no scheduled runs.
     if (status.gated()
         && substitute != Message.NOBODY
         && (failed || nowMs - startedMs > electionMs())) {
@@ -569,13 +580,13 @@ public final class ReplayGate {
   }
 
   private void publish(String result, long regressions, boolean mayGate) {
-    boolean objects = !result.equals(BuildStatus.PASSED);
+    boolean notPassed = !result.equals(BuildStatus.PASSED);
     boolean gated = mode == ReplayCheck.ENFORCE && mayGate && !accepted;
     boolean changed = gated != status.gated();
     status =
         new BuildStatus(
             status.id(),
-            accepted && objects ? BuildStatus.ACCEPTED : result,
+            accepted && notPassed ? BuildStatus.ACCEPTED : result,
             gated,
             checkedRuns,
             totalRuns,
@@ -628,7 +639,10 @@ public final class ReplayGate {
     return peers.values().stream().anyMatch(peer -> peer.vouchesFor(entry));
   }
 
-  /** If so, the cause is a library or configuration, and not a rollback. */
+  /**
+   * Whether a peer with the same build ID replays the run. The failure on this node is then caused
+   * by a library or by configuration, and not by a rollback.
+   */
   private boolean replaysOnSameBuild(BlockedRuns.Entry entry) {
     return peers.values().stream().anyMatch(peer -> !hasOtherBuild(peer) && peer.vouchesFor(entry));
   }
@@ -641,11 +655,18 @@ public final class ReplayGate {
     return isRegression(entry) || isUndecided(entry);
   }
 
-  /** Whether no build ID has changed. Only the sample is checked then. */
+  /**
+   * Whether this node restarted with its previous build, which all members have. Only the sample is
+   * checked then.
+   */
   private boolean isRestart() {
     return !buildChanged && !hasMixedBuilds();
   }
 
+  /**
+   * Whether all members recently ran this build. Other builds then do not gate it, so that a
+   * rollback passes.
+   */
   private boolean isExempt() {
     return deployments.fullyDeployedBuilds().contains(status.id());
   }

@@ -14,9 +14,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Replays runs for a peer that cannot replay them. Responds at once with the results that are
- * ready, and the peer asks again for the rest, so a long replay never looks like an unresponsive
- * node. Thread-safe.
+ * Replays runs for a peer that cannot replay them, so that the peer's {@link ReplayGate} can tell
+ * whether its own build is at fault. Responds at once with the results that are ready, and the peer
+ * asks again for the rest, so a long replay never looks like an unresponsive node. Thread-safe.
  */
 final class ReplayWitness {
   /**
@@ -47,15 +47,18 @@ final class ReplayWitness {
     for (Request.ReplayRuns.Run run : request.runs()) {
       Key key = new Key(request.holder().node(), run);
       CompletableFuture<ReplayResult> result = results.get(key);
-      ReplayResult found = result == null ? null : result.getNow(null);
+      ReplayResult completedResult = result == null ? null : result.getNow(null);
       if (result == null && results.size() < MAX_REPLAYS) {
         start(key);
-      } else if (found == null ? storeHangs : found instanceof ReplayResult.Postponed) {
+      } else if (completedResult == null
+          ? storeHangs
+          : completedResult instanceof ReplayResult.Postponed) {
+        // A frontier without a result tells the peer that this node waits for the payload store.
         // A postponed replay is repeated when its result expires.
         frontiers.add(new Answer.Replayed.Frontier(run.number(), 0, 0));
-      } else if (found != null) {
+      } else if (completedResult != null) {
         results.remove(key);
-        if (found instanceof ReplayResult.Replayed(ReplayGuard.Frontier frontier)
+        if (completedResult instanceof ReplayResult.Replayed(ReplayGuard.Frontier frontier)
             && frontier.kind() != ReplayGuard.Frontier.Kind.SUSPENDS) {
           replayed.add(run.number());
           frontiers.add(

@@ -26,14 +26,18 @@ import org.slf4j.Logger;
 
 /**
  * Runs one exporter while this node leads: reads the runs from the watermark on, exports them, and
- * commits the new watermark. One thread serves all terms, so an exporter that hangs is never called
- * concurrently and holds only that thread.
+ * commits the new watermark. The <em>watermark</em> is the replicated position, in order of end
+ * time, before which all finished runs have been exported. One thread serves all terms, so an
+ * exporter that hangs is never called concurrently and holds only that thread.
  */
 final class ExportLoop {
   private static final int FIRST_BATCH = 16;
   private static final int MAX_BATCH = 1_000;
 
-  /** Slower batches shrink, which bounds the work that a failover repeats. */
+  /**
+   * After a batch that takes longer than this, the batch size is halved. That bounds the work that
+   * a failover repeats.
+   */
   private static final long SLOW_BATCH_MS = 5_000;
 
   /** The pause after catching up. It lets runs accumulate into one transaction or file. */
@@ -43,7 +47,7 @@ final class ExportLoop {
   private static final long MAX_BACKOFF_MS = 5_000;
   private static final long COMMIT_POLL_MS = 5;
   private static final long UNHEALTHY_LAG_MS = 60_000;
-  private static final int MIGRATED_RUNS = 256;
+  private static final int MIGRATION_BATCH = 256;
   private static final int MAX_ERROR_CHARS = 500;
   private static final long CAUGHT_UP = Long.MAX_VALUE;
   private static final Logger LOG = QueuedLog.of(ExportLoop.class);
@@ -131,7 +135,7 @@ final class ExportLoop {
     }
   }
 
-  /** Returns the pause before the next attempt. */
+  /** Tries to export one batch, and returns the pause before the next attempt in milliseconds. */
   private long attempt(long term, ExportProgress from) {
     try {
       firstOfBatch = null;
@@ -149,11 +153,11 @@ final class ExportLoop {
   }
 
   private long exportBatch(long term, ExportProgress from) throws Exception {
-    // Read first: the store then has every run that ended before this clock value. More runs may
-    // still end at it.
+    // Read the metadata before the runs: the store then has every run that ended before the
+    // metadata's clock value. More runs may still end in that same millisecond.
     GroupMetadata meta = new ExportReader(services.current()).metadata();
     if (new ExpiryReader(services.written()).needsMigration()) {
-      commit(term, new Command.MigrateFinished(services.clock().nowMs(), MIGRATED_RUNS));
+      commit(term, new Command.MigrateFinished(services.clock().nowMs(), MIGRATION_BATCH));
       return 0;
     }
     NavigableMap<ExportPosition, Integer> pending =
@@ -201,7 +205,10 @@ final class ExportLoop {
     batchSize = Math.clamp(slow ? runs.size() / 2 : 2L * batchSize, 1, MAX_BATCH);
   }
 
-  /** Continues with single runs, so that a run that keeps failing is known by its ID. */
+  /**
+   * Handles a failed export, and returns the backoff. Reduces the batch to one run, so that the
+   * error can name a run that keeps failing.
+   */
   private long onFailure(Throwable failed) {
     batchSize = 1;
     long pauseMs = backoffMs;
@@ -256,14 +263,14 @@ final class ExportLoop {
   }
 
   private void pause(long term, long delayMs) {
-    AtomicBoolean over = new AtomicBoolean();
+    AtomicBoolean elapsed = new AtomicBoolean();
     runtime.schedulePoll(
         delayMs,
         () -> {
-          over.set(true);
+          elapsed.set(true);
           wake();
         });
-    while (!over.get() && isActive(term)) {
+    while (!elapsed.get() && isActive(term)) {
       runtime.park();
     }
   }

@@ -16,7 +16,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/** The exporters of one node: those that it is configured with, and those that the cluster has. */
+/**
+ * Manages the export of finished runs on one node. It has an {@link ExportLoop} for each exporter
+ * that is configured on this node or registered in the replicated state.
+ */
 public final class Exports {
   /**
    * What an export needs from its node.

@@ -7,10 +7,14 @@ import io.raftoral.workflow.RefusedException;
  * matching runs.
  */
 public final class EncryptedFields {
-  /** Stands in the index for an encrypted value. It is not JSON, so it equals no real value. */
+  /**
+   * The placeholder that the search index stores for an encrypted value. It is not JSON, so it
+   * equals no real value.
+   */
   static final String MARKER = "encrypted";
 
-  private static final String NARROW = ", or narrow the search to runs that are not encrypted";
+  private static final String NARROW_SEARCH_HINT =
+      ", or narrow the search to runs that are not encrypted";
 
   private EncryptedFields() {}
 
@@ -20,13 +24,13 @@ public final class EncryptedFields {
         "\""
             + name
             + "\" is encrypted and cannot be searched, or is part of a value in the payload store; put the value in a searchable header"
-            + NARROW);
+            + NARROW_SEARCH_HINT);
   }
 
   static RefusedException failureMessage() {
     return refusal(
         "failure messages are encrypted and cannot be searched; search by the exception's class name"
-            + NARROW);
+            + NARROW_SEARCH_HINT);
   }
 
   static RefusedException freeText() {

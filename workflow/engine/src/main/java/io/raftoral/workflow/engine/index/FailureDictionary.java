@@ -77,16 +77,16 @@ final class FailureDictionary {
    * messages map to an ellipsis.
    */
   int intern(String text) {
-    Integer known = numbers.get(text);
-    if (known == null) {
+    Integer entryNumber = numbers.get(text);
+    if (entryNumber == null) {
       if (texts.size() >= MAX_TEXTS && !text.equals(RunMatches.OTHER_FAILURES)) {
         return intern(RunMatches.OTHER_FAILURES);
       }
-      known = texts.size();
+      entryNumber = texts.size();
       texts.add(text);
-      numbers.put(text, known);
+      numbers.put(text, entryNumber);
     }
-    return text.isEmpty() ? NONE : known;
+    return text.isEmpty() ? NONE : entryNumber;
   }
 
   String text(int number) {
@@ -98,8 +98,8 @@ final class FailureDictionary {
   }
 
   /** Returns, for each entry, whether it contains the string, ignoring case, numbers and IDs. */
-  private boolean[] entriesContaining(String wanted) {
-    String part = normalize(wanted).toLowerCase(Locale.ROOT);
+  private boolean[] entriesContaining(String searchString) {
+    String part = normalize(searchString).toLowerCase(Locale.ROOT);
     boolean[] found = new boolean[texts.size()];
     for (int i = 1; i < found.length; i++) {
       found[i] = texts.get(i).toLowerCase(Locale.ROOT).contains(part);
@@ -122,11 +122,11 @@ final class FailureDictionary {
    * Whether a search needs no encrypted message: it names the class of an encrypted failure, or one
    * whole group of failures.
    */
-  boolean isClassOrGroup(String wanted) {
-    boolean[] matching = entriesContaining(wanted);
+  boolean isClassOrGroup(String searchString) {
+    boolean[] matching = entriesContaining(searchString);
     for (int i = 1; i < matching.length; i++) {
       if (matching[i]
-          && (hasEncryptedMessage(i) || texts.get(i).equalsIgnoreCase(normalize(wanted)))) {
+          && (hasEncryptedMessage(i) || texts.get(i).equalsIgnoreCase(normalize(searchString)))) {
         return true;
       }
     }

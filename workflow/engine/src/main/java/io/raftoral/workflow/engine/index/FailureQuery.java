@@ -18,7 +18,11 @@ import java.util.stream.Stream;
  * failure.
  */
 final class FailureQuery {
-  /** Bounds the recursion of the regular expression. No entry of the dictionary has more. */
+  /**
+   * The maximum number of {@code #} wildcards, each of which matches a number or an ID. The limit
+   * bounds the recursion of the regular expression, and no {@link FailureDictionary} entry has more
+   * of them.
+   */
   private static final int MAX_WILDCARDS = 200;
 
   private static final Pattern ID_CHARACTERS = Pattern.compile("[0-9a-f#-]+");
@@ -38,9 +42,9 @@ final class FailureQuery {
 
   private final Pattern pattern;
 
-  FailureQuery(String wanted) {
-    lowerCase = wanted.toLowerCase(Locale.ROOT);
-    hasDigits = SearchConditions.hasDigits(wanted);
+  FailureQuery(String searchString) {
+    lowerCase = searchString.toLowerCase(Locale.ROOT);
+    hasDigits = SearchConditions.hasDigits(searchString);
     fragments = ID_CHARACTERS.splitAsStream(lowerCase).distinct().toList();
     String[] literals = lowerCase.split("#", -1);
     if (literals.length > MAX_WILDCARDS + 1) {

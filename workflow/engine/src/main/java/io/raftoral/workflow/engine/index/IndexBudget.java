@@ -8,16 +8,17 @@ import java.util.Arrays;
 import java.util.Set;
 
 /**
- * Keeps a {@link RunTable} within a heap budget, and remembers what it has omitted. Finished runs
- * go first, in the order in which they ended; open runs go last, oldest first.
+ * Keeps the search index's {@link RunTable} within a heap budget by omitting runs, and remembers
+ * which runs may be missing. Finished runs are omitted first, in the order in which they ended, and
+ * then open runs, oldest first. A run's <em>rank</em> is its sort key in that order.
  *
  * <p>A table is copied when it is sorted or trimmed, so it may take only a part of the budget. The
  * index thread calls {@link #admits} and {@link #trim}; any thread may ask what was omitted.
  */
 final class IndexBudget {
   /**
-   * The share of the budget at which a table is trimmed. Its last growth by half, and its copy,
-   * must fit in the rest.
+   * The share of the budget at which a table is trimmed. The rest is reserved because a table grows
+   * in steps of 50%, and is copied for trimming.
    */
   private static final double TABLE_SHARE = 0.4;
 
@@ -28,7 +29,7 @@ final class IndexBudget {
   private static final double TRIMMED_SHARE = 0.6;
 
   /** Ranks every open run above every finished one. */
-  private static final long OPEN = 1L << 62;
+  private static final long OPEN_RANK_OFFSET = 1L << 62;
 
   private final long maxTableBytes;
 
@@ -49,7 +50,7 @@ final class IndexBudget {
   }
 
   private static long rank(long startedMs, long endedMs) {
-    return endedMs == 0 ? OPEN + startedMs : endedMs;
+    return endedMs == 0 ? OPEN_RANK_OFFSET + startedMs : endedMs;
   }
 
   /**
@@ -125,7 +126,7 @@ final class IndexBudget {
             || SearchConditions.onlyOpen(search.filter());
     Instant startedFrom = search.filter().startedFrom();
     Instant endedFrom = search.endedFrom();
-    boolean onlyFinishedOmitted = omittedRank < OPEN;
+    boolean onlyFinishedOmitted = omittedRank < OPEN_RANK_OFFSET;
     return hasOmitted()
         && !(onlyOpen && onlyFinishedOmitted)
         && !(endedFrom != null

@@ -14,11 +14,11 @@ public class GroupClockTest {
   private final Times times = new Times();
   private final GroupClock clock = new GroupClock(times);
 
-  /** A wall clock that can be set, and time that passes when the test says so. */
+  /** A runtime with a wall clock and a monotonic clock that only the test changes. */
   public static final class Times implements EngineRuntime {
     private long wallMs = NOON;
     private long nanos;
-    private volatile Runnable onLook = () -> {};
+    private volatile Runnable onClockRead = () -> {};
 
     public void pass(long ms) {
       wallMs += ms;
@@ -32,7 +32,7 @@ public class GroupClockTest {
 
     @Override
     public long nanoTime() {
-      onLook.run();
+      onClockRead.run();
       return nanos;
     }
 
@@ -100,16 +100,16 @@ public class GroupClockTest {
   @Test
   void aNodeWithASuspectClockAdvancesFromTheLastAppliedTime() {
     times.wallMs = NOON + 31 * DAY;
-    GroupClock doubted = new GroupClock(times);
-    doubted.applied(NOON);
-    doubted.enableSkewCheck();
+    GroupClock suspectClock = new GroupClock(times);
+    suspectClock.applied(NOON);
+    suspectClock.enableSkewCheck();
     times.pass(1_000);
-    assertThat(doubted.nowMs()).isEqualTo(NOON + 1_000);
-    doubted.followWallClock(-31 * DAY);
+    assertThat(suspectClock.nowMs()).isEqualTo(NOON + 1_000);
+    suspectClock.followWallClock(-31 * DAY);
     times.pass(1_000);
-    assertThat(doubted.nowMs()).isEqualTo(NOON + 2_000);
-    doubted.followWallClock(0);
-    assertThat(doubted.nowMs()).isEqualTo(times.wallMs);
+    assertThat(suspectClock.nowMs()).isEqualTo(NOON + 2_000);
+    suspectClock.followWallClock(0);
+    assertThat(suspectClock.nowMs()).isEqualTo(times.wallMs);
   }
 
   @Test
@@ -138,17 +138,17 @@ public class GroupClockTest {
   @Test
   @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
   void aPreemptedReaderNeitherBlocksOthersNorSetsTheClockBack() throws InterruptedException {
-    CompletableFuture<Boolean> inside = new CompletableFuture<>();
+    CompletableFuture<Boolean> readerPaused = new CompletableFuture<>();
     CompletableFuture<Boolean> resume = new CompletableFuture<>();
     times.pass(5);
-    times.onLook =
+    times.onClockRead =
         () -> {
-          if (inside.complete(true)) {
+          if (readerPaused.complete(true)) {
             resume.join();
           }
         };
     Thread reader = Thread.ofVirtual().start(clock::nowMs);
-    inside.join();
+    readerPaused.join();
 
     clock.applied(NOON + 1_000);
     assertThat(clock.nowMs()).isEqualTo(NOON + 1_000);
@@ -160,9 +160,9 @@ public class GroupClockTest {
   @Test
   void frequentReadsDoNotChangeTheClockRate() {
     clock.applied(NOON + 1_000);
-    for (int look = 1; look <= 10_000; look++) {
-      times.nanos = look * 100_000L;
-      times.wallMs = NOON + look / 10;
+    for (int reading = 1; reading <= 10_000; reading++) {
+      times.nanos = reading * 100_000L;
+      times.wallMs = NOON + reading / 10;
       var _ = clock.nowMs();
     }
     assertThat(clock.nowMs()).isEqualTo(NOON + 1_000 + 1_000 - 1_000 / GroupClock.SLEW_DIVISOR);

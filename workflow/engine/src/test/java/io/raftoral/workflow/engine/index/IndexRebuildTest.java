@@ -24,14 +24,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The search index does not rebuild itself forever. */
+/**
+ * Tests that neither a high start rate nor a small memory budget makes the search index rebuild
+ * itself forever.
+ */
 class IndexRebuildTest {
-  /** Allows 128 waiting events. */
+  /** A memory budget with which the index can buffer 128 events. */
   private static final long BUDGET_BYTES = 256 << 10;
 
   private static final int STORED_RUNS = 400;
 
-  /** The load ends here, so that an index that cannot keep up fails the test instead of hanging. */
+  /**
+   * No more runs than this are started, so that an index that cannot keep up fails the test instead
+   * of hanging.
+   */
   private static final int MAX_RUNS = 3 * STORED_RUNS;
 
   private final KeyLayout keys = new KeyLayout(1);
@@ -108,7 +114,10 @@ class IndexRebuildTest {
         .forEach(index::onApplied);
   }
 
-  /** Starts one run for every two that the index reads. It reads two keys of each. */
+  /**
+   * Returns a store that starts one new run for every two runs that the index reads from it. The
+   * index reads two keys per run.
+   */
   private StateStore storeUnderLoad() {
     return (StateStore)
         Proxy.newProxyInstance(

@@ -30,20 +30,20 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Index lookups return the same results as filtering and sorting a plain list. */
 class LookupTest {
-  private static final List<RunStatus> OVER =
+  private static final List<RunStatus> FINAL_STATUSES =
       Arrays.stream(RunStatus.values()).filter(RunStatus::ended).toList();
   private static final Comparator<RunTable.Row> BY_NUMBER =
       Comparator.comparingLong(RunTable.Row::run);
 
-  /** Returns runs with duplicate end times, IDs and types, some of which are then removed. */
+  /** The rows that {@link #table} should contain. Many share an end time, an ID or a type. */
   private final List<RunTable.Row> rows = new ArrayList<>();
 
   /** The newest run of each id, also if it was removed. */
   private final Map<String, Long> newest = new HashMap<>();
 
-  private final RunTable table = filled(new Random(7));
+  private final RunTable table = randomTable(new Random(7));
 
-  private RunTable filled(Random random) {
+  private RunTable randomTable(Random random) {
     RunTable table = new RunTable();
     for (int run = 1; run <= 500; run++) {
       boolean open = random.nextInt(3) == 0;
@@ -66,7 +66,7 @@ class LookupTest {
       table.append(row);
       newest.put(row.id(), row.run());
       if (!open) {
-        RunStatus status = OVER.get(random.nextInt(OVER.size()));
+        RunStatus status = FINAL_STATUSES.get(random.nextInt(FINAL_STATUSES.size()));
         long endedMs = 2_000L + random.nextInt(50);
         String failure =
             status == RunStatus.COMPLETED ? "" : "Declined" + random.nextInt(3) + ": card";
@@ -96,7 +96,7 @@ class LookupTest {
     return table;
   }
 
-  private List<Long> expected(Order order, Predicate<RunTable.Row> wanted) {
+  private List<Long> expected(Order order, Predicate<RunTable.Row> condition) {
     Comparator<RunTable.Row> byEnd =
         Comparator.comparingLong(row -> row.endedMs() == 0 ? Long.MAX_VALUE : row.endedMs());
     Comparator<RunTable.Row> sorting =
@@ -112,14 +112,14 @@ class LookupTest {
           case TYPE_DESCENDING ->
               Comparator.comparing(RunTable.Row::type).thenComparing(BY_NUMBER).reversed();
         };
-    return rows.stream().filter(wanted).sorted(sorting).map(RunTable.Row::run).toList();
+    return rows.stream().filter(condition).sorted(sorting).map(RunTable.Row::run).toList();
   }
 
-  private static List<Long> found(RunTable table, RunSearch search, int pageSize) {
-    return found(table, search, pageSize, List.of());
+  private static List<Long> findRuns(RunTable table, RunSearch search, int pageSize) {
+    return findRuns(table, search, pageSize, List.of());
   }
 
-  private static List<Long> found(
+  private static List<Long> findRuns(
       RunTable table, RunSearch search, int pageSize, List<Map.Entry<String, JsonMatch>> values) {
     List<Long> runs = new ArrayList<>();
     RunScan.@Nullable Cursor cursor = null;
@@ -142,29 +142,30 @@ class LookupTest {
   @EnumSource(Order.class)
   void paginationWorksInEverySortOrder(Order order) {
     RunSearch all = RunSearch.ALL.withOrder(order);
-    assertThat(found(table, all, 7)).isEqualTo(expected(order, row -> true));
-    assertThat(found(table, all.withIdPrefix("order-é1"), 3))
+    assertThat(findRuns(table, all, 7)).isEqualTo(expected(order, row -> true));
+    assertThat(findRuns(table, all.withIdPrefix("order-é1"), 3))
         .isEqualTo(expected(order, row -> row.id().startsWith("order-é1")));
   }
 
   @Test
-  void everyConditionHasToHold() {
+  void aSearchReturnsOnlyRunsThatMatchAllConditions() {
     RunSearch all = RunSearch.ALL.withOrder(Order.OLDEST);
     RunFilter filter = RunFilter.ALL;
-    assertThat(found(table, all.withStatuses(Set.of(RunStatus.FAILED, RunStatus.RUNNING)), 50))
+    assertThat(findRuns(table, all.withStatuses(Set.of(RunStatus.FAILED, RunStatus.RUNNING)), 50))
         .isEqualTo(
             expected(
                 Order.OLDEST,
                 row -> row.status() == RunStatus.FAILED || row.status() == RunStatus.RUNNING));
     assertThat(
-            found(table, all.withFilter(new RunFilter("type2", RunStatus.COMPLETED, 10, "")), 50))
+            findRuns(
+                table, all.withFilter(new RunFilter("type2", RunStatus.COMPLETED, 10, "")), 50))
         .isEqualTo(
             expected(
                 Order.OLDEST,
                 row -> row.type().equals("type2") && row.status() == RunStatus.COMPLETED));
-    assertThat(found(table, all.withFilter(new RunFilter("none", null, 10, "")), 50)).isEmpty();
+    assertThat(findRuns(table, all.withFilter(new RunFilter("none", null, 10, "")), 50)).isEmpty();
     assertThat(
-            found(
+            findRuns(
                 table,
                 all.withFilter(
                     filter.withStarted(Instant.ofEpochMilli(1_010), Instant.ofEpochMilli(1_020))),
@@ -172,10 +173,10 @@ class LookupTest {
         .isEqualTo(
             expected(Order.OLDEST, row -> row.startedMs() >= 1_010 && row.startedMs() < 1_020));
     assertThat(
-            found(
+            findRuns(
                 table, all.withEnded(Instant.ofEpochMilli(2_010), Instant.ofEpochMilli(2_020)), 50))
         .isEqualTo(expected(Order.OLDEST, row -> row.endedMs() >= 2_010 && row.endedMs() < 2_020));
-    assertThat(found(table, all.withParent("parent"), 50))
+    assertThat(findRuns(table, all.withParent("parent"), 50))
         .isEqualTo(expected(Order.OLDEST, row -> row.parent() == 3));
   }
 
@@ -190,7 +191,7 @@ class LookupTest {
     List<Long> expected = expected(order, this::isNewest);
     assertThat(expected).hasSizeBetween(80, 120);
     for (RunTable each : List.of(table, table.sorted(), table.sorted().sorted())) {
-      assertThat(found(each, search, 7)).isEqualTo(expected);
+      assertThat(findRuns(each, search, 7)).isEqualTo(expected);
       assertThat(each.newestCounts().stream().mapToLong(RunStatistics.Count::runs).sum())
           .isEqualTo(expected.size());
       assertThat(each.newestCounts())
@@ -212,17 +213,17 @@ class LookupTest {
   @EnumSource(Order.class)
   void substringSearchOfIdsAndErrorsIgnoresCase(Order order) {
     RunSearch all = RunSearch.ALL.withOrder(order);
-    assertThat(found(table, all.withText("R-é1"), 7))
+    assertThat(findRuns(table, all.withText("R-é1"), 7))
         .isEqualTo(expected(order, row -> row.id().contains("r-é1")));
-    assertThat(found(table, all.withText("7"), 7))
+    assertThat(findRuns(table, all.withText("7"), 7))
         .isEqualTo(
             expected(
                 order,
                 row ->
                     row.id().contains("7") || row.values().getOrDefault("cents", "").contains("7")))
         .isNotEmpty();
-    assertThat(found(table, all.withText("order-é1234567890"), 7)).isEmpty();
-    assertThat(found(table, all.withFailure("declined"), 7))
+    assertThat(findRuns(table, all.withText("order-é1234567890"), 7)).isEmpty();
+    assertThat(findRuns(table, all.withFailure("declined"), 7))
         .isEqualTo(expected(order, row -> row.failure().startsWith("Declined")))
         .isNotEmpty();
     RunScan.Page page = new RunScan(table, all, 0, List.of()).nextPage(null, 5, true);
@@ -248,11 +249,12 @@ class LookupTest {
                 Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT),
                 Set.of(RunStatus.COMPLETED))) {
           RunSearch search = all.withFilter(filter).withStatuses(statuses);
-          RunScan.Page counted = new RunScan(each, search, 0, List.of()).nextPage(null, 5, true);
-          RunScan.Page looked =
+          RunScan.Page countedPage =
+              new RunScan(each, search, 0, List.of()).nextPage(null, 5, true);
+          RunScan.Page scannedPage =
               new RunScan(each, search.withOrder(Order.ID), 0, List.of()).nextPage(null, 5, true);
-          assertThat(counted.failures()).isEqualTo(looked.failures());
-          assertThat(counted.total()).isEqualTo(looked.total()).isPositive();
+          assertThat(countedPage.failures()).isEqualTo(scannedPage.failures());
+          assertThat(countedPage.total()).isEqualTo(scannedPage.total()).isPositive();
         }
       }
     }
@@ -269,25 +271,25 @@ class LookupTest {
           .containsExactlyInAnyOrder("\"1.0\"", "\"1.1\"", "\"1.2\"", "");
       for (RunMatches.Group group : groups) {
         String release = group.value().replace("\"", "");
-        List<RunTable.Row> its =
+        List<RunTable.Row> rowsOfRelease =
             rows.stream().filter(row -> row.release().equals(release)).toList();
-        assertThat(group.runs()).isEqualTo(its.size());
+        assertThat(group.runs()).isEqualTo(rowsOfRelease.size());
         assertThat(group.failed())
             .isEqualTo(
-                its.stream()
+                rowsOfRelease.stream()
                     .filter(
                         row ->
                             row.status() == RunStatus.FAILED || row.status() == RunStatus.TIMED_OUT)
                     .count());
       }
       assertThat(
-              found(
+              findRuns(
                   each,
                   search,
                   7,
                   List.of(Map.entry(RunSearch.RELEASE, JsonMatch.of(Comparison.EQUAL, "\"1.1\"")))))
           .isEqualTo(expected(Order.OLDEST, row -> row.release().equals("1.1")));
-      assertThat(found(each, search.withText("1.1"), 7)).isEmpty();
+      assertThat(findRuns(each, search.withText("1.1"), 7)).isEmpty();
     }
   }
 
@@ -299,13 +301,13 @@ class LookupTest {
     Map.Entry<String, JsonMatch> zoe =
         Map.entry("customer", JsonMatch.of(Comparison.EQUAL, "\"Zoé 3\""));
     for (RunTable each : List.of(table, table.sorted())) {
-      assertThat(found(each, all.withText("zoé 3"), 7))
+      assertThat(findRuns(each, all.withText("zoé 3"), 7))
           .isEqualTo(
               expected(
                   Order.OLDEST,
                   row -> row.values().getOrDefault("customer", "").equals("\"Zoé 3\"")))
           .isNotEmpty();
-      assertThat(found(each, all, 7, List.of(costly, zoe)))
+      assertThat(findRuns(each, all, 7, List.of(costly, zoe)))
           .isEqualTo(
               expected(
                   Order.OLDEST,
@@ -314,7 +316,7 @@ class LookupTest {
                           && row.values().getOrDefault("customer", "").equals("\"Zoé 3\"")))
           .isNotEmpty();
       assertThat(
-              found(
+              findRuns(
                   each,
                   all,
                   7,
@@ -323,9 +325,9 @@ class LookupTest {
     }
     long run = rows.getFirst().run();
     table.updateValue(run, "customer", "\"Ada\"");
-    assertThat(found(table, all.withText("ADA"), 7)).containsExactly(run);
+    assertThat(findRuns(table, all.withText("ADA"), 7)).containsExactly(run);
     table.updateValue(run, "customer", "");
-    assertThat(found(table.sorted(), all.withText("ada"), 7)).isEmpty();
+    assertThat(findRuns(table.sorted(), all.withText("ada"), 7)).isEmpty();
   }
 
   @ParameterizedTest
@@ -349,8 +351,8 @@ class LookupTest {
         .contains(group("", row -> row.values().isEmpty()));
   }
 
-  private RunMatches.Group group(String value, Predicate<RunTable.Row> wanted) {
-    List<RunTable.Row> found = rows.stream().filter(wanted).toList();
+  private RunMatches.Group group(String value, Predicate<RunTable.Row> condition) {
+    List<RunTable.Row> found = rows.stream().filter(condition).toList();
     return new RunMatches.Group(
         value,
         found.size(),
@@ -373,7 +375,7 @@ class LookupTest {
     Collections.shuffle(shuffled, new Random(3));
     shuffled.subList(0, 300).forEach(mixed::append);
     RunTable sorted = mixed.sortedWith(shuffled.subList(300, shuffled.size()));
-    assertThat(found(sorted, RunSearch.ALL, 50)).isEqualTo(expected(Order.NEWEST, row -> true));
+    assertThat(findRuns(sorted, RunSearch.ALL, 50)).isEqualTo(expected(Order.NEWEST, row -> true));
     assertThat(sorted.counts()).containsExactlyInAnyOrderElementsOf(table.counts());
     assertThat(table.counts().stream().collect(Collectors.summingLong(count -> count.runs())))
         .isEqualTo(rows.size());

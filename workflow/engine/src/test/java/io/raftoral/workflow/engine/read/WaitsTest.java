@@ -33,12 +33,12 @@ class WaitsTest {
 
   @Test
   void cancellingRemovesOnlyThatWaiter() {
-    CompletableFuture<String> leaving = waiters.add(1);
-    CompletableFuture<String> staying = waiters.add(1);
-    leaving.cancel(false);
+    CompletableFuture<String> cancelledWait = waiters.add(1);
+    CompletableFuture<String> remainingWait = waiters.add(1);
+    cancelledWait.cancel(false);
     assertThat(waiters.keys()).containsExactly(1);
     waiters.complete(1, 2, "here");
-    assertThat(staying).isCompletedWithValue("here");
+    assertThat(remainingWait).isCompletedWithValue("here");
     waiters.add(2).cancel(false);
     assertThat(waiters.keys()).isEmpty();
   }
@@ -54,8 +54,9 @@ class WaitsTest {
   /** A lagging node may have the earlier run's result, and not yet know that the ID was reused. */
   @Test
   void theEndOfAnEarlierRunDoesNotCompleteTheWait() {
-    StateReader nothing = new StateReader(new KeyLayout(1), new MemoryStateStore(new MemoryDisk()));
-    Waits waits = new Waits(nothing, (id, run) -> false);
+    StateReader emptyState =
+        new StateReader(new KeyLayout(1), new MemoryStateStore(new MemoryDisk()));
+    Waits waits = new Waits(emptyState, (id, run) -> false);
     CompletableFuture<RunEnd> second = waits.awaitEnd("a", 2);
     CompletableFuture<RunEnd> other = waits.awaitEnd("aa");
     waits.onRunEnded(

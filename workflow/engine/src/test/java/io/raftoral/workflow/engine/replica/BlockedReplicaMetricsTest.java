@@ -13,18 +13,18 @@ import org.junit.jupiter.api.Test;
 
 /** Metrics for blocked and stuck replicas. */
 class BlockedReplicaMetricsTest {
-  private static final RunProblem LOOPS = RunProblem.of(RunProblem.Kind.STUCK, "it loops");
-  private static final RunProblem UNKNOWN =
+  private static final RunProblem STUCK_IN_LOOP = RunProblem.of(RunProblem.Kind.STUCK, "it loops");
+  private static final RunProblem UNKNOWN_TYPE =
       RunProblem.of(RunProblem.Kind.BLOCKED_ON_VERSION, "no such type");
 
   private final GroupClockTest.Times times = new GroupClockTest.Times();
-  private final Watchdog watchdog = new Watchdog(counting(), List.of());
+  private final Watchdog watchdog = new Watchdog(minimalServices(), List.of());
   private final Watchdog.Blockage blockage =
       watchdog.new Blockage(new RunInfo(1, 0, "w", "type", 1, new byte[0], 0));
 
   /** Returns only the services that the metrics need. */
   @SuppressWarnings("NullAway")
-  private RunServices counting() {
+  private RunServices minimalServices() {
     return new RunServices(
         EngineConfig.of("test", "n1", 1),
         times,
@@ -50,8 +50,8 @@ class BlockedReplicaMetricsTest {
 
   @Test
   void aThreadCountsAsStuckUntilItMakesProgress() {
-    assertThat(blockage.updateStuck(LOOPS)).isTrue();
-    assertThat(blockage.updateStuck(LOOPS)).isFalse();
+    assertThat(blockage.updateStuck(STUCK_IN_LOOP)).isTrue();
+    assertThat(blockage.updateStuck(STUCK_IN_LOOP)).isFalse();
     assertThat(watchdog.stuckCount()).isEqualTo(1);
 
     blockage.updateStuck(null);
@@ -63,9 +63,9 @@ class BlockedReplicaMetricsTest {
     Watchdog.Blockage second =
         watchdog.new Blockage(new RunInfo(2, 0, "v", "type", 1, new byte[0], 0));
     times.pass(5);
-    blockage.block(UNKNOWN);
+    blockage.block(UNKNOWN_TYPE);
     times.pass(2);
-    second.block(UNKNOWN);
+    second.block(UNKNOWN_TYPE);
     times.pass(3);
     assertThat(watchdog.longestBlockedMs()).isEqualTo(5);
 
@@ -77,13 +77,13 @@ class BlockedReplicaMetricsTest {
 
   @Test
   void problemsReportedAfterTheRunEndsAreIgnored() {
-    blockage.updateStuck(LOOPS);
-    blockage.block(UNKNOWN);
+    blockage.updateStuck(STUCK_IN_LOOP);
+    blockage.block(UNKNOWN_TYPE);
     blockage.end();
     assertThat(watchdog.blockedCount()).isZero();
 
-    assertThat(blockage.updateStuck(LOOPS)).isFalse();
-    blockage.block(UNKNOWN);
+    assertThat(blockage.updateStuck(STUCK_IN_LOOP)).isFalse();
+    blockage.block(UNKNOWN_TYPE);
 
     assertThat(blockage.problem()).isNull();
     assertThat(watchdog.stuckCount()).isZero();

@@ -21,7 +21,7 @@ class MonitorsTest {
       List.of("cluster", "lifecycle", "limiter", "operation", "quarantine", "replica");
 
   /** Monitors of node threads, which workflow threads acquire only rarely, as on a divergence. */
-  private static final List<String> OF_THE_NODE =
+  private static final List<String> NODE_MONITORS =
       List.of(
           "CrashGuard",
           "Probation",
@@ -33,7 +33,7 @@ class MonitorsTest {
           "Watchdog");
 
   /** Monitors that only the threads of a single run acquire. */
-  private static final List<String> OF_ONE_RUN = List.of("Children", "RunCounts");
+  private static final List<String> PER_RUN_MONITORS = List.of("Children", "RunCounts");
 
   @Test
   void stepsOfWorkflowsShareNoMonitorWithTheThreadsOfTheNode() throws IOException {
@@ -48,6 +48,6 @@ class MonitorsTest {
     }
     assertThat(withMonitors)
         .containsExactlyInAnyOrderElementsOf(
-            Stream.concat(OF_THE_NODE.stream(), OF_ONE_RUN.stream()).toList());
+            Stream.concat(NODE_MONITORS.stream(), PER_RUN_MONITORS.stream()).toList());
   }
 }

@@ -39,9 +39,9 @@ final class RunLockAnalysis {
   private static final Set<String> EVALUATES_LOCKED =
       Set.of("parkUntil", "parkForEvent", "poll", "awaitGrantOr", "awaitOutputCommitUnless");
 
-  private final Set<String> guarded = new TreeSet<>();
-  private final Set<String> called = new HashSet<>();
-  private final Set<String> deferred = new HashSet<>();
+  private final Set<String> guardedFields = new TreeSet<>();
+  private final Set<String> usedMembers = new HashSet<>();
+  private final Set<String> deferredLambdas = new HashSet<>();
 
   /** For each field or method, the methods that use it without taking the lock. */
   private final Map<String, Set<String>> unlockedUsers = new HashMap<>();
@@ -51,7 +51,7 @@ final class RunLockAnalysis {
       String owner = type.thisClass().asInternalName();
       type.fields().stream()
           .filter(RunLockAnalysis::isGuarded)
-          .forEach(field -> guarded.add(owner + "." + field.fieldName()));
+          .forEach(field -> guardedFields.add(owner + "." + field.fieldName()));
       for (MethodModel method : type.methods()) {
         String name = owner + "." + method.methodName() + method.methodType();
         method.findAttribute(Attributes.code()).ifPresent(code -> scan(owner, name, code));
@@ -63,14 +63,14 @@ final class RunLockAnalysis {
   }
 
   int guardedFieldCount() {
-    return guarded.size();
+    return guardedFields.size();
   }
 
   /** Returns one path for each entry point that lacks the lock. */
   List<String> violations() {
     Map<String, String> paths = new TreeMap<>();
-    guarded.forEach(field -> paths.put(field, shorten(field)));
-    Deque<String> pending = new ArrayDeque<>(guarded);
+    guardedFields.forEach(field -> paths.put(field, shorten(field)));
+    Deque<String> pending = new ArrayDeque<>(guardedFields);
     List<String> violations = new ArrayList<>();
     while (!pending.isEmpty()) {
       String used = pending.remove();
@@ -78,7 +78,7 @@ final class RunLockAnalysis {
         String path = shorten(user) + " -> " + paths.get(used);
         if (paths.putIfAbsent(user, path) == null) {
           pending.add(user);
-          if (deferred.contains(user) || !called.contains(user)) {
+          if (deferredLambdas.contains(user) || !usedMembers.contains(user)) {
             violations.add(path);
           }
         }
@@ -103,7 +103,7 @@ final class RunLockAnalysis {
       String signature = "." + method.methodName() + method.methodType();
       type.interfaces().stream()
           .map(each -> each.asInternalName() + signature)
-          .filter(called::contains)
+          .filter(usedMembers::contains)
           .forEach(declared -> use(declared, type.thisClass().asInternalName() + signature, false));
     }
   }
@@ -133,7 +133,10 @@ final class RunLockAnalysis {
     }
   }
 
-  /** A lambda that is passed to a collection or a stream runs at once. */
+  /**
+   * Records whether a lambda runs under the lock. A lambda that is passed to a collection or a
+   * stream is assumed to run immediately, and one that is passed to an unknown method to run later.
+   */
   private void scanLambda(
       String method, InvokeDynamicInstruction lambda, List<CodeElement> rest, boolean locked) {
     DirectMethodHandleDesc handle = (DirectMethodHandleDesc) lambda.bootstrapArgs().get(1);
@@ -156,17 +159,20 @@ final class RunLockAnalysis {
         break;
       }
     }
-    deferred.add(body);
+    deferredLambdas.add(body);
   }
 
   private void use(String user, String used, boolean locked) {
-    called.add(used);
+    usedMembers.add(used);
     if (!locked) {
       unlockedUsers.computeIfAbsent(used, _ -> new TreeSet<>()).add(user);
     }
   }
 
-  /** The body of a try-with-resources statement is what its outermost exception handler covers. */
+  /**
+   * Returns the indexes of the elements inside {@code try (hold())} blocks. The body of such a
+   * block is the range that its outermost exception handler covers.
+   */
   private static BitSet lockedElements(
       String owner, CodeAttribute code, List<CodeElement> elements) {
     Map<Label, Integer> indexes = new HashMap<>();

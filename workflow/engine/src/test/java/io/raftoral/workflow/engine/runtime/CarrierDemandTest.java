@@ -18,23 +18,23 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Carriers share the CPUs fairly, and none exits while work is queued.
  */
 class CarrierDemandTest {
-  private static final int USUAL = 2;
+  private static final int BASE_CARRIERS = 2;
   private static final long MS = 1_000_000;
   private static final long SLICE_MS = 4;
   private static final long FOREVER = Long.MAX_VALUE;
 
-  private final CarrierDemand need = new CarrierDemand();
+  private final CarrierDemand demand = new CarrierDemand();
   private final Deque<Body> queued = new ArrayDeque<>();
   private final List<Carrier> carriers = new ArrayList<>();
-  private final Deque<Carrier> turns = new ArrayDeque<>();
+  private final Deque<Carrier> cpuQueue = new ArrayDeque<>();
 
   /** Application threads that are not mounted on a carrier. */
-  private final List<CarrierDemand.SampledThread> aside = new ArrayList<>();
+  private final List<CarrierDemand.SampledThread> unmountedThreads = new ArrayList<>();
 
-  private double cores = USUAL;
+  private double cores = BASE_CARRIERS;
   private double slices;
   private long nowMs;
-  private int more;
+  private int extraCarriers;
 
   enum Kind {
     COMPUTES,
@@ -42,13 +42,14 @@ class CarrierDemandTest {
     WAITS_PINNED
   }
 
+  /** The code of a side effect, which needs {@code ms} of CPU time to finish. */
   private record Body(Kind kind, long ms) {}
 
   private static final class Carrier {
     private long usedMs;
-    private long leftMs;
+    private long remainingMs;
     private @Nullable Body body;
-    private CarrierDemand.SampledThread guest = new CarrierDemand.SampledThread(0);
+    private CarrierDemand.SampledThread mountedThread = new CarrierDemand.SampledThread(0);
   }
 
   private void queue(int count, Kind kind, long ms) {
@@ -58,9 +59,9 @@ class CarrierDemandTest {
   }
 
   /** Advances the model's clock. Finished bodies are queued again. */
-  private void pass(long ms) {
+  private void advanceTime(long ms) {
     for (long endMs = nowMs + ms; nowMs < endMs; ) {
-      while (carriers.size() < USUAL + more) {
+      while (carriers.size() < BASE_CARRIERS + extraCarriers) {
         carriers.add(new Carrier());
       }
       carriers.stream()
@@ -71,7 +72,7 @@ class CarrierDemandTest {
       }
       nowMs += SLICE_MS;
       if (nowMs * MS % CarrierDemand.HELD_NANOS == 0) {
-        look();
+        sampleDemand();
       }
     }
   }
@@ -79,22 +80,22 @@ class CarrierDemandTest {
   private void mount(Carrier carrier) {
     Body body = queued.removeFirst();
     carrier.body = body;
-    carrier.leftMs = body.ms;
+    carrier.remainingMs = body.ms;
     carrier.usedMs++;
-    carrier.guest = new CarrierDemand.SampledThread(nowMs * MS);
-    carrier.guest.isRunnable = body.kind != Kind.WAITS_PINNED;
+    carrier.mountedThread = new CarrierDemand.SampledThread(nowMs * MS);
+    carrier.mountedThread.isRunnable = body.kind != Kind.WAITS_PINNED;
     if (body.kind == Kind.COMPUTES) {
-      turns.addLast(carrier);
+      cpuQueue.addLast(carrier);
     }
   }
 
   private void compute() {
-    Carrier carrier = turns.pollFirst();
+    Carrier carrier = cpuQueue.pollFirst();
     if (carrier != null && carrier.body != null) {
       carrier.usedMs += SLICE_MS;
-      carrier.leftMs -= SLICE_MS;
-      if (carrier.leftMs > 0) {
-        turns.addLast(carrier);
+      carrier.remainingMs -= SLICE_MS;
+      if (carrier.remainingMs > 0) {
+        cpuQueue.addLast(carrier);
       } else {
         queued.addLast(carrier.body);
         carrier.body = null;
@@ -102,17 +103,19 @@ class CarrierDemandTest {
     }
   }
 
-  private void look() {
-    Map<Long, Long> used = new HashMap<>();
-    List<CarrierDemand.SampledThread> guests = new ArrayList<>(aside);
+  private void sampleDemand() {
+    Map<Long, Long> cpuNanosByCarrier = new HashMap<>();
+    List<CarrierDemand.SampledThread> sampledThreads = new ArrayList<>(unmountedThreads);
     for (Carrier carrier : carriers) {
-      used.put((long) used.size(), carrier.usedMs * MS);
+      cpuNanosByCarrier.put((long) cpuNanosByCarrier.size(), carrier.usedMs * MS);
       if (carrier.body != null
-          && nowMs * MS - carrier.guest.sinceNanos >= CarrierDemand.HELD_NANOS) {
-        guests.add(carrier.guest);
+          && nowMs * MS - carrier.mountedThread.sinceNanos >= CarrierDemand.HELD_NANOS) {
+        sampledThreads.add(carrier.mountedThread);
       }
     }
-    more = need.sample(guests, used, USUAL, queued.isEmpty(), nowMs * MS);
+    extraCarriers =
+        demand.sample(
+            sampledThreads, cpuNanosByCarrier, BASE_CARRIERS, queued.isEmpty(), nowMs * MS);
   }
 
   @ParameterizedTest
@@ -124,68 +127,68 @@ class CarrierDemandTest {
     "5000, 2, 12",
     "5000, 0.5, 14"
   })
-  void cpuBoundEffectsGetFewCarriersRegardlessOfTheBacklog(long ms, double share, int most) {
+  void cpuBoundEffectsGetFewCarriersRegardlessOfTheBacklog(long ms, double share, int maxCarriers) {
     cores = share;
     queue(500, Kind.COMPUTES, ms);
-    pass(300_000);
-    assertThat(carriers).hasSizeLessThanOrEqualTo(most);
+    advanceTime(300_000);
+    assertThat(carriers).hasSizeLessThanOrEqualTo(maxCarriers);
   }
 
   @Test
   void oneProcessPauseDoesNotCauseRunawayCarrierGrowth() {
     queue(500, Kind.COMPUTES, 10);
-    pass(1_000);
+    advanceTime(1_000);
     nowMs += 500;
-    look();
+    sampleDemand();
     cores = 0.5;
-    pass(60_000);
-    assertThat(carriers).hasSizeLessThanOrEqualTo(3 * USUAL);
+    advanceTime(60_000);
+    assertThat(carriers).hasSizeLessThanOrEqualTo(3 * BASE_CARRIERS);
   }
 
   @ParameterizedTest
   @CsvSource({"true", "false"})
-  void waitingEffectsAddFewCarriersAlongsideCpuBoundOnes(boolean answered) {
+  void waitingEffectsAddFewCarriersAlongsideCpuBoundOnes(boolean runnable) {
     queue(500, Kind.COMPUTES, 10);
     for (int i = 0; i < 200; i++) {
-      aside.add(new CarrierDemand.SampledThread(0));
-      aside.getLast().isRunnable = answered;
+      unmountedThreads.add(new CarrierDemand.SampledThread(0));
+      unmountedThreads.getLast().isRunnable = runnable;
     }
-    pass(600_000);
-    assertThat(carriers).hasSizeLessThanOrEqualTo(8 * USUAL);
+    advanceTime(600_000);
+    assertThat(carriers).hasSizeLessThanOrEqualTo(8 * BASE_CARRIERS);
   }
 
   @ParameterizedTest
   @CsvSource({"HANGS", "WAITS_PINNED"})
   void stalledCarriersAreCompensatedQuicklyEvenOnABusyNode(Kind kind) {
     queue(10, Kind.COMPUTES, 1);
-    pass(1_000);
+    advanceTime(1_000);
     queue(40, kind, FOREVER);
-    pass(10_000);
+    advanceTime(10_000);
     assertThat(queued).allMatch(body -> body.kind == Kind.COMPUTES);
-    assertThat(more).isBetween(40, 40 + USUAL);
+    assertThat(extraCarriers).isBetween(40, 40 + BASE_CARRIERS);
   }
 
   @Test
   void infiniteLoopsDelayOtherEffectsOnlyBriefly() {
     queue(6, Kind.COMPUTES, FOREVER);
-    pass(3_000);
-    assertThat(more).isEqualTo(6);
+    advanceTime(3_000);
+    assertThat(extraCarriers).isEqualTo(6);
   }
 
   @Test
   void cpuBoundBodiesThatIgnoreInterruptsAreCompensatedAfterASecond() {
     queue(20, Kind.COMPUTES, FOREVER);
-    for (int looks = 0; looks < 120; looks++) {
-      carriers.forEach(carrier -> carrier.guest.isInterrupted = true);
-      pass(100);
+    for (int samples = 0; samples < 120; samples++) {
+      carriers.forEach(carrier -> carrier.mountedThread.isInterrupted = true);
+      advanceTime(100);
     }
-    assertThat(more).isEqualTo(20);
+    assertThat(extraCarriers).isEqualTo(20);
   }
 
   @Test
   void theCarrierCountIsBounded() {
     queue(500, Kind.HANGS, FOREVER);
-    pass(60_000);
-    assertThat(more).isEqualTo(CarrierDemand.MAX_EXTRA_CARRIERS);
+    advanceTime(60_000);
+    assertThat(extraCarriers).isEqualTo(CarrierDemand.MAX_EXTRA_CARRIERS);
   }
 }

@@ -11,6 +11,10 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/**
+ * Tests that virtual threads and timers make progress while other code occupies all carrier
+ * threads.
+ */
 @Timeout(60)
 class CarriersTest {
   /** More threads than the scheduler has carriers. */
@@ -21,22 +25,22 @@ class CarriersTest {
     private static CountDownLatch release = new CountDownLatch(0);
 
     private static final class First {
-      static final boolean DONE = waited();
+      static final boolean DONE = awaitRelease();
     }
 
     private static final class Second {
-      static final boolean DONE = waited();
+      static final boolean DONE = awaitRelease();
     }
 
     private static final class Third {
-      static final boolean DONE = waited();
+      static final boolean DONE = awaitRelease();
     }
 
     private static final class Fourth {
-      static final boolean DONE = waited();
+      static final boolean DONE = awaitRelease();
     }
 
-    private static boolean waited() {
+    private static boolean awaitRelease() {
       try {
         return release.await(1, TimeUnit.MINUTES);
       } catch (InterruptedException e) {
@@ -47,10 +51,10 @@ class CarriersTest {
 
   /**
    * Checks that another virtual thread progresses while {@code blockers} occupy every carrier. They
-   * finish when {@code last} is released.
+   * finish when {@code releaseBlockers} is released.
    */
-  private static void assertOtherThreadsProgress(List<Runnable> blockers, CountDownLatch last)
-      throws InterruptedException {
+  private static void assertOtherThreadsProgress(
+      List<Runnable> blockers, CountDownLatch releaseBlockers) throws InterruptedException {
     List<Thread> threads = new ArrayList<>();
     for (Runnable blocker : blockers) {
       threads.add(
@@ -63,36 +67,36 @@ class CarriersTest {
               for (int turn = 0; turn < 1_000; turn++) {
                 LockSupport.parkNanos(1);
               }
-              last.countDown();
+              releaseBlockers.countDown();
             });
     for (Thread thread : threads) {
       thread.join();
     }
-    assertThat(last.getCount()).isZero();
+    assertThat(releaseBlockers.getCount()).isZero();
   }
 
   @Test
-  void steadyTimersFireWhileAnotherTimerWaitsForAWorkflow() throws InterruptedException {
+  void isolatedTimersFireWhileAnOrdinaryTimerIsBlocked() throws InterruptedException {
     try (VirtualThreadRuntime runtime = new VirtualThreadRuntime("n")) {
-      CompletableFuture<Boolean> wentOff = new CompletableFuture<>();
-      CountDownLatch over = new CountDownLatch(1);
+      CompletableFuture<Boolean> timerFired = new CompletableFuture<>();
+      CountDownLatch finished = new CountDownLatch(1);
       var _ =
           runtime.schedule(
               0,
               () -> {
-                runtime.isolatedTimers().schedulePoll(0, () -> wentOff.complete(true));
-                while (!wentOff.isDone() && !Thread.currentThread().isInterrupted()) {
+                runtime.isolatedTimers().schedulePoll(0, () -> timerFired.complete(true));
+                while (!timerFired.isDone() && !Thread.currentThread().isInterrupted()) {
                   LockSupport.parkNanos(1_000);
                 }
-                over.countDown();
+                finished.countDown();
               });
-      assertThat(over.await(60, TimeUnit.SECONDS)).isTrue();
+      assertThat(finished.await(60, TimeUnit.SECONDS)).isTrue();
     }
   }
 
   @Test
   void threadsThatAreNotSideEffectsAreFoundAndCompensatedFor() throws InterruptedException {
-    CountDownLatch last = new CountDownLatch(1);
+    CountDownLatch releaseBlockers = new CountDownLatch(1);
     CountDownLatch spinning = new CountDownLatch(BLOCKERS);
     try (VirtualThreadRuntime _ = new VirtualThreadRuntime("n")) {
       List<Thread> threads = new ArrayList<>();
@@ -101,7 +105,7 @@ class CarriersTest {
             Thread.startVirtualThread(
                 () -> {
                   spinning.countDown();
-                  while (last.getCount() > 0) {
+                  while (releaseBlockers.getCount() > 0) {
                     Thread.onSpinWait();
                   }
                 }));
@@ -109,37 +113,37 @@ class CarriersTest {
       spinning.await();
       assertThat(new Carriers().mounts())
           .containsKeys(threads.stream().map(Thread::threadId).toArray(Long[]::new));
-      Thread.startVirtualThread(last::countDown).join();
+      Thread.startVirtualThread(releaseBlockers::countDown).join();
     } finally {
-      last.countDown();
+      releaseBlockers.countDown();
     }
   }
 
   @Test
   void virtualThreadsProgressDespiteCpuBoundCode() throws InterruptedException {
-    CountDownLatch last = new CountDownLatch(1);
+    CountDownLatch releaseBlockers = new CountDownLatch(1);
     List<Runnable> blockers = new ArrayList<>();
     for (int i = 0; i < BLOCKERS; i++) {
       blockers.add(
           () -> {
-            while (last.getCount() > 0) {
+            while (releaseBlockers.getCount() > 0) {
               Thread.onSpinWait();
             }
           });
     }
-    assertOtherThreadsProgress(blockers, last);
+    assertOtherThreadsProgress(blockers, releaseBlockers);
   }
 
   @Test
   void virtualThreadsProgressDespitePinnedCarriers() throws InterruptedException {
-    CountDownLatch last = new CountDownLatch(1);
-    Pinned.release = last;
+    CountDownLatch releaseBlockers = new CountDownLatch(1);
+    Pinned.release = releaseBlockers;
     assertOtherThreadsProgress(
         List.of(
             () -> assertThat(Pinned.First.DONE).isTrue(),
             () -> assertThat(Pinned.Second.DONE).isTrue(),
             () -> assertThat(Pinned.Third.DONE).isTrue(),
             () -> assertThat(Pinned.Fourth.DONE).isTrue()),
-        last);
+        releaseBlockers);
   }
 }

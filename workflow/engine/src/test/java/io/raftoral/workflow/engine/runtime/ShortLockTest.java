@@ -13,53 +13,56 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** These tests occupy every carrier thread of the JVM. */
+/**
+ * Tests {@link ShortLock}. The class runs in isolation because it occupies every carrier thread of
+ * the JVM.
+ */
 @Isolated
 @Timeout(60)
 class ShortLockTest {
   @Test
   void aStarvedVirtualThreadDoesNotReserveAFreeLock() throws InterruptedException {
     ShortLock lock = ShortLock.outer();
-    AtomicBoolean over = new AtomicBoolean();
-    Runnable taking =
+    AtomicBoolean stopSpinning = new AtomicBoolean();
+    Runnable acquireLock =
         () -> {
           try (ShortLock held = lock.hold()) {
             assertThat(held.isHeldByCurrentThread()).isTrue();
           }
         };
     Thread first;
-    List<Thread> computing = new ArrayList<>();
-    Thread second = Thread.ofPlatform().unstarted(taking);
+    List<Thread> spinningThreads = new ArrayList<>();
+    Thread second = Thread.ofPlatform().unstarted(acquireLock);
     try (ShortLock _ = lock.hold()) {
-      first = Thread.ofVirtual().start(taking);
+      first = Thread.ofVirtual().start(acquireLock);
       await()
           .until(
               () ->
                   first.getState() != Thread.State.NEW
                       && first.getState() != Thread.State.RUNNABLE);
       int carriers = Runtime.getRuntime().availableProcessors();
-      CountDownLatch begun = new CountDownLatch(carriers);
+      CountDownLatch allSpinning = new CountDownLatch(carriers);
       for (int i = 0; i < carriers; i++) {
-        computing.add(
+        spinningThreads.add(
             Thread.ofVirtual()
                 .start(
                     () -> {
-                      begun.countDown();
-                      while (!over.get()) {
+                      allSpinning.countDown();
+                      while (!stopSpinning.get()) {
                         Thread.onSpinWait();
                       }
                     }));
       }
-      begun.await();
+      allSpinning.await();
       second.start();
       await().until(() -> lock.hasQueuedThread(second));
     }
     try {
       assertThat(second.join(Duration.ofSeconds(60))).isTrue();
     } finally {
-      over.set(true);
+      stopSpinning.set(true);
     }
-    for (Thread thread : computing) {
+    for (Thread thread : spinningThreads) {
       thread.join();
     }
     first.join();
@@ -80,7 +83,7 @@ class ShortLockTest {
   }
 
   @Test
-  void everyWaiterEventuallyAcquiresTheLock() {
+  void everyWaiterIsWokenWhenTheLockIsReleased() {
     ShortLock lock = ShortLock.outer();
     List<String> woken = new ArrayList<>();
     try (ShortLock _ = lock.hold()) {
@@ -108,8 +111,8 @@ class ShortLockTest {
   @Test
   void onlyOneThreadHoldsTheLockAtATime() throws InterruptedException {
     for (ShortLock lock : List.of(ShortLock.outer(), ShortLock.inner())) {
-      AtomicInteger inside = new AtomicInteger();
-      AtomicInteger most = new AtomicInteger();
+      AtomicInteger holders = new AtomicInteger();
+      AtomicInteger maxHolders = new AtomicInteger();
       int[] count = new int[1];
       List<Thread> threads = new ArrayList<>();
       for (int i = 0; i < 8; i++) {
@@ -119,9 +122,9 @@ class ShortLockTest {
                 () -> {
                   for (int times = 0; times < 5_000; times++) {
                     try (ShortLock _ = lock.hold()) {
-                      most.accumulateAndGet(inside.incrementAndGet(), Math::max);
+                      maxHolders.accumulateAndGet(holders.incrementAndGet(), Math::max);
                       count[0]++;
-                      inside.decrementAndGet();
+                      holders.decrementAndGet();
                     }
                   }
                 }));
@@ -129,7 +132,7 @@ class ShortLockTest {
       for (Thread thread : threads) {
         thread.join();
       }
-      assertThat(most).hasValue(1);
+      assertThat(maxHolders).hasValue(1);
       assertThat(count[0]).isEqualTo(40_000);
     }
   }

@@ -36,7 +36,7 @@ class TimingsTest {
     assertThat(next(ScheduleTiming.every(Duration.ofHours(1)), "2026-01-01T10:17:00Z", 2))
         .containsExactly("2026-01-01T11:00:00Z", "2026-01-01T12:00:00Z");
     assertThat(next(ScheduleTiming.every(Duration.ofHours(1)), "2026-01-01T11:00:00Z", 1))
-        .as("the time itself is not after it")
+        .as("the next fire time is strictly after the given time")
         .containsExactly("2026-01-01T12:00:00Z");
   }
 
@@ -64,7 +64,7 @@ class TimingsTest {
     assertThat(next(ScheduleTiming.cron("30 2 * * *", BERLIN), "2026-03-28T12:00:00Z", 2))
         .containsExactly("2026-03-29T01:00:00Z", "2026-03-30T00:30:00Z");
     assertThat(next(ScheduleTiming.cron("0,10,20 2,3 * * *", BERLIN), "2026-03-28T12:00:00Z", 3))
-        .as("the end of the gap is a time of its own too")
+        .as("the end of the gap is also a regular fire time, and fires once")
         .containsExactly("2026-03-29T01:00:00Z", "2026-03-29T01:10:00Z", "2026-03-29T01:20:00Z");
   }
 
@@ -106,16 +106,16 @@ class TimingsTest {
   void aDailyScheduleFiresOncePerDayInEveryZone() {
     Instant from = Instant.parse("2025-01-01T12:00:00Z");
     Instant to = Instant.parse("2026-01-01T12:00:00Z");
-    Map<Object, ZoneId> differing = new HashMap<>();
+    Map<Object, ZoneId> zonesByTransition = new HashMap<>();
     for (String name : ZoneId.getAvailableZoneIds()) {
       ZoneRules rules = ZoneId.of(name).getRules();
       ZoneOffsetTransition first = rules.nextTransition(from);
       if (first != null && first.getInstant().isBefore(to)) {
-        differing.put(List.of(first, rules.getOffset(to)), ZoneId.of(name));
+        zonesByTransition.put(List.of(first, rules.getOffset(to)), ZoneId.of(name));
       }
     }
-    assertThat(differing).hasSizeGreaterThan(10);
-    for (ZoneId zone : differing.values()) {
+    assertThat(zonesByTransition).hasSizeGreaterThan(10);
+    for (ZoneId zone : zonesByTransition.values()) {
       for (String expression : List.of("0 0 * * *", "30 1 * * *", "15 2 * * *", "59 23 * * *")) {
         ScheduleTiming daily = ScheduleTiming.cron(expression, zone);
         assertThat(Timings.between(daily, from.toEpochMilli(), to.toEpochMilli(), 1000).size())

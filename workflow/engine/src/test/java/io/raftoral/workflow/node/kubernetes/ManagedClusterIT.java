@@ -32,12 +32,16 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the chart's jobs and starts real nodes in the order in which Helm and Kubernetes would. */
+/**
+ * Tests scaling, backup and restore as the Helm chart performs them, without Kubernetes. It runs
+ * the code of the chart's jobs and starts real nodes in the order in which Helm and Kubernetes
+ * would.
+ */
 class ManagedClusterIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
   /** The timeout of requests that cannot succeed. */
-  private static final Duration BRIEF = Duration.ofMillis(200);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(200);
 
   private static final WorkflowType<String, String> ECHO =
       WorkflowType.of("echo", 1, String.class, String.class, (_, value) -> value);
@@ -46,7 +50,7 @@ class ManagedClusterIT {
   @TempDir private Path backups;
   private final List<Integer> ports = FreePorts.find(3);
   private final Map<Integer, RaftoralNode> running = new TreeMap<>();
-  private int count;
+  private int replicaCount;
   private Duration timeout = MAX_WAIT;
   private @Nullable Path restoreRequest;
 
@@ -94,7 +98,7 @@ class ManagedClusterIT {
 
   @Test
   void withoutAQuorumOnlyAnUpgradeThatKeepsTheCountContinues() {
-    timeout = BRIEF;
+    timeout = SHORT_TIMEOUT;
     job(3).run(pods(3));
     assertThatThrownBy(() -> job(1).run(pods(3))).hasMessageContaining("needs a quorum");
     assertThatThrownBy(() -> job(3).run(pods(1))).hasMessageContaining("needs a quorum");
@@ -110,7 +114,7 @@ class ManagedClusterIT {
     String file = backUp(0);
     write("after");
 
-    count = 2;
+    replicaCount = 2;
     Path request = backups.resolve("request");
     restoreRequest = request;
     RestoreRequest.create(request, file, pods(2));
@@ -137,7 +141,7 @@ class ManagedClusterIT {
 
     stopAll();
     RetiredData.discard(volume(0));
-    timeout = BRIEF;
+    timeout = SHORT_TIMEOUT;
     assertThatThrownBy(() -> start(0)).hasMessageContaining("cannot join");
     assertThat(DataDirectory.isOwned(volume(0))).isFalse();
   }
@@ -182,7 +186,7 @@ class ManagedClusterIT {
   }
 
   private void install(int size) {
-    count = size;
+    replicaCount = size;
     for (int pod = 0; pod < size; pod++) {
       start(pod);
     }
@@ -194,8 +198,8 @@ class ManagedClusterIT {
     await()
         .atMost(MAX_WAIT)
         .ignoreException(RefusedException.class)
-        .untilAsserted(() -> job(size).run(pods(count)));
-    count = size;
+        .untilAsserted(() -> job(size).run(pods(replicaCount)));
+    replicaCount = size;
   }
 
   private void start(int... pods) {
@@ -207,7 +211,7 @@ class ManagedClusterIT {
               .dataDir(volume(pod))
               .clientTimeout(timeout)
               .register(ECHO);
-      new PodStartup(cluster(count), "shop-" + pod, volume(pod))
+      new PodStartup(cluster(replicaCount), "shop-" + pod, volume(pod))
           .configure(builder, BootstrapPolicy.ALL, restoreRequest);
       running.put(pod, builder.start());
     }
@@ -226,13 +230,13 @@ class ManagedClusterIT {
             () ->
                 assertThat(members())
                     .extracting(NodeStatus::role)
-                    .hasSize(count)
+                    .hasSize(replicaCount)
                     .contains("leader")
                     .isSubsetOf("leader", "follower"));
   }
 
   private String backUp(int second) throws IOException {
-    return BackupJob.run(cluster(count), backups, 2, Instant.ofEpochSecond(second))
+    return BackupJob.run(cluster(replicaCount), backups, 2, Instant.ofEpochSecond(second))
         .getFileName()
         .toString();
   }

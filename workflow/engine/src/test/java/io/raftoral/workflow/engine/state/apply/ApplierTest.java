@@ -45,6 +45,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests how the {@link Applier} validates committed commands and applies them to the replicated
+ * state.
+ */
 class ApplierTest {
   private static final Author FIRST = new Author(Epoch.of(1), 1);
   private static final Author OTHER = new Author(Epoch.of(1), 2);
@@ -65,11 +69,15 @@ class ApplierTest {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private RunInfo started(String id) {
+  private RunInfo startRun(String id) {
     Applied event = apply(1, new Command.Start(100, id, "type", 1, json("1"))).getFirst();
     return ((Applied.Started) event).info();
   }
 
+  /**
+   * Returns a command that records outcomes from journal position {@code first} on. {@code base} is
+   * the last position that its author has read from the journal.
+   */
   private static Command.Checkpoint checkpoint(
       RunInfo run, Author by, long base, long first, Outcome... outcomes) {
     List<ByteString> encoded = new ArrayList<>();
@@ -94,7 +102,7 @@ class ApplierTest {
 
   @Test
   void fencingRejectsACommandFromADifferentTermThanItsEntry() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
 
     // The same node was elected again, and an old command has found its way into a new entry.
     assertThat(rejection(apply(3, checkpoint(run, FIRST, 0, 1, assign("a", "1")))))
@@ -112,7 +120,7 @@ class ApplierTest {
   @Test
   void cancellationAndTerminationReachTheEndOfALongChainOfChildren() {
     apply(1, new Command.RaiseFormat(100, Format.FIFTH, "cluster"));
-    RunInfo last = started("root");
+    RunInfo last = startRun("root");
     for (int depth = 0; depth < 10_000; depth++) {
       Outcome.ChildStart child =
           new Outcome.ChildStart(
@@ -133,8 +141,8 @@ class ApplierTest {
   }
 
   @Test
-  void chainRejectsAPositionThatIsNotTheNextEmptyOne() {
-    RunInfo run = started("w");
+  void aCheckpointIsRejectedUnlessItIsAtTheNextJournalPosition() {
+    RunInfo run = startRun("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
 
     assertThat(rejection(apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "9")))))
@@ -145,8 +153,8 @@ class ApplierTest {
   }
 
   @Test
-  void chainRejectsAnOutcomeWhosePredecessorsDifferFromTheJournal() {
-    RunInfo run = started("w");
+  void anOutcomeIsRejectedIfItsPredecessorsDifferFromTheJournal() {
+    RunInfo run = startRun("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
 
     // The author computed its own position 1 instead of reading it, so its base is still 0.
@@ -154,17 +162,17 @@ class ApplierTest {
         .isEqualTo(Applied.RejectionReason.CHAIN);
     assertThat(rejection(apply(1, intent(run, OTHER, 0, 2))))
         .isEqualTo(Applied.RejectionReason.CHAIN);
-    // This one has read position 1 from the journal.
+    // This author has read position 1 from the journal.
     assertThat(apply(1, checkpoint(run, OTHER, 1, 2, assign("b", "2"))).getFirst())
         .isInstanceOf(Applied.Advanced.class);
-    // And this one continues its own outcome.
+    // An author may also build on an outcome that it recorded itself.
     assertThat(apply(1, checkpoint(run, OTHER, 1, 3, assign("b", "3"))).getFirst())
         .isInstanceOf(Applied.Advanced.class);
   }
 
   @Test
   void aPositionHasOneIntentAndItsHolderNeverChanges() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     assertThat(apply(1, intent(run, FIRST, 0, 1)).getFirst())
         .isInstanceOf(Applied.IntentHeld.class);
 
@@ -183,7 +191,7 @@ class ApplierTest {
 
   @Test
   void aCheckpointIsAcceptedOrRejectedAsAWhole() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     Outcome end = Outcome.Ended.of(new Result.Value(json("1")));
 
     assertThat(
@@ -197,7 +205,7 @@ class ApplierTest {
 
   @Test
   void aFinishedRunRejectsFurtherSteps() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     List<Applied> events =
         apply(1, checkpoint(run, FIRST, 0, 1, Outcome.Ended.of(new Result.Value(json("7")))));
 
@@ -225,7 +233,7 @@ class ApplierTest {
 
   @Test
   void theGroupsClockNeverGoesBack() {
-    started("w");
+    startRun("w");
     RunInfo early =
         ((Applied.Started) apply(1, new Command.Start(50, "x", "type", 1, json("1"))).getFirst())
             .info();
@@ -236,7 +244,7 @@ class ApplierTest {
 
   @Test
   void aTimerStaysIndexedUntilItsBranchResumes() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     apply(1, checkpoint(run, FIRST, 0, 1, new Outcome.TimerSet(50, 250)));
     assertThat(store.get(keys.timer(run.slot(), 250, run.run(), BranchPath.MAIN, 1))).isNotNull();
 
@@ -246,7 +254,7 @@ class ApplierTest {
 
   @Test
   void variablesAreListedInTheOrderOfTheirFirstAssignmentWithTheirLastValue() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("z", "1"), assign("a", "2"), assign("z", "3")));
     apply(1, checkpoint(run, FIRST, 0, 4, assign("m", "4"), assign("a", "5")));
 
@@ -258,7 +266,7 @@ class ApplierTest {
 
   @Test
   void aRestartFindsWhatWasFlushedAndAppliesTheRestAgain() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
     apply(1, intent(run, FIRST, 0, 2));
     String before = StateImage.digest(keys, store).sha256();
@@ -270,24 +278,26 @@ class ApplierTest {
     store.abandon();
     disk.crash(0);
 
-    MemoryStateStore survived = new MemoryStateStore(disk);
-    Applier reopened = new Applier(keys, survived);
+    MemoryStateStore recoveredStore = new MemoryStateStore(disk);
+    Applier reopened = new Applier(keys, recoveredStore);
     assertThat(reopened.applied().index()).isEqualTo(3);
-    assertThat(StateImage.digest(keys, survived).sha256()).isEqualTo(before).isNotEqualTo(after);
-    Map<RunInfo, RunHead> awake = new StateReader(keys, survived).awakeRuns();
+    assertThat(StateImage.digest(keys, recoveredStore).sha256())
+        .isEqualTo(before)
+        .isNotEqualTo(after);
+    Map<RunInfo, RunHead> awake = new StateReader(keys, recoveredStore).awakeRuns();
     assertThat(awake).containsOnlyKeys(run);
-    assertThat(new StateReader(keys, survived).head(run).main())
+    assertThat(new StateReader(keys, recoveredStore).head(run).main())
         .isEqualTo(new BranchHead(2, FIRST, FIRST, BranchHead.NO_TIMER));
 
     Command again =
         checkpoint(run, FIRST, 0, 2, new Outcome.EffectDone("e", 1, new Result.Value(json("1"))));
     reopened.apply(List.of(new Committed.Commands(4, 1, List.of(CommandCodec.encode(again)))));
-    assertThat(StateImage.digest(keys, survived).sha256()).isEqualTo(after);
+    assertThat(StateImage.digest(keys, recoveredStore).sha256()).isEqualTo(after);
   }
 
   @Test
   void aSnapshotContainsTheWholeState() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1"), new Outcome.TimerSet(5, 300)));
     applier.apply(
         List.of(new Committed.Configuration(++index, 1, ConfState.ofVoters(List.of(1L, 2L)))));
@@ -308,10 +318,10 @@ class ApplierTest {
     otherStore.abandon();
     other.crash(0);
 
-    MemoryStateStore survived = new MemoryStateStore(other);
-    assertThat(StateImage.digest(keys, survived)).isEqualTo(StateImage.digest(keys, store));
-    assertThat(new Applier(keys, survived).applied()).isEqualTo(applier.applied());
-    assertThat(new StateReader(keys, survived).info("gone")).isNull();
+    MemoryStateStore recoveredStore = new MemoryStateStore(other);
+    assertThat(StateImage.digest(keys, recoveredStore)).isEqualTo(StateImage.digest(keys, store));
+    assertThat(new Applier(keys, recoveredStore).applied()).isEqualTo(applier.applied());
+    assertThat(new StateReader(keys, recoveredStore).info("gone")).isNull();
   }
 
   @Test
@@ -322,8 +332,8 @@ class ApplierTest {
             .filter(id -> KeyLayout.slot(id) == KeyLayout.slot("w"))
             .findFirst()
             .orElseThrow();
-    RunInfo run = started("w");
-    started("another");
+    RunInfo run = startRun("w");
+    startRun("another");
     MemoryStateStore otherStore = new MemoryStateStore(new MemoryDisk());
     Applier restored = new Applier(keys, otherStore);
     Command start = new Command.Start(1, neighbour, "type", 1, json("1"));
@@ -356,17 +366,18 @@ class ApplierTest {
 
   @Test
   void corruptMissingOrForeignSnapshotPartsChangeNothing() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1")));
     StateImage.Digest before = StateImage.digest(keys, store);
     SnapshotMetadata at = applier.applied();
     List<byte[]> parts = parts(at);
-    byte[] cut = Arrays.copyOf(parts.getFirst(), parts.getFirst().length - 1);
+    byte[] truncatedPart = Arrays.copyOf(parts.getFirst(), parts.getFirst().length - 1);
     byte[] newer = parts.getFirst().clone();
     newer[0]++;
 
     StateImage.Staging staging = new StateImage.Staging(keys, store, at);
-    assertThatThrownBy(() -> staging.add(cut)).hasMessageContaining("snapshot chunk is truncated");
+    assertThatThrownBy(() -> staging.add(truncatedPart))
+        .hasMessageContaining("snapshot chunk is truncated");
     assertThatThrownBy(() -> staging.add(newer)).hasMessageContaining("version 2");
     StateImage.Staging incomplete = new StateImage.Staging(keys, store, at);
     parts.subList(0, parts.size() - 1).forEach(incomplete::add);
@@ -381,19 +392,20 @@ class ApplierTest {
   @Test
   void aCommandOfAnUnknownVersionOrKindStopsTheNode() {
     byte[] newer = WorkflowProto.Command.newBuilder().setVersion(99).build().toByteArray();
-    byte[] strange = WorkflowProto.Command.newBuilder().setVersion(1).build().toByteArray();
+    byte[] unknownKind = WorkflowProto.Command.newBuilder().setVersion(1).build().toByteArray();
 
     assertThatThrownBy(() -> applier.apply(List.of(new Committed.Commands(1, 1, List.of(newer)))))
         .isInstanceOf(UnknownCommandException.class)
         .hasMessageContaining("version 99")
         .hasMessageContaining("run a release at least as new");
-    assertThatThrownBy(() -> applier.apply(List.of(new Committed.Commands(1, 1, List.of(strange)))))
+    assertThatThrownBy(
+            () -> applier.apply(List.of(new Committed.Commands(1, 1, List.of(unknownKind)))))
         .isInstanceOf(UnknownCommandException.class);
   }
 
   @Test
   void anOutcomeOfAnUnknownKindStopsTheNode() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     Command.Checkpoint command =
         new Command.Checkpoint(
             1, run.run(), run.slot(), BranchPath.MAIN, FIRST, 0, 1, List.of(ByteString.EMPTY));
@@ -410,14 +422,14 @@ class ApplierTest {
 
   @Test
   void eachBranchHasItsOwnPositionSequence() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     BranchPath child = new BranchPath(List.of(new BranchPath.Fork(2, 1)));
     ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(assign("a", "1")));
     Command first =
         new Command.Checkpoint(1, run.run(), run.slot(), child, FIRST, -1, 1, List.of(outcome));
     apply(1, checkpoint(run, FIRST, 0, 1, assign("m", "1")));
     assertThat(apply(1, first).getFirst())
-        .as("nobody has forked it yet")
+        .as("the branch has not been forked yet")
         .isInstanceOf(Applied.Rejected.class);
     apply(1, checkpoint(run, FIRST, 0, 2, new Outcome.Forked(Outcome.Join.ALL, 2)));
 
@@ -433,7 +445,7 @@ class ApplierTest {
 
   @Test
   void aJournalIsReadableFromAnyPositionRegardlessOfBatching() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     apply(1, checkpoint(run, FIRST, 0, 1, assign("a", "1"), assign("b", "2"), assign("a", "3")));
     apply(1, checkpoint(run, FIRST, 0, 4, assign("a", "4")));
     apply(1, checkpoint(run, FIRST, 0, 5, assign("c", "5"), assign("c", "6")));
@@ -449,19 +461,19 @@ class ApplierTest {
     assertThat(positions(reader.newestEntries(run, 6, 2))).containsExactly(4L, 5L);
     assertThat(reader.variables(run)).containsOnlyKeys("a", "b", "c").containsEntry("b", json("2"));
     List<Long> paged = new ArrayList<>();
-    byte[] place = new byte[0];
+    byte[] pageCursor = new byte[0];
     do {
-      StateReader.JournalPage page = reader.journalPage(run, place, 2);
+      StateReader.JournalPage page = reader.journalPage(run, pageCursor, 2);
       assertThat(page.entries()).hasSize(2);
       page.entries().forEach(filled -> paged.add(filled.entry().position()));
-      place = page.next();
-    } while (place.length > 0);
+      pageCursor = page.next();
+    } while (pageCursor.length > 0);
     assertThat(paged).containsExactly(1L, 2L, 3L, 4L, 5L, 6L);
   }
 
   @Test
   void paginatingAGrowingJournalSkipsNothing() {
-    RunInfo run = started("w");
+    RunInfo run = startRun("w");
     BranchPath child = new BranchPath(List.of(new BranchPath.Fork(1, 1)));
     ByteString outcome = ByteString.copyFrom(OutcomeCodec.encode(assign("a", "1")));
     apply(
@@ -471,15 +483,15 @@ class ApplierTest {
         new Command.Checkpoint(
             1, run.run(), run.slot(), child, FIRST, -1, 1, List.of(outcome, outcome)));
 
-    byte[] place = reader.journalPage(run, new byte[0], 2).cursorAfterLastEntry();
-    assertThat(told(run, place)).containsExactly("1.1.1", "1.1.2");
+    byte[] pageCursor = reader.journalPage(run, new byte[0], 2).cursorAfterLastEntry();
+    assertThat(positionsAfter(run, pageCursor)).containsExactly("1.1.1", "1.1.2");
     apply(1, checkpoint(run, FIRST, 2, 3, assign("m", "2"), assign("m", "3")));
-    assertThat(told(run, place)).containsExactly("3", "4", "1.1.1", "1.1.2");
-    assertThat(reader.journalPage(run, place, 4).cursorAfterLastEntry()).isEmpty();
+    assertThat(positionsAfter(run, pageCursor)).containsExactly("3", "4", "1.1.1", "1.1.2");
+    assertThat(reader.journalPage(run, pageCursor, 4).cursorAfterLastEntry()).isEmpty();
   }
 
-  private List<String> told(RunInfo run, byte[] place) {
-    return reader.journalPage(run, place, 99).entries().stream()
+  private List<String> positionsAfter(RunInfo run, byte[] pageCursor) {
+    return reader.journalPage(run, pageCursor, 99).entries().stream()
         .map(each -> each.branch().label() + each.entry().position())
         .toList();
   }
@@ -508,8 +520,8 @@ class ApplierTest {
 
     applier.apply(entries);
     MemoryStateStore other = new MemoryStateStore(new MemoryDisk());
-    Applier slow = new Applier(keys, other);
-    entries.forEach(entry -> slow.apply(List.of(entry)));
+    Applier unbatchedApplier = new Applier(keys, other);
+    entries.forEach(entry -> unbatchedApplier.apply(List.of(entry)));
 
     assertThat(applier.meta().endedRuns()).isZero();
     assertThat(applier.meta().openRuns()).isEqualTo(1);
@@ -577,10 +589,10 @@ class ApplierTest {
 
   @Test
   void aRunEndedWhileWaitingOnATimerLeavesNoData() {
-    RunInfo before = started("before");
+    RunInfo before = startRun("before");
     apply(1, checkpoint(before, FIRST, 0, 1, new Outcome.TimerSet(1_000, 5_000)));
     apply(1, new Command.RaiseFormat(300, Format.NEWEST, "c1"));
-    RunInfo after = started("after");
+    RunInfo after = startRun("after");
     apply(1, checkpoint(after, FIRST, 0, 1, new Outcome.TimerSet(1_000, 5_000)));
     apply(
         1,
@@ -591,12 +603,12 @@ class ApplierTest {
             new Command.RunRef(before.run(), before.slot()),
             new Command.RunRef(after.run(), after.slot()));
     apply(1, new Command.RemoveFinished(9_000, 8_000, true, runs, List.of()));
-    List<String> left = new ArrayList<>();
+    List<String> remainingKeys = new ArrayList<>();
     store.scan(
         keys.group().from(),
         keys.schedules().from(),
-        (key, value) -> left.add(Arrays.toString(key)));
-    assertThat(left).isEmpty();
+        (key, value) -> remainingKeys.add(Arrays.toString(key)));
+    assertThat(remainingKeys).isEmpty();
   }
 
   @Test

@@ -75,12 +75,12 @@ class BatchBoundariesTest {
     Applier batched = new Applier(keys, otherStore);
     List<Committed> batch = new ArrayList<>();
     for (long index = 1; index <= COMMANDS; ) {
-      // Requests are remembered for minutes.
+      // Sometimes skip minutes, so that the request IDs kept for deduplication expire.
       nowMs += random.nextInt(5) == 0 ? random.nextInt(400_000) : random.nextInt(50);
       Command command =
           index == COMMANDS / 2
               ? new Command.RaiseFormat(nowMs, Format.NEWEST, "id")
-              : command(random);
+              : randomCommand(random);
       if (command == null) {
         continue;
       }
@@ -102,15 +102,15 @@ class BatchBoundariesTest {
   @ValueSource(longs = {4, 5})
   void applierCachesDoNotAffectTheState(long seed) {
     Random random = new Random(seed);
-    Applier remembering = new Applier(keys, store);
+    Applier cachingApplier = new Applier(keys, store);
     for (long index = 1; index <= COMMANDS; ) {
       nowMs += random.nextInt(5) == 0 ? random.nextInt(400_000) : random.nextInt(50);
       Command command =
-          index == 1 ? new Command.RaiseFormat(nowMs, Format.NEWEST, "id") : command(random);
+          index == 1 ? new Command.RaiseFormat(nowMs, Format.NEWEST, "id") : randomCommand(random);
       if (command != null) {
         List<Committed> entry =
             List.of(new Committed.Commands(index++, 1, List.of(CommandCodec.encode(command))));
-        remembering.apply(entry);
+        cachingApplier.apply(entry);
         new Applier(keys, otherStore).apply(entry);
         if (index % 20 == 0) {
           assertThat(StateImage.digest(keys, otherStore))
@@ -119,10 +119,10 @@ class BatchBoundariesTest {
         }
       }
     }
-    assertThat(remembering.meta().nextRun()).as("runs that have begun").isGreaterThan(50);
+    assertThat(cachingApplier.meta().nextRun()).as("runs that have begun").isGreaterThan(50);
   }
 
-  private Command into(String id) {
+  private Command queuedStart(String id) {
     Command.Start start = new Command.Start(nowMs, id, "t", 1, JSON, 500_000, Map.of());
     return new Command.StartWithOptions(
         start, id, IdReuse.NEVER, "", JSON, false, QueueEntry.in("q"));
@@ -141,11 +141,11 @@ class BatchBoundariesTest {
             new Command.RaiseFormat(nowMs, Format.NEWEST, "id"),
             put,
             change(Request.ChangeQueue.Kind.PAUSE),
-            into("w1"),
+            queuedStart("w1"),
             change(Request.ChangeQueue.Kind.PURGE),
             change(Request.ChangeQueue.Kind.DELETE),
             put,
-            into("w2"));
+            queuedStart("w2"));
     List<Committed> entries = new ArrayList<>();
     for (Command command : commands) {
       entries.add(
@@ -168,7 +168,7 @@ class BatchBoundariesTest {
         List.of(
             new Command.RaiseFormat(nowMs, Format.NEWEST, "id"),
             put,
-            into("w1"),
+            queuedStart("w1"),
             change(Request.ChangeQueue.Kind.DELETE),
             put,
             change(Request.ChangeQueue.Kind.PAUSE),
@@ -189,13 +189,13 @@ class BatchBoundariesTest {
     assertThat(reader.isQueued(Objects.requireNonNull(reader.info("w1")))).isFalse();
   }
 
-  private @Nullable Command command(Random random) {
+  private @Nullable Command randomCommand(Random random) {
     String id = "w" + random.nextInt(6);
     String request = "r" + random.nextInt(60);
     RunInfo info = reader.info(id);
     Command.Start start = new Command.Start(nowMs, id, "t", 1, JSON, 500_000, Map.of());
     int kind = random.nextInt(26);
-    if (kind > 21 && knowsQueues()) {
+    if (kind > 21 && formatSupportsQueues()) {
       return queue(random, request);
     }
     if (kind < 4) {
@@ -210,7 +210,7 @@ class BatchBoundariesTest {
                 JSON,
                 false,
                 entry(random));
-        case 2 -> forget(random);
+        case 2 -> randomRetentionCommand(random);
         default -> schedule(random, request);
       };
     }
@@ -227,7 +227,7 @@ class BatchBoundariesTest {
               "s",
               JSON,
               random.nextBoolean(),
-              meant(random, info),
+              randomTargetRun(random, info),
               random.nextBoolean(),
               random.nextBoolean() ? "mia" : "");
       case 8 ->
@@ -237,7 +237,7 @@ class BatchBoundariesTest {
               request,
               "why",
               random.nextInt(3) == 0,
-              meant(random, info),
+              randomTargetRun(random, info),
               random.nextBoolean() ? "mia" : "");
       case 9 ->
           new Command.Expire(nowMs, info.run(), info.slot(), random.nextBoolean(), Epoch.NONE);
@@ -254,15 +254,15 @@ class BatchBoundariesTest {
               reader.inbox(info),
               head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals(),
               request);
-      default -> head.status().ended() ? null : outcomes(random, info, request);
+      default -> head.status().ended() ? null : randomCheckpoint(random, info, request);
     };
   }
 
-  private static long meant(Random random, RunInfo newest) {
+  private static long randomTargetRun(Random random, RunInfo newest) {
     return random.nextInt(3) > 0 ? Command.ANY_RUN : Math.max(1, newest.run() - random.nextInt(20));
   }
 
-  private Command forget(Random random) {
+  private Command randomRetentionCommand(Random random) {
     ExpiryReader expiry = new ExpiryReader(reader);
     List<ExpiryPartition> partitions = List.copyOf(expiry.watermarks().keySet());
     if (expiry.needsMigration() && random.nextBoolean()) {
@@ -288,8 +288,8 @@ class BatchBoundariesTest {
 
   private @Nullable Command schedule(Random random, String request) {
     String id = "s" + random.nextInt(3);
-    Schedule known = reader.schedule(id);
-    if (known == null) {
+    Schedule existingSchedule = reader.schedule(id);
+    if (existingSchedule == null) {
       Schedule.Progress progress = Schedule.Progress.NONE.due(nowMs + 50).versioned(1);
       ScheduleTiming timing = ScheduleTiming.every(Duration.ofMinutes(1));
       OverlapPolicy overlap = any(random, OverlapPolicy.values());
@@ -299,7 +299,7 @@ class BatchBoundariesTest {
               .withQueue(entry(random)),
           request);
     }
-    long dueMs = known.progress().nextMs();
+    long dueMs = existingSchedule.progress().nextMs();
     if (dueMs != Schedule.NEVER && random.nextInt(3) > 0) {
       return new Command.ScheduleDue(
           Math.max(nowMs, dueMs), id, dueMs, Math.max(nowMs, dueMs) + 20, 1);
@@ -309,13 +309,13 @@ class BatchBoundariesTest {
         nowMs, id, request, action, nowMs + 10, List.of(nowMs - 7, nowMs - 3), 1, "");
   }
 
-  private boolean knowsQueues() {
+  private boolean formatSupportsQueues() {
     byte[] meta = store.get(keys.meta());
     return meta != null && RecordCodec.meta(meta).format() >= Format.THIRD;
   }
 
   private @Nullable QueueEntry entry(Random random) {
-    return !knowsQueues() || random.nextInt(3) == 0
+    return !formatSupportsQueues() || random.nextInt(3) == 0
         ? null
         : new QueueEntry(
             "q" + random.nextInt(2),
@@ -354,8 +354,8 @@ class BatchBoundariesTest {
               entry,
               new Command.RunRef(1, 1),
               "e",
-              numbers(random));
-      case 7, 8 -> new Command.ReleasePermits(nowMs, holder, numbers(random));
+              randomPermitNumbers(random));
+      case 7, 8 -> new Command.ReleasePermits(nowMs, holder, randomPermitNumbers(random));
       case 11 ->
           new Command.TransferPermit(
               nowMs, holder, random.nextInt(20), new Command.RunRef(2, 1), "f", random.nextInt(5));
@@ -372,7 +372,7 @@ class BatchBoundariesTest {
     };
   }
 
-  private static List<Long> numbers(Random random) {
+  private static List<Long> randomPermitNumbers(Random random) {
     return random.longs(random.nextInt(3), 0, 20).boxed().toList();
   }
 
@@ -384,15 +384,15 @@ class BatchBoundariesTest {
     return encoded(new Outcome.Assigned("v", new Result.Value(JSON)));
   }
 
-  private Command outcomes(Random random, RunInfo run, String request) {
+  private Command randomCheckpoint(Random random, RunInfo run, String request) {
     BranchPath branch =
         random.nextInt(3) > 0 ? BranchPath.MAIN : BranchPath.MAIN.child(1 + random.nextInt(4), 0);
     Queue<InboxEntry> inbox = new ArrayDeque<>(reader.inbox(run));
     List<ByteString> outcomes = new ArrayList<>();
-    for (int left = random.nextInt(3); left >= 0; left--) {
+    for (int remaining = random.nextInt(3); remaining >= 0; remaining--) {
       InboxEntry signal = inbox.poll();
       outcomes.add(
-          switch (random.nextInt(left == 0 ? 10 : 8)) {
+          switch (random.nextInt(remaining == 0 ? 10 : 8)) {
             case 0 -> assigned();
             case 1 -> encoded(new Outcome.TimerSet(5, nowMs + 5));
             case 2 -> encoded(new Outcome.Answered(request, new Result.Value(JSON)));

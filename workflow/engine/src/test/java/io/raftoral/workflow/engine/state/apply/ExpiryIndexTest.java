@@ -32,8 +32,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Expiry deletes exactly a run's own keys. Every command is applied by a new applier, as after a
- * restart.
+ * Tests that all store keys of a run, and no others, are deleted when its retention period ends.
+ * Every command is applied by a new applier, as after a restart.
  */
 class ExpiryIndexTest {
   private static final byte[] JSON = {'1'};
@@ -59,7 +59,7 @@ class ExpiryIndexTest {
 
   @Test
   void batchLimitSkipsNoRunThatEndedInTheSameMillisecond() {
-    raise(Format.FIFTH);
+    raiseFormat(Format.FIFTH);
     List.of(start("a"), start("b"), start("c")).reversed().forEach(this::complete);
     apply(new Command.ExpireFinished(100, COMPLETED, 100, 2, 2));
     assertThat(reader.storedRunCount()).isEqualTo(3);
@@ -70,7 +70,7 @@ class ExpiryIndexTest {
 
   @Test
   void newerRunKeepsItsId() {
-    raise(Format.FIFTH);
+    raiseFormat(Format.FIFTH);
     complete(start("a"));
     apply(
         new Command.StartWithOptions(
@@ -91,7 +91,7 @@ class ExpiryIndexTest {
 
   @Test
   void requestRecordsAreDeletedWithTheirRun() {
-    raise(Format.FIFTH);
+    raiseFormat(Format.FIFTH);
     RunInfo run = start("a");
     apply(new Command.Cancel(100, "a", "request", "reason", false));
     complete(run);
@@ -100,20 +100,20 @@ class ExpiryIndexTest {
 
   @Test
   void runThatSpansTheUpgradeLosesItsEarlierRecordsToo() {
-    raise(Format.FOURTH);
+    raiseFormat(Format.FOURTH);
     RunInfo run = start("a");
     apply(new Command.Cancel(100, "a", "request", "reason", false));
-    raise(Format.FIFTH);
+    raiseFormat(Format.FIFTH);
     complete(run);
     assertExpiryLeavesNothing();
   }
 
   @Test
   void runsCanBeDeletedAndReplacedDuringTheMigration() {
-    raise(Format.FOURTH);
+    raiseFormat(Format.FOURTH);
     List<RunInfo> old = List.of(start("a"), start("b"), start("c"));
     old.forEach(this::complete);
-    raise(Format.FIFTH);
+    raiseFormat(Format.FIFTH);
     apply(new Command.Delete(200, "a", old.getFirst().run(), "before"));
     complete(start("a"));
     while (new ExpiryReader(reader).needsMigration()) {
@@ -129,7 +129,7 @@ class ExpiryIndexTest {
     new Applier(keys, store).apply(List.of(log.getLast()));
   }
 
-  private void raise(int format) {
+  private void raiseFormat(int format) {
     apply(new Command.RaiseFormat(100, format, "cluster"));
   }
 
@@ -163,9 +163,9 @@ class ExpiryIndexTest {
 
   private void assertExpiryLeavesNothing() {
     apply(new Command.ExpireFinished(1_000, COMPLETED, 1_000, 10, 10));
-    List<String> left = new ArrayList<>();
-    reader.forEach(keys.group(), (key, _) -> left.add(HexFormat.of().formatHex(key)));
-    assertThat(left).containsExactly(HexFormat.of().formatHex(keys.meta()));
+    List<String> remainingKeys = new ArrayList<>();
+    reader.forEach(keys.group(), (key, _) -> remainingKeys.add(HexFormat.of().formatHex(key)));
+    assertThat(remainingKeys).containsExactly(HexFormat.of().formatHex(keys.meta()));
     assertThat(reader.storedRunCount()).isZero();
   }
 }

@@ -43,9 +43,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Queues with more keys, positions and tickets than the applier caches. One applier applies
- * commands individually. Another applies them in batches, is sometimes reopened, and must reach the
- * same state.
+ * Tests queues with more concurrency keys, round-robin positions and waiting entries (tickets) than
+ * the applier caches. One applier applies commands individually. Another applies them in batches,
+ * is sometimes reopened, and must reach the same state.
  */
 class ManyKeysTest {
   private static final long NOW_MS = 1_000;
@@ -61,15 +61,15 @@ class ManyKeysTest {
   private long index;
 
   /** The key of each unreleased permit request, by request number. */
-  private final Map<Long, String> requested = new HashMap<>();
+  private final Map<Long, String> keysByRequest = new HashMap<>();
 
   /** The granted requests, in grant order. */
   private final Deque<Long> granted = new ArrayDeque<>();
 
-  private long numbers;
+  private long lastRequestNumber;
 
   @BeforeEach
-  void knowsQueues() {
+  void enableQueues() {
     apply(new Command.RaiseFormat(NOW_MS, Format.NEWEST, "id"));
   }
 
@@ -82,8 +82,8 @@ class ManyKeysTest {
   private void apply(Command command) {
     Committed entry = new Committed.Commands(++index, 1, List.of(CommandCodec.encode(command)));
     for (Applied event : single.apply(List.of(entry))) {
-      if (event instanceof Applied.PermitDecision place && place.granted()) {
-        granted.add(place.number());
+      if (event instanceof Applied.PermitDecision decision && decision.granted()) {
+        granted.add(decision.number());
       }
     }
     batch.add(entry);
@@ -110,21 +110,21 @@ class ManyKeysTest {
   }
 
   private long requestPermit(String key) {
-    requested.put(++numbers, key);
+    keysByRequest.put(++lastRequestNumber, key);
     apply(
         new Command.RequestPermit(
             NOW_MS,
             HOLDER,
-            numbers,
+            lastRequestNumber,
             QueueEntry.in("q").withKey(key),
             new Command.RunRef(99, 1),
             "e",
             List.of()));
-    return numbers;
+    return lastRequestNumber;
   }
 
   private void release(long number) {
-    requested.remove(number);
+    keysByRequest.remove(number);
     granted.remove(number);
     apply(new Command.ReleasePermits(NOW_MS, HOLDER, List.of(number)));
   }
@@ -147,7 +147,7 @@ class ManyKeysTest {
   private List<Long> drain() {
     List<Long> order = new ArrayList<>();
     while (!granted.isEmpty()) {
-      assertThat(granted.stream().map(requested::get)).doesNotHaveDuplicates();
+      assertThat(granted.stream().map(keysByRequest::get)).doesNotHaveDuplicates();
       order.add(granted.getFirst());
       release(order.getLast());
     }
@@ -157,8 +157,9 @@ class ManyKeysTest {
   /** Counts the queue's keys in the store, excluding its main record. */
   private int recordsOfTheQueue() {
     int[] records = {0};
-    QueueKeys of = keys.queueKeys("q");
-    store.scan(of.ticket(0), of.numberedKeys().to(), (key, value) -> ++records[0] > 0);
+    QueueKeys queueKeys = keys.queueKeys("q");
+    store.scan(
+        queueKeys.ticket(0), queueKeys.numberedKeys().to(), (key, value) -> ++records[0] > 0);
     return records[0];
   }
 
@@ -178,7 +179,7 @@ class ManyKeysTest {
   @Test
   void releasingUncachedPermitsOfADeletedQueueFreesNoneInItsReplacement() {
     put(QueueLimits.NONE);
-    List<Long> former =
+    List<Long> oldPermits =
         LongStream.range(0, EffectPermitTable.MAX_CACHED_PERMITS + 50)
             .mapToObj(i -> requestPermit("former-" + i))
             .toList();
@@ -187,7 +188,7 @@ class ManyKeysTest {
     long first = requestPermit("first");
     long second = requestPermit("second");
 
-    former.forEach(this::release);
+    oldPermits.forEach(this::release);
 
     assertThat(granted).containsExactly(first);
     assertThat(drain()).containsExactly(first, second);
@@ -201,9 +202,9 @@ class ManyKeysTest {
       requestPermit("");
     }
     StateReader reader = new StateReader(keys, store);
-    for (int left : new int[] {QueueState.MAX_WAITERS_PER_COMMAND + 10, 10, 0}) {
+    for (int remaining : new int[] {QueueState.MAX_WAITERS_PER_COMMAND + 10, 10, 0}) {
       apply(new Command.RevokePermits(NOW_MS + 60_000, List.of(HOLDER)));
-      assertThat(reader.permitsRequestedBy(HOLDER)).hasSize(left);
+      assertThat(reader.permitsRequestedBy(HOLDER)).hasSize(remaining);
     }
     assertThat(recordsOfTheQueue()).isZero();
   }
@@ -235,16 +236,16 @@ class ManyKeysTest {
   @Test
   void aLongQueueKeepsItsOrderDespiteRemovals() {
     put(QueueLimits.NONE.withRunningPerKey(1));
-    List<Long> line = new ArrayList<>();
+    List<Long> expectedOrder = new ArrayList<>();
     for (int i = 0; i < 5 * ConcurrencyKeyState.MAX_INLINE_TICKETS; i++) {
-      line.add(requestPermit("long"));
+      expectedOrder.add(requestPermit("long"));
       release(requestPermit("other"));
       if (i % 3 == 2) {
-        release(line.remove(1 + random.nextInt(line.size() - 1)));
+        release(expectedOrder.remove(1 + random.nextInt(expectedOrder.size() - 1)));
       }
     }
 
-    assertThat(drain()).isEqualTo(line);
+    assertThat(drain()).isEqualTo(expectedOrder);
     assertThat(recordsOfTheQueue()).isZero();
   }
 
@@ -252,22 +253,23 @@ class ManyKeysTest {
   void aGrantWakesTheRunSuspendedOnTheRequestEvenIfAnotherRunMadeIt() {
     put(QueueLimits.atMost(1));
     long first = requestPermit("");
-    long question = requestPermit("");
+    long waitingRequest = requestPermit("");
     apply(new Command.Start(NOW_MS, "heir", "t", 1, new byte[] {'1'}, 500_000, Map.of()));
-    RunInfo heir = Objects.requireNonNull(single.reader(store).info("heir"));
+    RunInfo sleepingRun = Objects.requireNonNull(single.reader(store).info("heir"));
     apply(
         new Command.Sleep(
             NOW_MS,
-            heir.run(),
-            heir.slot(),
+            sleepingRun.run(),
+            sleepingRun.slot(),
             Epoch.of(1),
-            single.reader(store).head(heir).revision(),
+            single.reader(store).head(sleepingRun).revision(),
             RunHead.NEVER,
             List.of(),
             HOLDER,
-            List.of(question)));
+            List.of(waitingRequest)));
     apply(
-        new Command.TransferPermit(NOW_MS, HOLDER, question, new Command.RunRef(7, 7), "late", 0));
+        new Command.TransferPermit(
+            NOW_MS, HOLDER, waitingRequest, new Command.RunRef(7, 7), "late", 0));
     assertThat(single.meta().asleepRuns()).isOne();
 
     release(first);

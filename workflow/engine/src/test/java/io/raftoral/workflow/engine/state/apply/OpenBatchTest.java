@@ -32,10 +32,10 @@ class OpenBatchTest {
   private final MemoryDisk disk = new MemoryDisk();
   private final MemoryStateStore store = new MemoryStateStore(disk);
   private final Applier applier = new Applier(keys, store);
-  private final List<StorageException> unwritable = new ArrayList<>();
-  private final OpenBatch open = new OpenBatch(applier, store, unwritable::add);
-  private final StateReader reader = applier.reader(open.store());
-  private final long writesAtFirst = disk.writes();
+  private final List<StorageException> writeFailures = new ArrayList<>();
+  private final OpenBatch openBatch = new OpenBatch(applier, store, writeFailures::add);
+  private final StateReader reader = applier.reader(openBatch.store());
+  private final long initialWrites = disk.writes();
   private int index;
 
   private static byte[] start(String id, int inputBytes) {
@@ -46,8 +46,8 @@ class OpenBatchTest {
 
   private void apply(byte[]... commands) {
     Committed.Commands entry = new Committed.Commands(++index, 1, List.of(commands));
-    open.apply(List.of(entry), entry.sizeBytes(), false);
-    open.writeIfLarge();
+    openBatch.apply(List.of(entry), entry.sizeBytes(), false);
+    openBatch.writeIfLarge();
   }
 
   private void startNext() {
@@ -55,7 +55,7 @@ class OpenBatchTest {
   }
 
   private long writes() {
-    return disk.writes() - writesAtFirst;
+    return disk.writes() - initialWrites;
   }
 
   @Test
@@ -72,7 +72,7 @@ class OpenBatchTest {
   @Test
   void everyReadPathSeesAllAppliedEntries() {
     KeyLayout.Range all = keys.group();
-    List<Consumer<StateStore>> ways =
+    List<Consumer<StateStore>> readPaths =
         List.of(
             current -> current.get(keys.meta()),
             current -> current.scan(all.from(), all.to(), (key, value) -> false),
@@ -80,13 +80,13 @@ class OpenBatchTest {
             current -> current.skipScan(all.from(), all.to(), (key, value) -> null),
             current -> current.view().close(),
             StateStore::flush);
-    for (Consumer<StateStore> way : ways) {
+    for (Consumer<StateStore> readPath : readPaths) {
       for (int i = 0; i <= OpenBatch.EAGER_BATCHES_AFTER_READ; i++) {
         startNext();
       }
       assertThat(new Applier(keys, store).applied().index()).isLessThan(index);
 
-      way.accept(open.store());
+      readPath.accept(openBatch.store());
 
       assertThat(new Applier(keys, store).applied().index()).isEqualTo(index);
     }
@@ -154,23 +154,23 @@ class OpenBatchTest {
         .isInstanceOf(UnknownCommandException.class);
 
     assertThatThrownBy(() -> reader.info("w1")).isInstanceOf(StorageException.class);
-    assertThatThrownBy(() -> open.store().flush()).isInstanceOf(StorageException.class);
+    assertThatThrownBy(() -> openBatch.store().flush()).isInstanceOf(StorageException.class);
     assertThat(writes()).isZero();
   }
 
   @Test
   void aReaderThatCannotWriteTheBatchIsNotShownAnOlderState() {
-    List<StorageException> told = new ArrayList<>();
-    StateReader watched = applier.reader(open.store(told::add));
+    List<StorageException> readFailures = new ArrayList<>();
+    StateReader watched = applier.reader(openBatch.store(readFailures::add));
     startNext();
     disk.failWrites(StorageException.Kind.FULL);
 
     assertThatThrownBy(() -> watched.info("w1")).isInstanceOf(StorageException.class);
     disk.repair();
     assertThatThrownBy(watched::awakeRuns).isInstanceOf(StorageException.class);
-    assertThat(told).hasSize(2);
-    assertThat(unwritable)
-        .as("what stops the node")
+    assertThat(readFailures).hasSize(2);
+    assertThat(writeFailures)
+        .as("the write failures reported to the node")
         .singleElement()
         .extracting(StorageException::kind)
         .isEqualTo(StorageException.Kind.FULL);
@@ -179,16 +179,18 @@ class OpenBatchTest {
   @Test
   void anotherThreadCanReadEveryEntryItWasNotifiedOf() throws Exception {
     int runs = 3_000;
-    AtomicInteger told = new AtomicInteger();
+    AtomicInteger notifiedIndex = new AtomicInteger();
     FutureTask<Integer> reading =
         new FutureTask<>(
             () -> {
               int missing = 0;
-              for (int heard = told.get(); heard < runs; heard = told.get()) {
-                missing += heard > 0 && reader.info("w" + heard) == null ? 1 : 0;
+              for (int seenIndex = notifiedIndex.get();
+                  seenIndex < runs;
+                  seenIndex = notifiedIndex.get()) {
+                missing += seenIndex > 0 && reader.info("w" + seenIndex) == null ? 1 : 0;
                 // Long enough for the batch to stay open again.
-                while (told.get()
-                    < Math.min(runs, heard + 2 * OpenBatch.EAGER_BATCHES_AFTER_READ)) {
+                while (notifiedIndex.get()
+                    < Math.min(runs, seenIndex + 2 * OpenBatch.EAGER_BATCHES_AFTER_READ)) {
                   Thread.onSpinWait();
                 }
               }
@@ -197,7 +199,7 @@ class OpenBatchTest {
     Thread.ofPlatform().daemon().start(reading);
     while (index < runs) {
       startNext();
-      told.set(index);
+      notifiedIndex.set(index);
     }
 
     assertThat(reading.get()).isZero();

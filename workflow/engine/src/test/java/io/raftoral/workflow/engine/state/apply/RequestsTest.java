@@ -79,12 +79,12 @@ class RequestsTest {
         List.of(encoded));
   }
 
-  private Command.Checkpoint continuing(RunInfo run, String input) {
+  private Command.Checkpoint continueAsNew(RunInfo run, String input) {
     return outcome(
         run, new Outcome.Ended(RunStatus.CONTINUED_AS_NEW, new Result.Value(json(input))));
   }
 
-  private static RequestStatus reception(List<Applied> events) {
+  private static RequestStatus requestStatus(List<Applied> events) {
     return ((Applied.RequestHandled) events.getLast()).status();
   }
 
@@ -92,9 +92,9 @@ class RequestsTest {
   void aCancellationThatEndedTheRunIsDeduplicated() {
     apply(start("1"));
 
-    assertThat(reception(apply(cancel("a", true)))).isEqualTo(RequestStatus.ACCEPTED);
-    assertThat(reception(apply(cancel("a", true)))).isEqualTo(RequestStatus.KNOWN);
-    assertThat(reception(apply(cancel("b", true)))).isEqualTo(RequestStatus.ENDED);
+    assertThat(requestStatus(apply(cancel("a", true)))).isEqualTo(RequestStatus.ACCEPTED);
+    assertThat(requestStatus(apply(cancel("a", true)))).isEqualTo(RequestStatus.KNOWN);
+    assertThat(requestStatus(apply(cancel("b", true)))).isEqualTo(RequestStatus.ENDED);
   }
 
   @Test
@@ -102,15 +102,15 @@ class RequestsTest {
     apply(start("1"));
     apply(signal("old"));
     apply(new Command.RaiseFormat(nowMs, Format.THIRD, "id"));
-    assertThat(reception(apply(cancel("old", false))))
-        .as("nothing is known of it")
+    assertThat(requestStatus(apply(cancel("old", false))))
+        .as("the older format did not record the content of the request")
         .isEqualTo(RequestStatus.KNOWN);
 
     apply(
         new Command.Signal(
             nowMs, ID, "a", "s", json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"), false));
     assertThat(
-            reception(
+            requestStatus(
                 apply(
                     new Command.Signal(
                         nowMs,
@@ -119,11 +119,11 @@ class RequestsTest {
                         "s",
                         json("{\"tags\":[\"y\",\"x\"],\"cents\":12}"),
                         false))))
-        .as("written in another order")
+        .as("the same JSON in another order is the same request")
         .isEqualTo(RequestStatus.KNOWN);
     for (int i = 0; i < 2; i++) {
       assertThat(
-              reception(
+              requestStatus(
                   apply(
                       new Command.Signal(
                           nowMs,
@@ -134,7 +134,7 @@ class RequestsTest {
                           false))))
           .isEqualTo(RequestStatus.REUSED);
       assertThat(
-              reception(
+              requestStatus(
                   apply(
                       new Command.Signal(
                           nowMs,
@@ -145,7 +145,7 @@ class RequestsTest {
                           false))))
           .isEqualTo(RequestStatus.REUSED);
       assertThat(
-              reception(
+              requestStatus(
                   apply(
                       new Command.Signal(
                           nowMs,
@@ -155,12 +155,12 @@ class RequestsTest {
                           json("{\"cents\": 12, \"tags\": [\"x\", \"y\"]}"),
                           true))))
           .isEqualTo(RequestStatus.REUSED);
-      assertThat(reception(apply(cancel("a", true)))).isEqualTo(RequestStatus.REUSED);
-      apply(continuing(run(), "1"));
+      assertThat(requestStatus(apply(cancel("a", true)))).isEqualTo(RequestStatus.REUSED);
+      apply(continueAsNew(run(), "1"));
     }
-    assertThat(reception(apply(cancel("b", false)))).isEqualTo(RequestStatus.ACCEPTED);
-    assertThat(reception(apply(cancel("b", false)))).isEqualTo(RequestStatus.KNOWN);
-    assertThat(reception(apply(cancel("b", true)))).isEqualTo(RequestStatus.REUSED);
+    assertThat(requestStatus(apply(cancel("b", false)))).isEqualTo(RequestStatus.ACCEPTED);
+    assertThat(requestStatus(apply(cancel("b", false)))).isEqualTo(RequestStatus.KNOWN);
+    assertThat(requestStatus(apply(cancel("b", true)))).isEqualTo(RequestStatus.REUSED);
   }
 
   @Test
@@ -169,10 +169,10 @@ class RequestsTest {
     byte[] sealed = json("encrypted(k:AAAA)");
     apply(new Command.Signal(nowMs, ID, "a", "s", sealed, false), signal("b"));
 
-    assertThat(reception(apply(signal("a")))).isEqualTo(RequestStatus.KNOWN);
-    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "s", sealed, false))))
+    assertThat(requestStatus(apply(signal("a")))).isEqualTo(RequestStatus.KNOWN);
+    assertThat(requestStatus(apply(new Command.Signal(nowMs, ID, "b", "s", sealed, false))))
         .isEqualTo(RequestStatus.KNOWN);
-    assertThat(reception(apply(new Command.Signal(nowMs, ID, "b", "t", sealed, false))))
+    assertThat(requestStatus(apply(new Command.Signal(nowMs, ID, "b", "t", sealed, false))))
         .isEqualTo(RequestStatus.REUSED);
   }
 
@@ -182,8 +182,10 @@ class RequestsTest {
     apply(signal("a"));
     apply(outcome(run(), new Outcome.Received(new InboxEntry(1, "a", "s", json("1"), false))));
     for (int i = 0; i < 5; i++) {
-      apply(continuing(run(), "1"));
-      assertThat(reception(apply(signal("a")))).as("after run " + i).isEqualTo(RequestStatus.KNOWN);
+      apply(continueAsNew(run(), "1"));
+      assertThat(requestStatus(apply(signal("a"))))
+          .as("after run " + i)
+          .isEqualTo(RequestStatus.KNOWN);
     }
     assertThat(reader.head(run()).requests().pending()).isZero();
   }
@@ -193,12 +195,12 @@ class RequestsTest {
     apply(start("1"));
     RunInfo first = run();
 
-    apply(signal("a"), continuing(first, "1"));
+    apply(signal("a"), continueAsNew(first, "1"));
     RunInfo second = run();
     apply(outcome(second, new Outcome.Received(new InboxEntry(1, "a", "s", json("1"), false))));
-    apply(continuing(second, "1"));
+    apply(continueAsNew(second, "1"));
 
-    assertThat(reception(apply(signal("a")))).isEqualTo(RequestStatus.KNOWN);
+    assertThat(requestStatus(apply(signal("a")))).isEqualTo(RequestStatus.KNOWN);
   }
 
   @Test
@@ -212,9 +214,11 @@ class RequestsTest {
       many[i] = cancel("r" + i, false);
     }
     apply(many);
-    apply(continuing(run(), "1"));
-    assertThat(reader.request(run(), "old").known()).as("the next run looks back at all").isTrue();
-    apply(continuing(run(), "1"));
+    apply(continueAsNew(run(), "1"));
+    assertThat(reader.request(run(), "old").known())
+        .as("a run knows all requests of its direct predecessor")
+        .isTrue();
+    apply(continueAsNew(run(), "1"));
 
     assertThat(reader.request(run(), "old").known()).isFalse();
     assertThat(reader.request(run(), "r" + Signals.MAX_CARRIED_REQUESTS).known()).isTrue();
@@ -228,14 +232,15 @@ class RequestsTest {
     apply(cancel("old", false));
     RunInfo first = run();
     nowMs += Signals.REQUEST_CARRY_OVER_MS + 1;
-    apply(continuing(first, "1"));
+    apply(continueAsNew(first, "1"));
     assertThat(reader.request(run(), "old").known()).isTrue();
 
     nowMs++;
     Command removal =
         new Command.RemoveFinished(
             nowMs, nowMs, true, List.of(new Command.RunRef(first.run(), first.slot())), List.of());
-    assertThat(reception(apply(removal, cancel("old", false)))).isEqualTo(RequestStatus.ACCEPTED);
+    assertThat(requestStatus(apply(removal, cancel("old", false))))
+        .isEqualTo(RequestStatus.ACCEPTED);
   }
 
   @Test
@@ -245,7 +250,7 @@ class RequestsTest {
     apply(outcome(run(), new Outcome.Received(new InboxEntry(1, "u", "add", json("1"), true))));
     apply(outcome(run(), new Outcome.Answered("u", new Result.Value(json("42")))));
     for (int i = 0; i < 3; i++) {
-      apply(continuing(run(), "1"));
+      apply(continueAsNew(run(), "1"));
       assertThat(reader.request(run(), "u").result()).isEqualTo(new Result.Value(json("42")));
     }
   }
@@ -253,8 +258,8 @@ class RequestsTest {
   @Test
   void aStartRepeatedAfterContinueAsNewIsDeduplicated() {
     apply(start("1"));
-    apply(continuing(run(), "2"));
-    apply(continuing(run(), "3"));
+    apply(continueAsNew(run(), "2"));
+    apply(continueAsNew(run(), "3"));
 
     assertThat(run().compareStart("type", json("1"))).isEqualTo(Envelopes.Comparison.SAME);
     assertThat(run().compareStart("type", json("3"))).isEqualTo(Envelopes.Comparison.DIFFERENT);
@@ -264,13 +269,13 @@ class RequestsTest {
   @Test
   void anUndeliveredCancellationCarriesOverToTheNextRun() {
     apply(start("1"));
-    apply(cancel("a", false), continuing(run(), "1"));
+    apply(cancel("a", false), continueAsNew(run(), "1"));
     assertThat(reader.head(run()).requests().cancelReason()).isEqualTo("why");
 
     apply(outcome(run(), new Outcome.Cancelled("why")));
-    apply(continuing(run(), "1"));
+    apply(continueAsNew(run(), "1"));
     assertThat(reader.head(run()).requests().cancelReason())
-        .as("its code knew, and went on")
+        .as("a cancellation that the code has received is not carried over")
         .isNull();
   }
 }

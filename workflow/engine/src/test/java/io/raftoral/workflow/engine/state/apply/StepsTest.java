@@ -28,7 +28,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Steps do not rewrite a run's stored head. Its current position is derived from the journal. */
+/**
+ * Tests that assignments and side effects (steps) do not rewrite the stored {@link RunHead}, the
+ * record of a run's status and position. Readers derive the current position from the journal
+ * instead.
+ */
 class StepsTest {
   private static final Author AUTHOR = new Author(Epoch.of(1), 1);
   private static final RunInfo RUN =
@@ -67,7 +71,7 @@ class StepsTest {
     return new Command.Intent(200, RUN.run(), RUN.slot(), BranchPath.MAIN, AUTHOR, 0, position);
   }
 
-  private static Command rest(long revision) {
+  private static Command sleepCommand(long revision) {
     return new Command.Sleep(300, RUN.run(), RUN.slot(), Epoch.of(1), revision, 900, List.of());
   }
 
@@ -120,7 +124,7 @@ class StepsTest {
     assertThat(head.main().next()).isEqualTo(3);
     assertThat(head.revision()).isEqualTo(3);
 
-    apply(rest(3));
+    apply(sleepCommand(3));
     assertThat(reader.head(RUN).isAsleep()).isTrue();
     assertThat(reader.head(RUN).main()).isEqualTo(head.main());
 
@@ -154,27 +158,29 @@ class StepsTest {
             new Command.Signal(250, "w", "request", "name", RUN.input(), false),
             checkpoint(2, effect()),
             checkpoint(3, assigned()),
-            rest(4),
+            sleepCommand(4),
             checkpoint(4, new Outcome.TimerSet(50, 300)),
             checkpoint(5, new Outcome.TimerFired(300)),
             intent(6),
             checkpoint(6, effect()));
     String expected = null;
-    for (int cuts = 0; cuts < 1 << commands.size() - 1; cuts++) {
-      MemoryStateStore each = new MemoryStateStore(new MemoryDisk());
-      Applier cut = new Applier(keys, each);
+    for (int boundaryMask = 0; boundaryMask < 1 << commands.size() - 1; boundaryMask++) {
+      MemoryStateStore batchStore = new MemoryStateStore(new MemoryDisk());
+      Applier batchApplier = new Applier(keys, batchStore);
       List<Committed> batch = new ArrayList<>();
       for (int i = 0; i < commands.size(); i++) {
         batch.add(entry(i + 1, commands.get(i)));
-        if ((cuts & 1 << i) != 0 || i == commands.size() - 1) {
-          cut.apply(batch);
+        if ((boundaryMask & 1 << i) != 0 || i == commands.size() - 1) {
+          batchApplier.apply(batch);
           batch.clear();
         }
       }
-      String digest = StateImage.digest(keys, each).sha256();
+      String digest = StateImage.digest(keys, batchStore).sha256();
       expected = expected == null ? digest : expected;
-      assertThat(digest).as("cut as in %s", Integer.toBinaryString(cuts)).isEqualTo(expected);
-      assertThat(new StateReader(keys, each).head(RUN).main().next()).isEqualTo(7);
+      assertThat(digest)
+          .as("with batch boundaries %s", Integer.toBinaryString(boundaryMask))
+          .isEqualTo(expected);
+      assertThat(new StateReader(keys, batchStore).head(RUN).main().next()).isEqualTo(7);
     }
   }
 }

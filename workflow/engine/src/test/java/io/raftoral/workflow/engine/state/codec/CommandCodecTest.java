@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 class CommandCodecTest {
   private static final byte[] INPUT = {'1'};
 
-  private static void survives(Command command) {
+  private static void assertRoundTrips(Command command) {
     assertThat(decodeAmongOthers(CommandCodec.encode(command))).isEqualTo(command);
   }
 
@@ -38,7 +38,7 @@ class CommandCodecTest {
   void schedulesRoundTrip() {
     ScheduleTiming cron = ScheduleTiming.cron("0 3 * * *", ZoneId.of("Europe/Berlin"));
     ScheduleTiming every = ScheduleTiming.every(Duration.ofMinutes(5));
-    Schedule.Progress far =
+    Schedule.Progress laterProgress =
         new Schedule.Progress(
             true,
             7,
@@ -51,25 +51,28 @@ class CommandCodecTest {
             5,
             List.of(new Schedule.End(6, 8, RunStatus.TIMED_OUT)));
     for (OverlapPolicy overlap : OverlapPolicy.values()) {
-      survives(new Command.CreateSchedule(1, schedule(cron, overlap, Schedule.Progress.NONE), "r"));
-      survives(new Command.CreateSchedule(1, schedule(every, overlap, far), "r"));
-      survives(new Command.CreateSchedule(1, schedule(every, overlap, far), "r", true, "3f-1"));
+      assertRoundTrips(
+          new Command.CreateSchedule(1, schedule(cron, overlap, Schedule.Progress.NONE), "r"));
+      assertRoundTrips(new Command.CreateSchedule(1, schedule(every, overlap, laterProgress), "r"));
+      assertRoundTrips(
+          new Command.CreateSchedule(
+              1, schedule(every, overlap, laterProgress), "r", true, "3f-1"));
     }
   }
 
   @Test
   void scheduleChangesRoundTrip() {
     for (Command.ScheduleAction action : Command.ScheduleAction.values()) {
-      survives(
+      assertRoundTrips(
           new Command.ChangeSchedule(1, "nightly", "r", action, Schedule.NEVER, List.of(), 0, ""));
-      survives(
+      assertRoundTrips(
           new Command.ChangeSchedule(1, "nightly", "r", action, 9, List.of(3L, 4L), 2, "3f-1"));
     }
-    survives(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
-    survives(new Command.ScheduleDue(1, "nightly", 8, Schedule.NEVER, 2));
-    survives(new Command.ScheduleDue(1, "nightly", 8, 19, 2, 17, 3));
-    survives(new Command.RetimeSchedule(1, "nightly", 8, 9));
-    survives(new Command.RetimeSchedule(1, "nightly", 8, Schedule.NEVER));
+    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
+    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, Schedule.NEVER, 2));
+    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 19, 2, 17, 3));
+    assertRoundTrips(new Command.RetimeSchedule(1, "nightly", 8, 9));
+    assertRoundTrips(new Command.RetimeSchedule(1, "nightly", 8, Schedule.NEVER));
   }
 
   @Test
@@ -97,14 +100,14 @@ class CommandCodecTest {
 
   @Test
   void announcementsAndRemovalsRoundTrip() {
-    survives(
+    assertRoundTrips(
         new Command.Announce(
             1,
             new Command.NodeTypes(
                 3, "n3", List.of(new TypeVersion("a", 1), new TypeVersion("b", 7))),
             "r"));
-    survives(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
-    survives(
+    assertRoundTrips(new Command.ScheduleDue(1, "nightly", 8, 9, 2));
+    assertRoundTrips(
         new Command.RemoveFinished(
             1, 2, true, List.of(new Command.RunRef(4, 5)), List.of(new Command.RunRef(6, 7))));
   }
@@ -112,7 +115,7 @@ class CommandCodecTest {
   @Test
   void permitCommandsRoundTrip() {
     Holder holder = new Holder(3, 1L << 40);
-    survives(
+    assertRoundTrips(
         new Command.RequestPermit(
             1,
             holder,
@@ -121,11 +124,12 @@ class CommandCodecTest {
             new Command.RunRef(4, 5),
             "charge",
             List.of(5L, 6L)));
-    survives(new Command.ReleasePermits(1, holder, List.of(7L, 8L)));
-    survives(new Command.TransferPermit(1, holder, 7, new Command.RunRef(5, 9), "charge", 12));
-    survives(new Command.RenewPermits(1, holder));
-    survives(new Command.RevokePermits(1, List.of(holder)));
-    survives(new Command.QueueDue(1, List.of("bank", "mail")));
+    assertRoundTrips(new Command.ReleasePermits(1, holder, List.of(7L, 8L)));
+    assertRoundTrips(
+        new Command.TransferPermit(1, holder, 7, new Command.RunRef(5, 9), "charge", 12));
+    assertRoundTrips(new Command.RenewPermits(1, holder));
+    assertRoundTrips(new Command.RevokePermits(1, List.of(holder)));
+    assertRoundTrips(new Command.QueueDue(1, List.of("bank", "mail")));
   }
 
   /** Decodes a command that is surrounded by other bytes, as in a log entry. */

@@ -32,13 +32,13 @@ class StepCodecTest {
   private static final int TRIES = 2_000;
 
   /**
-   * Field 99 with the value 1. No message has it, so one that begins with it is read by protoc's
-   * classes.
+   * Field 99 with the value 1. No message declares this field, so prepending it makes the codecs
+   * fall back to the generated classes.
    */
   private static final ByteString UNKNOWN_FIELD = ByteString.fromHex("980601");
 
   /** Compares byte arrays directly, which is a hundred times faster than AssertJ's default. */
-  private static final RecursiveComparisonConfiguration BYTES_AT_ONCE =
+  private static final RecursiveComparisonConfiguration FAST_ARRAY_COMPARISON =
       RecursiveComparisonConfiguration.builder()
           .withEqualsForType(Arrays::equals, byte[].class)
           .build();
@@ -108,8 +108,8 @@ class StepCodecTest {
     return OutcomeCodec.decode(UNKNOWN_FIELD.concat(bytes));
   }
 
-  private static void isAsProtocWrites(Parser<? extends MessageLite> parser, byte[] bytes)
-      throws InvalidProtocolBufferException {
+  private static void assertMatchesGeneratedEncoding(
+      Parser<? extends MessageLite> parser, byte[] bytes) throws InvalidProtocolBufferException {
     assertThat(parser.parseFrom(bytes).toByteArray()).isEqualTo(bytes);
   }
 
@@ -119,7 +119,7 @@ class StepCodecTest {
       Command command = command();
       byte[] bytes = CommandCodec.encode(command);
 
-      isAsProtocWrites(WorkflowProto.Command.parser(), bytes);
+      assertMatchesGeneratedEncoding(WorkflowProto.Command.parser(), bytes);
       assertThat(commandByProtoc(ByteString.copyFrom(bytes))).isEqualTo(command);
       assertThat(StepCodec.decodeCommand(ByteString.copyFrom(bytes))).isEqualTo(command);
     }
@@ -131,12 +131,12 @@ class StepCodecTest {
       Outcome outcome = outcome();
       byte[] bytes = OutcomeCodec.encode(outcome);
 
-      isAsProtocWrites(WorkflowProto.Outcome.parser(), bytes);
+      assertMatchesGeneratedEncoding(WorkflowProto.Outcome.parser(), bytes);
       assertThat(outcomeByProtoc(ByteString.copyFrom(bytes)))
-          .usingRecursiveComparison(BYTES_AT_ONCE)
+          .usingRecursiveComparison(FAST_ARRAY_COMPARISON)
           .isEqualTo(outcome);
       assertThat(StepCodec.decodeOutcome(ByteString.copyFrom(bytes)))
-          .usingRecursiveComparison(BYTES_AT_ONCE)
+          .usingRecursiveComparison(FAST_ARRAY_COMPARISON)
           .isEqualTo(outcome);
     }
   }
@@ -179,7 +179,7 @@ class StepCodecTest {
     };
   }
 
-  private static <T> @Nullable T orRefused(
+  private static <T> @Nullable T decodeOrNull(
       Function<ByteString, @Nullable T> decode, ByteString bytes) {
     try {
       return decode.apply(bytes);
@@ -190,21 +190,23 @@ class StepCodecTest {
 
   @Test
   void corruptBytesThatTheCodecAcceptsDecodeAsInGeneratedCode() {
-    int read = 0;
+    int decodedCommands = 0;
     for (int i = 0; i < 10 * TRIES; i++) {
       ByteString commandBytes = damaged(CommandCodec.encode(command()));
-      Command command = orRefused(StepCodec::decodeCommand, commandBytes);
+      Command command = decodeOrNull(StepCodec::decodeCommand, commandBytes);
       if (command != null) {
-        read++;
+        decodedCommands++;
         assertThat(command).isEqualTo(commandByProtoc(commandBytes));
       }
       ByteString outcomeBytes = damaged(OutcomeCodec.encode(outcome()));
-      Outcome outcome = orRefused(StepCodec::decodeOutcome, outcomeBytes);
+      Outcome outcome = decodeOrNull(StepCodec::decodeOutcome, outcomeBytes);
       if (outcome != null) {
         assertThat(OutcomeCodec.encode(outcome))
             .isEqualTo(OutcomeCodec.encode(outcomeByProtoc(outcomeBytes)));
       }
     }
-    assertThat(read).as("damaged commands that are commands still").isBetween(TRIES, 9 * TRIES);
+    assertThat(decodedCommands)
+        .as("damaged commands that could still be decoded")
+        .isBetween(TRIES, 9 * TRIES);
   }
 }

@@ -32,11 +32,11 @@ class IdFilterTest {
     return ids;
   }
 
-  private List<byte[]> added(int count, long runs) {
+  private List<byte[]> addIds(int count, long storedRuns) {
     List<byte[]> ids = newIds(count);
     StateStore.Batch batch = store.newBatch();
     for (byte[] id : ids) {
-      filter.add(id, runs);
+      filter.add(id, storedRuns);
       batch.put(id, new byte[0]);
     }
     store.write(batch);
@@ -54,74 +54,74 @@ class IdFilterTest {
     filter.loadPendingSlots(keys, store);
   }
 
-  private long doubted(List<byte[]> ids) {
+  private long countPossibleMatches(List<byte[]> ids) {
     return ids.stream().filter(filter::mightContain).count();
   }
 
   @Test
   void hasFewFalsePositives() {
-    added(1, 0);
-    added(250, 0);
-    assertThat(doubted(newIds(10_000))).isLessThan(100);
+    addIds(1, 0);
+    addIds(250, 0);
+    assertThat(countPossibleMatches(newIds(10_000))).isLessThan(100);
   }
 
   @Test
   void tracksAnInitiallyEmptyStateWithoutStoreReads() {
     filter.markStoreEmpty();
-    assertThat(doubted(newIds(100))).isZero();
-    assertThat(doubted(added(5, 1_000_000))).isEqualTo(5);
+    assertThat(countPossibleMatches(newIds(100))).isZero();
+    assertThat(countPossibleMatches(addIds(5, 1_000_000))).isEqualTo(5);
   }
 
   @Test
   void hasNoFalseNegatives() {
     Random random = new Random(1);
-    List<byte[]> there = new ArrayList<>();
+    List<byte[]> storedIds = new ArrayList<>();
     for (int round = 0; round < 300; round++) {
-      there.addAll(added(random.nextInt(30), random.nextInt(1_000_000)));
-      List<byte[]> gone =
-          there.subList(0, random.nextInt(10) == 0 ? random.nextInt(there.size() + 1) : 0);
-      remove(gone);
-      gone.clear();
+      storedIds.addAll(addIds(random.nextInt(30), random.nextInt(1_000_000)));
+      List<byte[]> removedIds =
+          storedIds.subList(0, random.nextInt(10) == 0 ? random.nextInt(storedIds.size() + 1) : 0);
+      remove(removedIds);
+      removedIds.clear();
       if (random.nextInt(50) == 0) {
         filter.unloadAll();
       }
-      assertThat(doubted(there)).isEqualTo(there.size());
+      assertThat(countPossibleMatches(storedIds)).isEqualTo(storedIds.size());
     }
   }
 
   @Test
   void loadsASlotOfALargeStateOnlyAfterManyStarts() {
-    long runs = 1_000_000;
-    added(5, runs);
-    assertThat(doubted(newIds(100))).isEqualTo(100);
-    added(15, runs);
-    assertThat(doubted(newIds(100))).isLessThan(5);
+    long storedRuns = 1_000_000;
+    addIds(5, storedRuns);
+    assertThat(countPossibleMatches(newIds(100))).isEqualTo(100);
+    addIds(15, storedRuns);
+    assertThat(countPossibleMatches(newIds(100))).isLessThan(5);
   }
 
   @Test
   void forgetsIdsThatWereRemoved() {
-    List<byte[]> ids = added(1_000, 0);
+    List<byte[]> ids = addIds(1_000, 0);
     remove(ids);
-    assertThat(doubted(ids)).isZero();
+    assertThat(countPossibleMatches(ids)).isZero();
   }
 
   @Test
   void fallsBackToTheStoreUntilAnOverfullSlotShrinks() {
-    added(1, 0);
-    List<byte[]> ids = added(IdFilter.MAX_IDS_PER_SLOT + 200, 0);
-    assertThat(doubted(newIds(100))).isEqualTo(100);
+    addIds(1, 0);
+    List<byte[]> ids = addIds(IdFilter.MAX_IDS_PER_SLOT + 200, 0);
+    assertThat(countPossibleMatches(newIds(100))).isEqualTo(100);
 
     remove(ids);
     for (int i = 0; i < 3; i++) {
-      remove(added(IdFilter.MAX_IDS_PER_SLOT / 2, 0));
+      remove(addIds(IdFilter.MAX_IDS_PER_SLOT / 2, 0));
     }
-    assertThat(doubted(newIds(100))).isLessThan(5);
+    assertThat(countPossibleMatches(newIds(100))).isLessThan(5);
   }
 
   @Test
   void isInvalidatedWhenTheStateIsReplaced() {
-    added(10, 0);
+    addIds(10, 0);
     filter.unloadAll();
-    assertThat(doubted(newIds(100))).isEqualTo(100);
+    assertThat(countPossibleMatches(newIds(100))).isEqualTo(100);
   }
 }

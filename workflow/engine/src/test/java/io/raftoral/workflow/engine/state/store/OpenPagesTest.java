@@ -38,12 +38,12 @@ class OpenPagesTest {
     return count[0];
   }
 
-  private List<Long> first(
-      int most, long from, long to, BiConsumer<Range, StateStore.Visitor> scan) {
+  private List<Long> scanNumbers(
+      int limit, long from, long to, BiConsumer<Range, StateStore.Visitor> scan) {
     List<Long> seen = new ArrayList<>();
     scan.accept(
         new Range(queue.ticket(from), queue.ticket(to)),
-        (key, value) -> seen.add(QueueKeys.trailingNumber(key)) && seen.size() < most);
+        (key, value) -> seen.add(QueueKeys.trailingNumber(key)) && seen.size() < limit);
     return seen;
   }
 
@@ -61,13 +61,13 @@ class OpenPagesTest {
       pages.set(queue.ticket(number), model.get(number));
       long from = random.nextInt(300);
       long to = from + 1 + random.nextInt(100);
-      int most = 1 + random.nextInt(30);
-      List<Long> wanted = model.subMap(from, to).keySet().stream().limit(most).toList();
-      assertThat(first(most, from, to, pages::scan)).isEqualTo(wanted);
+      int limit = 1 + random.nextInt(30);
+      List<Long> expected = model.subMap(from, to).keySet().stream().limit(limit).toList();
+      assertThat(scanNumbers(limit, from, to, pages::scan)).isEqualTo(expected);
       assertThat(pages.get(queue.ticket(from))).isEqualTo(model.get(from));
       if (random.nextInt(10) == 0) {
         write();
-        assertThat(first(most, from, to, reader::scan)).isEqualTo(wanted);
+        assertThat(scanNumbers(limit, from, to, reader::scan)).isEqualTo(expected);
         assertThat(reader.get(queue.ticket(from))).isEqualTo(model.get(from));
         if (random.nextBoolean()) {
           pages.clear();
