@@ -38,13 +38,13 @@ final class RunGroups {
   /**
    * Creates empty counts.
    *
-   * @param by a searchable name, {@link RunSearch#VERSION}, or empty to disable grouping
+   * @param groupBy a searchable name, {@link RunSearch#VERSION}, or empty to disable grouping
    */
-  RunGroups(RunTable table, String by) {
+  RunGroups(RunTable table, String groupBy) {
     this.table = table;
-    enabled = !by.isEmpty();
-    values = table.valueColumn(by);
-    byVersion = by.equals(RunSearch.VERSION) && values.length == 0;
+    enabled = !groupBy.isEmpty();
+    values = table.valueColumn(groupBy);
+    byVersion = groupBy.equals(RunSearch.VERSION) && values.length == 0;
   }
 
   void add(int row) {
@@ -83,8 +83,8 @@ final class RunGroups {
         .map(
             each -> {
               Totals sum = each.getValue();
-              long took = sum.completed == 0 ? -1 : sum.totalDurationMs / sum.completed;
-              return new Group(name(each.getKey()), sum.runs, sum.open, sum.failed, took);
+              long meanDurationMs = sum.completed == 0 ? -1 : sum.totalDurationMs / sum.completed;
+              return new Group(name(each.getKey()), sum.runs, sum.open, sum.failed, meanDurationMs);
             })
         .toList();
   }

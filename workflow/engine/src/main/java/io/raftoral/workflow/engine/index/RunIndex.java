@@ -52,8 +52,8 @@ public final class RunIndex {
   private static final int MAX_QUEUED_EVENTS = 1_000_000;
 
   /**
-   * The budget that one waiting event requires. Events take a few hundred bytes, and may have only
-   * a small share of it.
+   * The heap budget divided by this number limits how many events may be queued. An event takes
+   * only a few hundred bytes, so the queue uses a small share of the budget.
    */
   private static final int BUDGET_PER_EVENT_BYTES = 2_048;
 
@@ -78,8 +78,8 @@ public final class RunIndex {
   private static final int CANDIDATE_BATCH = 1_000;
 
   /**
-   * A search that must read more failures from the store reads only those of its page, and has no
-   * total.
+   * The maximum number of failures that a search reads from the store to count its matches. If it
+   * would need more, it reads only the failures for its page, and reports no total.
    */
   private static final int MAX_COUNTED_READS = 10_000;
 
@@ -315,8 +315,8 @@ public final class RunIndex {
       build();
     }
     for (IndexEvent event : batch) {
-      if (event instanceof IndexEvent.Barrier asked) {
-        asked.done().complete(null);
+      if (event instanceof IndexEvent.Barrier barrier) {
+        barrier.done().complete(null);
       }
     }
     return rebuild;
@@ -329,11 +329,11 @@ public final class RunIndex {
   private void insertOlderRuns(List<IndexEvent> batch) {
     List<RunTable.Row> older = new ArrayList<>();
     for (IndexEvent event : batch) {
-      if (event instanceof IndexEvent.Started began
-          && !table.canAppendInOrder(began.info().run())
-          && !table.containsRun(began.info().run())
-          && budget.admits(began.info().startedMs(), 0)) {
-        older.add(row(began.info(), RunStatus.RUNNING, 0, "", ""));
+      if (event instanceof IndexEvent.Started startEvent
+          && !table.canAppendInOrder(startEvent.info().run())
+          && !table.containsRun(startEvent.info().run())
+          && budget.admits(startEvent.info().startedMs(), 0)) {
+        older.add(row(startEvent.info(), RunStatus.RUNNING, 0, "", ""));
       }
     }
     if (!older.isEmpty()) {
@@ -357,8 +357,9 @@ public final class RunIndex {
   /** Appends the runs that have started. */
   private void appendStarted(List<IndexEvent> batch) {
     for (IndexEvent event : batch) {
-      if (event instanceof IndexEvent.Started began && table.canAppendInOrder(began.info().run())) {
-        table.append(row(began.info(), RunStatus.RUNNING, 0, "", ""));
+      if (event instanceof IndexEvent.Started startEvent
+          && table.canAppendInOrder(startEvent.info().run())) {
+        table.append(row(startEvent.info(), RunStatus.RUNNING, 0, "", ""));
       }
     }
   }
@@ -366,12 +367,17 @@ public final class RunIndex {
   /** Applies an event to the table. Returns whether the index must be rebuilt. */
   private boolean applyEvent(IndexEvent event) {
     switch (event) {
-      case IndexEvent.Ended over ->
-          table.recordEnd(over.run(), over.status(), over.atMs(), over.failure(), over.release());
+      case IndexEvent.Ended endEvent ->
+          table.recordEnd(
+              endEvent.run(),
+              endEvent.status(),
+              endEvent.atMs(),
+              endEvent.failure(),
+              endEvent.release());
       case IndexEvent.Assigned assigned ->
           table.updateValue(
               assigned.run(), assigned.name(), SearchableFields.indexed(assigned.json()));
-      case IndexEvent.Removed gone -> gone.runs().forEach(table::remove);
+      case IndexEvent.Removed removal -> removal.runs().forEach(table::remove);
       case IndexEvent.Replaced _ -> {
         return true;
       }
@@ -386,7 +392,7 @@ public final class RunIndex {
    * restart the build forever.
    */
   private void build() throws InterruptedException {
-    long beganNs = System.nanoTime();
+    long startNs = System.nanoTime();
     complete = false;
     runsRead = 0;
     budget = new IndexBudget(budgetBytes);
@@ -408,7 +414,7 @@ public final class RunIndex {
         "{}: indexed {} runs in {} ms",
         node,
         sorted.size(),
-        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
+        TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNs));
   }
 
   /**
@@ -421,8 +427,8 @@ public final class RunIndex {
     long[] next = {0};
     boolean[] more = {true};
     while (more[0] && !stopped) {
-      int[] part = {0};
-      RunTable into = found;
+      int[] runsInChunk = {0};
+      RunTable target = found;
       more[0] = false;
       reader.scanRunsBetween(
           minRun,
@@ -430,13 +436,13 @@ public final class RunIndex {
           slot[0],
           next[0],
           (info, head) -> {
-            if (part[0]++ == BUILD_CHUNK_RUNS) {
+            if (runsInChunk[0]++ == BUILD_CHUNK_RUNS) {
               slot[0] = info.slot();
               next[0] = info.run();
               more[0] = true;
               return false;
             }
-            addIfAdmitted(into, info, head);
+            addIfAdmitted(target, info, head);
             shedEventsFrom(endRun);
             return true;
           });
@@ -463,9 +469,9 @@ public final class RunIndex {
     for (Iterator<IndexEvent> events = queue.iterator(); events.hasNext(); ) {
       boolean isNewer =
           switch (events.next()) {
-            case IndexEvent.Started began -> began.info().run() >= firstRun;
+            case IndexEvent.Started startEvent -> startEvent.info().run() >= firstRun;
             case IndexEvent.Assigned assigned -> assigned.run() >= firstRun;
-            case IndexEvent.Ended over -> over.run() >= firstRun;
+            case IndexEvent.Ended endEvent -> endEvent.run() >= firstRun;
             case IndexEvent.Removed _, IndexEvent.Replaced _, IndexEvent.Barrier _ -> false;
           };
       if (isNewer) {
@@ -482,7 +488,8 @@ public final class RunIndex {
     long endedMs = head.status().ended() ? head.endedMs() : 0;
     if (budget.admits(info.startedMs(), endedMs)) {
       found.append(row(info, head.status(), endedMs, failure(info, head), head.release()));
-      // The table cannot tell this if the later run was deleted or omitted.
+      // The table cannot detect that a run is superseded if the later run with the same ID was
+      // deleted or omitted.
       if (head.status().ended() && !reader.isNewest(info)) {
         found.markSuperseded(found.size() - 1);
       }
@@ -573,7 +580,7 @@ public final class RunIndex {
    * Finds a page of runs.
    *
    * @param loader loads each candidate, and evaluates the conditions that the index cannot
-   * @param loaderFilters whether {@code look} may filter out candidates; if so, the total is not
+   * @param loaderFilters whether {@code loader} may filter out candidates; if so, the total is not
    *     counted
    * @param isFull whether the page must end after the runs read so far, however few of them matched
    */
@@ -737,7 +744,7 @@ public final class RunIndex {
       return sinceMs;
     }
 
-    /** On the apply thread. */
+    /** Counts an event. Called on the apply thread. */
     void applied(Applied event) {
       switch (event) {
         case Applied.Started started when started.created() ->

@@ -101,7 +101,7 @@ final class RunScan {
   /** Decides the failure condition for a run if the table cannot. */
   private LongPredicate undecidedFailure = _ -> true;
 
-  /** Whether the wanted failure could be part of an encrypted message. */
+  /** Whether the failure text that is searched for could be part of an encrypted message. */
   private final boolean needsMessages;
 
   /**
@@ -211,7 +211,10 @@ final class RunScan {
         && contentMatches(row);
   }
 
-  /** Throws if only encrypted data could decide whether the row matches. */
+  /**
+   * Evaluates the conditions on the failure, the searchable values and the free text. Throws if
+   * only encrypted data could decide whether the row matches.
+   */
   private boolean contentMatches(int row) {
     boolean needsMessage =
         needsMessages && table.failureDictionary().hasEncryptedMessage(table.failure(row));
@@ -248,7 +251,10 @@ final class RunScan {
         };
   }
 
-  /** Returns up to {@code limit} runs that match if their stored failure does. */
+  /**
+   * Returns up to {@code limit} runs that meet all other conditions, but whose failure must be read
+   * from the store to evaluate the failure condition.
+   */
   List<Candidate> undecidedFailures(int limit) {
     List<Candidate> found = new ArrayList<>();
     for (int row = 0;
@@ -348,17 +354,17 @@ final class RunScan {
         }
       }
     }
-    List<FailureCount> failed =
+    List<FailureCount> failureCounts =
         countAll
             ? table.failureDictionary().mostFrequent(table.countFailures(type, statusBits, newest))
             : List.of();
-    return new Page(found, more, countAll ? total : 0, failed, List.of());
+    return new Page(found, more, countAll ? total : 0, failureCounts, List.of());
   }
 
   /** Scans all rows in row order, to count the matches. */
   private Page scanAllInRowOrder(@Nullable Cursor after, int limit) {
     List<Candidate> found = new ArrayList<>(limit);
-    long[] failed = new long[table.failureDictionary().size()];
+    long[] failureCounts = new long[table.failureDictionary().size()];
     RunGroups groups = new RunGroups(table, search.groupBy());
     long total = 0;
     boolean more = false;
@@ -367,7 +373,7 @@ final class RunScan {
       int row = descending ? size - 1 - i : i;
       if (matches(row)) {
         total++;
-        failed[table.failure(row)]++;
+        failureCounts[table.failure(row)]++;
         groups.add(row);
         if (after == null
             || (descending ? table.run(row) < after.run() : table.run(row) > after.run())) {
@@ -380,19 +386,24 @@ final class RunScan {
       }
     }
     return new Page(
-        found, more, total, table.failureDictionary().mostFrequent(failed), groups.largestGroups());
+        found,
+        more,
+        total,
+        table.failureDictionary().mostFrequent(failureCounts),
+        groups.largestGroups());
   }
 
   /** Scans all rows, keeping the first {@code limit} in sort order in a heap. */
   private Page scanAllSorted(@Nullable Cursor after, int limit) {
-    Comparator<Integer> wanted = descending ? (one, other) -> compare(other, one) : this::compare;
-    PriorityQueue<Integer> best = new PriorityQueue<>(limit + 1, wanted.reversed());
+    Comparator<Integer> sortOrder =
+        descending ? (one, other) -> compare(other, one) : this::compare;
+    PriorityQueue<Integer> pageRows = new PriorityQueue<>(limit + 1, sortOrder.reversed());
     int afterRank = after == null || typeRanks.length == 0 ? 0 : typeRank(after.text());
     byte[] afterId = after == null ? new byte[0] : after.text().getBytes(StandardCharsets.UTF_8);
-    long[] failed = new long[table.failureDictionary().size()];
+    long[] failureCounts = new long[table.failureDictionary().size()];
     RunGroups groups = new RunGroups(table, search.groupBy());
     long total = 0;
-    long left = 0;
+    long matchesAfterCursor = 0;
     int size = table.size();
     for (int i = 0; i < size; i++) {
       // End order roughly follows start order, so scanning in this direction causes few heap
@@ -402,7 +413,7 @@ final class RunScan {
         continue;
       }
       total++;
-      failed[table.failure(row)]++;
+      failureCounts[table.failure(row)]++;
       groups.add(row);
       if (after != null) {
         int compared = compare(row, after, afterRank, afterId);
@@ -410,20 +421,22 @@ final class RunScan {
           continue;
         }
       }
-      left++;
-      if (best.size() < limit) {
-        best.add(row);
-      } else if (descending ? compare(row, best.element()) > 0 : compare(row, best.element()) < 0) {
-        best.remove();
-        best.add(row);
+      matchesAfterCursor++;
+      if (pageRows.size() < limit) {
+        pageRows.add(row);
+      } else if (descending
+          ? compare(row, pageRows.element()) > 0
+          : compare(row, pageRows.element()) < 0) {
+        pageRows.remove();
+        pageRows.add(row);
       }
     }
-    List<Candidate> found = best.stream().sorted(wanted).map(this::candidate).toList();
+    List<Candidate> found = pageRows.stream().sorted(sortOrder).map(this::candidate).toList();
     return new Page(
         found,
-        left > found.size(),
+        matchesAfterCursor > found.size(),
         total,
-        table.failureDictionary().mostFrequent(failed),
+        table.failureDictionary().mostFrequent(failureCounts),
         groups.largestGroups());
   }
 
@@ -450,14 +463,14 @@ final class RunScan {
     return compared != 0 ? compared : Long.compare(table.run(row), table.run(other));
   }
 
-  private int compare(int row, Cursor cursor, int placeRank, byte[] placeId) {
+  private int compare(int row, Cursor cursor, int cursorTypeRank, byte[] cursorId) {
     int compared =
         switch (order) {
           case NEWEST, OLDEST -> 0;
           case ENDED_LAST, ENDED_FIRST ->
               Long.compare(endSortKey(table.endedMs(row)), endSortKey(cursor.endedMs()));
-          case ID, ID_DESCENDING -> table.compareId(row, placeId);
-          case TYPE, TYPE_DESCENDING -> Integer.compare(typeRanks[table.type(row)], placeRank);
+          case ID, ID_DESCENDING -> table.compareId(row, cursorId);
+          case TYPE, TYPE_DESCENDING -> Integer.compare(typeRanks[table.type(row)], cursorTypeRank);
         };
     return compared != 0 ? compared : Long.compare(table.run(row), cursor.run());
   }

@@ -27,10 +27,10 @@ final class RunTable {
   private static final RunStatus[] STATUSES = RunStatus.values();
   private static final int[] NO_VALUES = {};
 
-  /** A failure text of the maximum length, with its entries in the maps. */
+  /** The heap size of a failure text of the maximum length, with its entries in the maps. */
   private static final int FAILURE_BYTES = 400;
 
-  /** The sum of the columns that every row has. */
+  /** The total size of the columns that every row has. */
   private static final int ROW_BYTES = 4 * Long.BYTES + 4 * Integer.BYTES + 2 * Short.BYTES + 2;
 
   /** The indexed attributes of one run. */
@@ -242,11 +242,11 @@ final class RunTable {
         newestCounts[types[row]][statuses[row]] += delta;
       }
       if (failures[row] != FailureDictionary.NONE) {
-        FailureTally ends =
+        FailureTally tally =
             failureCounts.computeIfAbsent(
                 new FailureKey(types[row], statuses[row], failures[row]), _ -> new FailureTally());
-        ends.runs += delta;
-        ends.newest += superseded[row] ? 0 : delta;
+        tally.runs += delta;
+        tally.newest += superseded[row] ? 0 : delta;
       }
     }
   }
@@ -260,19 +260,19 @@ final class RunTable {
 
   private void ensureCapacity(int idBytes) {
     if (size == runs.length) {
-      int more = size + (size >> 1);
-      runs = Arrays.copyOf(runs, more);
-      startedMs = Arrays.copyOf(startedMs, more);
-      endedMs = Arrays.copyOf(endedMs, more);
-      parents = Arrays.copyOf(parents, more);
-      slots = Arrays.copyOf(slots, more);
-      types = Arrays.copyOf(types, more);
-      versions = Arrays.copyOf(versions, more);
-      statuses = Arrays.copyOf(statuses, more);
-      superseded = Arrays.copyOf(superseded, more);
-      failures = Arrays.copyOf(failures, more);
-      releases = Arrays.copyOf(releases, more);
-      idEnds = Arrays.copyOf(idEnds, more);
+      int capacity = size + (size >> 1);
+      runs = Arrays.copyOf(runs, capacity);
+      startedMs = Arrays.copyOf(startedMs, capacity);
+      endedMs = Arrays.copyOf(endedMs, capacity);
+      parents = Arrays.copyOf(parents, capacity);
+      slots = Arrays.copyOf(slots, capacity);
+      types = Arrays.copyOf(types, capacity);
+      versions = Arrays.copyOf(versions, capacity);
+      statuses = Arrays.copyOf(statuses, capacity);
+      superseded = Arrays.copyOf(superseded, capacity);
+      failures = Arrays.copyOf(failures, capacity);
+      releases = Arrays.copyOf(releases, capacity);
+      idEnds = Arrays.copyOf(idEnds, capacity);
     }
     int needed = Math.addExact(idStart(size), idBytes);
     if (needed > ids.length) {
@@ -283,26 +283,26 @@ final class RunTable {
   }
 
   private short type(String name) {
-    Short known = typeNumbers.get(name);
-    if (known == null) {
+    Short number = typeNumbers.get(name);
+    if (number == null) {
       // If the numbers run out, further types share the last one and must be distinguished by
       // reading the state.
-      known = (short) Math.min(typeNames.size(), Short.MAX_VALUE);
-      typeNumbers.put(name, known);
+      number = (short) Math.min(typeNames.size(), Short.MAX_VALUE);
+      typeNumbers.put(name, number);
       if (typeNames.size() < Short.MAX_VALUE) {
         typeNames.add(name);
         counts = Arrays.copyOf(counts, typeNames.size());
-        counts[known] = new long[STATUSES.length];
+        counts[number] = new long[STATUSES.length];
         newestCounts = Arrays.copyOf(newestCounts, typeNames.size());
-        newestCounts[known] = new long[STATUSES.length];
+        newestCounts[number] = new long[STATUSES.length];
       }
     }
-    return known;
+    return number;
   }
 
   /**
-   * Records the end of a run. {@code failure} is empty if it has none, and {@code release} if it is
-   * unknown.
+   * Records the end of a run. {@code failure} is empty if it has none, and {@code release} is empty
+   * if it is unknown.
    */
   void recordEnd(long run, RunStatus status, long atMs, String failure, String release) {
     int row = Arrays.binarySearch(runs, 0, size, run);
@@ -373,11 +373,11 @@ final class RunTable {
 
   /** Returns all attributes of a row. */
   Row row(int row) {
-    Map<String, String> held = new LinkedHashMap<>();
+    Map<String, String> rowValues = new LinkedHashMap<>();
     values.forEach(
         (name, column) -> {
           if (row < column.length && column[row] != ValueDictionary.NONE) {
-            held.put(name, valueDictionary.text(column[row]));
+            rowValues.put(name, valueDictionary.text(column[row]));
           }
         });
     return new Row(
@@ -390,7 +390,7 @@ final class RunTable {
         STATUSES[statuses[row]],
         endedMs[row],
         failureDictionary.text(failures[row]),
-        held,
+        rowValues,
         versions[row],
         releases[row] == ValueDictionary.NONE
             ? ""
@@ -453,8 +453,8 @@ final class RunTable {
 
   /** The number of a type, -1 if no run has it. */
   int typeNumber(String name) {
-    Short known = typeNumbers.get(name);
-    return known == null ? -1 : known;
+    Short number = typeNumbers.get(name);
+    return number == null ? -1 : number;
   }
 
   /** Returns each type's rank in name order, indexed by type number. */
@@ -493,8 +493,8 @@ final class RunTable {
   }
 
   /** Converts an ASCII letter to lower case. All other characters are matched case-sensitively. */
-  static byte toLowerAscii(byte one) {
-    return one >= 'A' && one <= 'Z' ? (byte) (one + 32) : one;
+  static byte toLowerAscii(byte character) {
+    return character >= 'A' && character <= 'Z' ? (byte) (character + 32) : character;
   }
 
   /** The number of the run's failure in {@link #failureDictionary}. */
@@ -534,11 +534,13 @@ final class RunTable {
    * @param onlyNewest whether only the newest run of each workflow ID counts
    */
   long count(int type, int statusBits, boolean onlyNewest) {
-    long[][] counted = onlyNewest ? newestCounts : counts;
+    long[][] countsByType = onlyNewest ? newestCounts : counts;
     long sum = 0;
-    for (int each = type < 0 ? 0 : type; each < (type < 0 ? counted.length : type + 1); each++) {
+    for (int each = type < 0 ? 0 : type;
+        each < (type < 0 ? countsByType.length : type + 1);
+        each++) {
       for (int status = 0; status < STATUSES.length; status++) {
-        sum += (1 << status & statusBits) != 0 ? counted[each][status] : 0;
+        sum += (1 << status & statusBits) != 0 ? countsByType[each][status] : 0;
       }
     }
     return sum;
@@ -551,9 +553,9 @@ final class RunTable {
   long[] countFailures(int type, int statusBits, boolean onlyNewest) {
     long[] sums = new long[failureDictionary.size()];
     failureCounts.forEach(
-        (ended, ends) -> {
-          if ((type < 0 || type == ended.type()) && (1 << ended.status() & statusBits) != 0) {
-            sums[ended.failure()] += onlyNewest ? ends.newest : ends.runs;
+        (key, tally) -> {
+          if ((type < 0 || type == key.type()) && (1 << key.status() & statusBits) != 0) {
+            sums[key.failure()] += onlyNewest ? tally.newest : tally.runs;
           }
         });
     return sums;
@@ -565,12 +567,13 @@ final class RunTable {
     return row < 0 ? -row - 1 : row + 1;
   }
 
-  private List<Count> counts(long[][] counted) {
+  private List<Count> counts(long[][] countsByType) {
     List<Count> found = new ArrayList<>();
-    for (int type = 0; type < counted.length; type++) {
+    for (int type = 0; type < countsByType.length; type++) {
       for (RunStatus status : STATUSES) {
-        if (counted[type][statusNumber(status)] > 0) {
-          found.add(new Count(typeNames.get(type), status, counted[type][statusNumber(status)]));
+        if (countsByType[type][statusNumber(status)] > 0) {
+          found.add(
+              new Count(typeNames.get(type), status, countsByType[type][statusNumber(status)]));
         }
       }
     }
@@ -594,9 +597,9 @@ final class RunTable {
       if (filled * 3L > rows.length * 2L) {
         int[] before = rows;
         rows = new int[Math.toIntExact(before.length * 2L)];
-        for (int known : before) {
-          if (known != NONE) {
-            rows[findBucket(known - 1)] = known;
+        for (int entry : before) {
+          if (entry != NONE) {
+            rows[findBucket(entry - 1)] = entry;
           }
         }
       }

@@ -64,13 +64,13 @@ public final class SearchableFields {
 
   /** Returns the searchable values of a run as JSON, by name. */
   public Map<String, String> values(RunInfo info) {
-    List<String> wanted = names.apply(info.type());
-    if (wanted.isEmpty()) {
+    List<String> searchableNames = names.apply(info.type());
+    if (searchableNames.isEmpty()) {
       return Map.of();
     }
     Map<String, String> input = null;
     Map<String, String> found = new LinkedHashMap<>();
-    for (String name : wanted) {
+    for (String name : searchableNames) {
       byte[] variable = reader.variable(info, name);
       String header = info.origin().headers().get(name);
       String value;
@@ -79,7 +79,7 @@ public final class SearchableFields {
       } else if (header != null) {
         value = SearchValues.ofText(header);
       } else {
-        input = input == null ? inputFields(info, wanted) : input;
+        input = input == null ? inputFields(info, searchableNames) : input;
         value = input.get(name);
       }
       if (value != null) {
@@ -89,9 +89,11 @@ public final class SearchableFields {
     return found;
   }
 
-  private Map<String, String> inputFields(RunInfo info, List<String> wanted) {
-    RunInfo complete = info.hasInput() ? info : reader.info(info.slot(), info.run());
-    return complete == null ? Map.of() : SearchValues.fields(complete.input(), wanted);
+  private Map<String, String> inputFields(RunInfo info, List<String> searchableNames) {
+    RunInfo infoWithInput = info.hasInput() ? info : reader.info(info.slot(), info.run());
+    return infoWithInput == null
+        ? Map.of()
+        : SearchValues.fields(infoWithInput.input(), searchableNames);
   }
 
   /**
@@ -124,18 +126,18 @@ public final class SearchableFields {
     if (variable != null) {
       return Envelopes.isSealed(variable);
     }
-    RunInfo complete = info.hasInput() ? info : reader.info(info.slot(), info.run());
+    RunInfo infoWithInput = info.hasInput() ? info : reader.info(info.slot(), info.run());
     if (info.origin().headers().containsKey(name)
-        || complete == null
-        || !Envelopes.isSealed(complete.input())) {
+        || infoWithInput == null
+        || !Envelopes.isSealed(infoWithInput.input())) {
       return false;
     }
-    if (ValueReference.is(complete.input())) {
+    if (ValueReference.is(infoWithInput.input())) {
       // The input may have the field, and the index must not depend on the payload store.
       return true;
     }
     try {
-      return SearchValues.fields(envelopes.open("the input", complete.input()), List.of(name))
+      return SearchValues.fields(envelopes.open("the input", infoWithInput.input()), List.of(name))
           .containsKey(name);
     } catch (PayloadException withoutKey) {
       // The input may have the field.

@@ -27,7 +27,7 @@ final class ValueDictionary {
   private int size = 1;
 
   /** The number of {@link EncryptedFields#MARKER}; negative until a value is encrypted. */
-  private int encrypted = -1;
+  private int encryptedMarkerNumber = -1;
 
   /** An open-addressing hash table of value numbers, at most two thirds full. */
   private int[] buckets = new int[64];
@@ -73,15 +73,15 @@ final class ValueDictionary {
     System.arraycopy(text, 0, bytes, start, text.length);
     ends[size] = start + text.length;
     if (json.equals(EncryptedFields.MARKER)) {
-      encrypted = size;
+      encryptedMarkerNumber = size;
     }
     buckets[bucket] = size++;
     if (size * 3L > buckets.length * 2L) {
-      int[] more = new int[Math.toIntExact(buckets.length * 2L)];
+      int[] largerBuckets = new int[Math.toIntExact(buckets.length * 2L)];
       for (int number = 1; number < size; number++) {
-        more[findBucket(more, bytes, ends[number - 1], ends[number])] = number;
+        largerBuckets[findBucket(largerBuckets, bytes, ends[number - 1], ends[number])] = number;
       }
-      buckets = more;
+      buckets = largerBuckets;
     }
     return size - 1;
   }
@@ -103,7 +103,7 @@ final class ValueDictionary {
   }
 
   boolean isEncrypted(int number) {
-    return number == encrypted;
+    return number == encryptedMarkerNumber;
   }
 
   String text(int number) {
@@ -119,7 +119,8 @@ final class ValueDictionary {
    */
   private boolean contains(int number, byte[] part) {
     for (int i = ends[number - 1]; i < ends[number]; i++) {
-      // Only a string with an escape or a digest needs decoding. The digest follows an ellipsis.
+      // Only a string with an escape or a digest needs decoding. A truncated string ends with an
+      // ellipsis and a digest.
       if (bytes[i] == '\\' || bytes[i] == ELLIPSIS_FIRST_BYTE) {
         byte[] plain = SearchValues.plainText(text(number)).getBytes(StandardCharsets.UTF_8);
         return RunTable.containsIgnoreCase(plain, 0, plain.length, part);
@@ -136,7 +137,7 @@ final class ValueDictionary {
     private static final byte YES = 1;
     private static final byte NO = 2;
 
-    private final byte[] known = new byte[size];
+    private final byte[] cachedResults = new byte[size];
     private final IntPredicate matches;
 
     private CachingMatcher(IntPredicate matches) {
@@ -147,10 +148,10 @@ final class ValueDictionary {
       if (number == NONE || isEncrypted(number)) {
         return false;
       }
-      if (known[number] == 0) {
-        known[number] = matches.test(number) ? YES : NO;
+      if (cachedResults[number] == 0) {
+        cachedResults[number] = matches.test(number) ? YES : NO;
       }
-      return known[number] == YES;
+      return cachedResults[number] == YES;
     }
   }
 

@@ -23,8 +23,13 @@ import org.slf4j.Logger;
  * serially on the background thread.
  *
  * <p>Workflows wait while a batch is applied, so batches are small and each step waits for the
- * previous one. They grow by twice the runs that finished during that wait, so deletion outpaces
- * the load.
+ * previous one. For every run that finished during that wait, the next batch grows by two runs, so
+ * runs are deleted faster than they finish.
+ *
+ * <p>Finished runs are indexed by end time, in one {@link ExpiryPartition} per type and status. A
+ * partition's <i>watermark</i> is the end time up to which it has been processed. Runs that
+ * finished under an older format are first <i>migrated</i> to this index. An expired run that
+ * another run still needs is <i>retained</i>, and examined again in each pass.
  */
 final class ExpiryScheduler implements ProposalListener {
   private static final int BASE_RUNS = 128;

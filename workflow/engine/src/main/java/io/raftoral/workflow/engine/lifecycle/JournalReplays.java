@@ -33,13 +33,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JournalReplays {
   /**
-   * Further replays wait in a queue, which each caller bounds by limiting its outstanding requests.
+   * The maximum number of concurrent replays. Further replays wait in a queue, which each caller
+   * bounds by limiting its outstanding requests.
    */
   private static final int MAX_CONCURRENT = 8;
 
   /**
-   * Code that loops leaks a thread with every replay, so a type is left out after this many recent
-   * timeouts.
+   * Code that loops leaks a thread with every replay, so a workflow type is no longer replayed
+   * after this many recent timeouts.
    */
   private static final int MAX_TIMEOUTS_PER_TYPE = 4;
 
@@ -77,7 +78,10 @@ public final class JournalReplays {
     return replay.result;
   }
 
-  /** Whether a replay has waited for one download for so long that the store may hang. */
+  /**
+   * Whether a replay has waited for one download for so long that the payload store may be
+   * unresponsive.
+   */
   public boolean hasSlowDownload() {
     return !slowDownloads.isEmpty();
   }
@@ -118,7 +122,7 @@ public final class JournalReplays {
       this.timeoutMs = timeoutMs;
     }
 
-    /** Reads the store, so it runs on its own thread. */
+    /** Starts the replay. This reads the store, so it runs on its own thread. */
     void start() {
       ReplayResult immediate;
       try {
@@ -214,8 +218,8 @@ public final class JournalReplays {
   }
 
   /**
-   * Leaves out an end that the applier has written, for a termination, timeout or restart. The code
-   * never reached that end, so it cannot replay it.
+   * Returns the run's head without the final journal entry if the applier wrote that entry, for a
+   * termination, timeout or restart. The code never reached that end, so it cannot replay it.
    */
   private RunHead withoutImposedEnd(RunInfo info, RunHead head) {
     long next = head.main().next();

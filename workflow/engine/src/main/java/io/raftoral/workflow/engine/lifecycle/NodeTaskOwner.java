@@ -12,7 +12,10 @@ import io.raftoral.workflow.engine.task.TaskOwner;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Connects the task board to this node's ownership and log. */
+/**
+ * Gives the task board, which offers tasks to workers, access to this node's slot ownership and to
+ * the Raft log.
+ */
 record NodeTaskOwner(
     Ownership ownership,
     EffectAdmission admission,

@@ -25,18 +25,24 @@ import org.slf4j.Logger;
  * Deletes the objects of the payload store that nothing needs, by mark and sweep on the leader.
  *
  * <p>An object to which the state does not refer gets an empty marker, {@code NAME.unused-TIME}. A
- * later pass deletes both if the backup window has passed since and there is still no reference.
- * The markers are all the state there is, so a new leader simply continues.
+ * later pass deletes the object and its marker if the marker is older than the store's backup
+ * window and there is still no reference. The collector has no state other than the markers, so a
+ * new leader continues where the previous one stopped.
  */
 public final class PayloadCollector {
   private static final Logger LOG = QueuedLog.of(PayloadCollector.class);
 
   private static final Duration CHECK_INTERVAL = Duration.ofMinutes(10);
 
-  /** The reference to a younger object may still be on its way into the state. */
+  /**
+   * Younger objects are skipped, because the command that refers to them may still be in flight.
+   */
   private static final Duration MIN_AGE = Duration.ofHours(1);
 
-  /** How long transfers are kept, and the longest time between passes. */
+  /**
+   * How long the temporary objects in {@link LargeValues#TRANSFERS} are kept, and the longest time
+   * between passes.
+   */
   private static final Duration DAY = Duration.ofDays(1);
 
   /** How many objects share one scan of the state. They take about 20 MB of heap. */
@@ -51,23 +57,26 @@ public final class PayloadCollector {
   private final LargeValues values;
   private final PayloadStore store;
   private final EngineRuntime runtime;
-  private final BooleanSupplier leads;
+  private final BooleanSupplier isLeader;
   private final Supplier<SnapshotView> state;
 
   private volatile long nextPassMs;
   private volatile boolean stopped;
   private volatile @Nullable String problem;
 
-  /** Creates a collector for the folder to which {@code values} uploads, and for transfers. */
+  /**
+   * Creates a collector for the folder to which {@code values} uploads, and for the folder {@link
+   * LargeValues#TRANSFERS}.
+   */
   public PayloadCollector(
       LargeValues values,
       EngineRuntime runtime,
-      BooleanSupplier leads,
+      BooleanSupplier isLeader,
       Supplier<SnapshotView> state) {
     this.values = values;
     store = values.store();
     this.runtime = runtime;
-    this.leads = leads;
+    this.isLeader = isLeader;
     this.state = state;
   }
 
@@ -85,7 +94,7 @@ public final class PayloadCollector {
   }
 
   private boolean mayCollect() {
-    return !stopped && leads.getAsBoolean();
+    return !stopped && isLeader.getAsBoolean();
   }
 
   private void check() {
@@ -121,30 +130,30 @@ public final class PayloadCollector {
     }
   }
 
-  private void collect(String folder, Duration keep) throws IOException {
+  private void collect(String folder, Duration retention) throws IOException {
     long createdBeforeMs = values.nowMs().getAsLong() - MIN_AGE.toMillis();
     Map<String, List<String>> markersByObject = new LinkedHashMap<>();
     for (List<String> page = store.objects().list(folder, "", PAGE);
         !page.isEmpty() && mayCollect();
         page = store.objects().list(folder, page.getLast(), PAGE)) {
       for (String name : page) {
-        Matcher own = OWN_NAME.matcher(name.substring(folder.length()));
-        if (!own.matches() || createdMs(own.group(1)) > createdBeforeMs) {
+        Matcher nameMatcher = OWN_NAME.matcher(name.substring(folder.length()));
+        if (!nameMatcher.matches() || createdMs(nameMatcher.group(1)) > createdBeforeMs) {
           continue;
         }
-        String object = folder + own.group(1);
-        // Markers follow their object directly.
+        String object = folder + nameMatcher.group(1);
+        // Markers are listed directly after their object, and must be in the same batch.
         if (markersByObject.size() >= MAX_BATCH && !markersByObject.containsKey(object)) {
-          sweep(markersByObject, keep);
+          sweep(markersByObject, retention);
           markersByObject.clear();
         }
         List<String> markers = markersByObject.computeIfAbsent(object, _ -> new ArrayList<>());
-        if (own.group(2) != null) {
+        if (nameMatcher.group(2) != null) {
           markers.add(name);
         }
       }
     }
-    sweep(markersByObject, keep);
+    sweep(markersByObject, retention);
   }
 
   private static long createdMs(String fileName) {
@@ -155,7 +164,8 @@ public final class PayloadCollector {
     return Long.parseLong(marker.substring(marker.lastIndexOf('-') + 1));
   }
 
-  private void sweep(Map<String, List<String>> markersByObject, Duration keep) throws IOException {
+  private void sweep(Map<String, List<String>> markersByObject, Duration retention)
+      throws IOException {
     Set<String> unused = findUnreferenced(markersByObject.keySet());
     long nowMs = values.nowMs().getAsLong();
     for (Map.Entry<String, List<String>> each : markersByObject.entrySet()) {
@@ -167,7 +177,7 @@ public final class PayloadCollector {
         delete(markers);
       } else if (markers.isEmpty()) {
         store.objects().put(object + UNUSED + nowMs, new byte[0]);
-      } else if (Duration.ofMillis(nowMs - markedMs(markers.getLast())).compareTo(keep) >= 0) {
+      } else if (Duration.ofMillis(nowMs - markedMs(markers.getLast())).compareTo(retention) >= 0) {
         store.objects().delete(object);
         delete(markers);
       }
@@ -180,7 +190,10 @@ public final class PayloadCollector {
     }
   }
 
-  /** Searches raw records, so that no kind of record can be overlooked. */
+  /**
+   * Returns the objects to which the state does not refer. Searches raw records, so that no kind of
+   * record can be overlooked.
+   */
   private Set<String> findUnreferenced(Set<String> objects) {
     Set<String> unused = new HashSet<>(objects);
     if (unused.isEmpty() || stopped) {

@@ -24,7 +24,9 @@ public final class QueryReplicas {
    */
   private static final int MAX_BUSY_PER_TYPE = 4;
 
-  /** Idle replicas may take this fraction of the memory budget, in addition to it. */
+  /**
+   * Idle replicas may use the memory budget for runs divided by this number, on top of that budget.
+   */
   private static final int BUDGET_DIVISOR = 16;
 
   /** A replica is dropped after it was unused for a whole interval. */
@@ -35,7 +37,7 @@ public final class QueryReplicas {
 
   private final Watchdog watchdog;
 
-  /** By run number, least recently used first. */
+  /** The cached replicas by run number, least recently used first. */
   @GuardedBy("this")
   private final LinkedHashMap<Long, Cached> cache = new LinkedHashMap<>();
 
@@ -112,7 +114,8 @@ public final class QueryReplicas {
    * Returns a replica to the cache. An unfinished replay continues, so that a query that has timed
    * out can succeed when it is retried.
    *
-   * @param reusable false if the replay has failed, or the query may have changed the objects
+   * @param reusable false if the replay has failed, or the query may have modified the workflow's
+   *     objects
    */
   public synchronized void release(QueryReplica replica, boolean reusable) {
     Cached released = Objects.requireNonNull(cache.get(replica.info().run()));

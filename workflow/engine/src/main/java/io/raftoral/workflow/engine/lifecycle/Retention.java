@@ -16,8 +16,8 @@ import org.slf4j.Logger;
  * Deletes finished runs whose retention period has passed. From format 5 on, {@link
  * ExpiryScheduler} does this.
  *
- * <p>In older formats, the leader scans all slots for them and proposes their deletion in batches,
- * so every node deletes the same runs at the same position of the log.
+ * <p>In older formats, the leader scans all slots for expired runs and proposes their deletion in
+ * batches, so every node deletes the same runs at the same position of the log.
  *
  * <p><b>Pacing.</b> A fixed rate either delays workflows or falls behind them. So the scan has a
  * low base rate, and earns credit on top of it: for every run that finishes, it may examine two
@@ -111,7 +111,7 @@ final class Retention {
     private final ExpiryScan scan;
 
     /** The batch that followers were told to prefetch. */
-    private List<Command.RunRef> announced = List.of();
+    private List<Command.RunRef> announcedBatch = List.of();
 
     private boolean scanning;
     private boolean passFoundRuns;
@@ -160,7 +160,7 @@ final class Retention {
       try {
         grantCredit();
         long startedMs = services.runtime().nowMs();
-        if (!scanning && announced.isEmpty()) {
+        if (!scanning && announcedBatch.isEmpty()) {
           if (!isPassDue()) {
             scheduleIdle();
             return;
@@ -174,7 +174,7 @@ final class Retention {
           return;
         }
         proposeBatch();
-        if (scanning || !announced.isEmpty()) {
+        if (scanning || !announcedBatch.isEmpty()) {
           schedule(
               credit > 0 ? 1 : Math.max(BATCH_PAUSE_MS, services.runtime().nowMs() - startedMs));
         } else {
@@ -223,15 +223,16 @@ final class Retention {
         scanning = !batch.endsPass();
         next = batch.runs();
       }
-      if (!announced.isEmpty() || !next.isEmpty()) {
+      if (!announcedBatch.isEmpty() || !next.isEmpty()) {
         // If the command is lost, the next pass finds the runs again.
         batchIndex = Long.MAX_VALUE;
         services
             .proposer()
             .propose(
-                new Command.RemoveFinished(nowMs, nowMs - periodMs, true, announced, next), this);
+                new Command.RemoveFinished(nowMs, nowMs - periodMs, true, announcedBatch, next),
+                this);
       }
-      announced = next;
+      announcedBatch = next;
     }
   }
 }

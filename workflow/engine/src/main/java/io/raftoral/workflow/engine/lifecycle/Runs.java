@@ -55,8 +55,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages this node's replicas of all awake runs. The apply thread reports applied events and role
- * changes; any thread may query the replicas.
+ * Manages this node's replicas of all awake runs: the open runs that are not {@linkplain
+ * SleepingRuns sleeping}. Each replica is a {@link RunHost}. The apply thread reports applied
+ * events and role changes; any thread may query the replicas.
  */
 public final class Runs {
   /**
@@ -118,7 +119,7 @@ public final class Runs {
       Supplier<CompletableFuture<?>> readBarriers) {
     types = capabilities.types();
     memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
-    LingerBuffer lingering = new LingerBuffer(runtime);
+    LingerBuffer lingerBuffer = new LingerBuffer(runtime);
     EffectAdmission admission = new EffectAdmission(runtime, ownership, config.leaseMarginMs());
     TaskOwner taskOwner =
         new NodeTaskOwner(ownership, admission, capabilities, proposer, clock, readBarriers);
@@ -136,11 +137,11 @@ public final class Runs {
                 clock,
                 capabilities,
                 reader,
-                lingering,
+                lingerBuffer,
                 config.permitCacheThreshold()),
             new TaskBoard(runtime, config.node(), clock::nowMs, taskOwner, latencies::taskSeen),
             new ShadowWakeups(runtime, config.shadowLagMs()),
-            lingering,
+            lingerBuffer,
             latencies,
             reader,
             listener,
@@ -206,11 +207,11 @@ public final class Runs {
   }
 
   private @Nullable RunHost cachedHost(long run) {
-    int at = (int) run & HOST_CACHE_SIZE - 1;
-    RunHost host = hostCache[at];
+    int cacheIndex = (int) run & HOST_CACHE_SIZE - 1;
+    RunHost host = hostCache[cacheIndex];
     if (host == null || host.info().run() != run) {
       host = hosts.get(run);
-      hostCache[at] = host;
+      hostCache[cacheIndex] = host;
     }
     return host;
   }
@@ -319,12 +320,12 @@ public final class Runs {
               rejected.branch(), rejected.author(), rejected.position(), rejected.reason().name());
         }
       }
-      case Applied.FellAsleep rested -> {
-        RunHost host = cachedHost(rested.info().run());
+      case Applied.FellAsleep asleep -> {
+        RunHost host = cachedHost(asleep.info().run());
         if (host != null && host.tryCloseForSleep()) {
-          removeHost(rested.info().run());
+          removeHost(asleep.info().run());
         }
-        sleeping.onRunAsleep(rested.wakeMs());
+        sleeping.onRunAsleep(asleep.wakeMs());
       }
       case Applied.Woken woken -> {
         // The replica still exists if it could not be dropped when the run went to sleep.
@@ -346,16 +347,17 @@ public final class Runs {
       }
       case Applied.ExecutionRecorded recorded -> services.tasks().onRecorded(recorded.record());
       case Applied.ExecutionDeleted deleted -> services.tasks().onDeleted(deleted);
-      case Applied.ChildEnded over -> {
-        RunHost host = cachedHost(over.parent().run());
+      case Applied.ChildEnded childEnded -> {
+        RunHost host = cachedHost(childEnded.parent().run());
         if (host != null) {
-          host.onChildEnded(over.child());
+          host.onChildEnded(childEnded.child());
         }
       }
-      case Applied.OwnersChanged owned -> {
-        boolean onlyMarks = owned.owners().version() == services.ownership().owners().version();
-        services.ownership().onTableChanged(owned.owners());
-        if (!onlyMarks) {
+      case Applied.OwnersChanged ownersChanged -> {
+        boolean onlyGraceMarksChanged =
+            ownersChanged.owners().version() == services.ownership().owners().version();
+        services.ownership().onTableChanged(ownersChanged.owners());
+        if (!onlyGraceMarksChanged) {
           ownershipChanged();
         }
       }
@@ -367,11 +369,14 @@ public final class Runs {
       case Applied.ScheduleChanged rescheduled -> {}
       case Applied.UpdateAnswered answered -> {}
       case Applied.QueueDue due -> {}
-      case Applied.HolderHeartbeat seen -> services.permits().enqueueEvent(seen.holder(), seen);
-      case Applied.PermitDecision given -> services.permits().enqueueEvent(given.holder(), given);
-      case Applied.PermitsRevoked lost -> services.permits().enqueueEvent(lost.holder(), lost);
-      case Applied.WaitersParked kept ->
-          services.permits().onPositionsKept(kept, hosts.containsKey(kept.run()));
+      case Applied.HolderHeartbeat heartbeat ->
+          services.permits().enqueueEvent(heartbeat.holder(), heartbeat);
+      case Applied.PermitDecision decision ->
+          services.permits().enqueueEvent(decision.holder(), decision);
+      case Applied.PermitsRevoked revocation ->
+          services.permits().enqueueEvent(revocation.holder(), revocation);
+      case Applied.WaitersParked parkedWaiters ->
+          services.permits().onPositionsKept(parkedWaiters, hosts.containsKey(parkedWaiters.run()));
       case Applied.PermitReuseChanged changed -> services.permits().enqueueEvent(changed);
       case Applied.Ended ended -> {
         services.permits().onRunEnded(ended.info().run());
@@ -446,7 +451,7 @@ public final class Runs {
   }
 
   private void activateBatch() {
-    for (int told = 0; told < ACTIVATION_BATCH_SIZE; told++) {
+    for (int notifiedRuns = 0; notifiedRuns < ACTIVATION_BATCH_SIZE; notifiedRuns++) {
       Long run = pendingActivations.poll();
       if (run == null) {
         return;
@@ -473,17 +478,17 @@ public final class Runs {
   public void restored(Map<RunInfo, RunHead> awake) {
     services.tasks().onRestored(services.reader().executions());
     versionProbe.clear();
-    Map<Long, RunHost> before = new TreeMap<>(hosts);
+    Map<Long, RunHost> previousHosts = new TreeMap<>(hosts);
     awake.forEach(
         (info, head) -> {
-          RunHost host = before.remove(info.run());
+          RunHost host = previousHosts.remove(info.run());
           if (host == null) {
             startReplica(info, head);
           } else {
             host.onSnapshotRestored(head);
           }
         });
-    before.forEach(
+    previousHosts.forEach(
         (run, host) -> {
           removeHost(run);
           host.closeAndDiscard();
@@ -577,7 +582,7 @@ public final class Runs {
     return ownership.execution().tryDrain(busy);
   }
 
-  /** Hands off up to {@code slots} slots to another process; see {@link SlotHandoff}. */
+  /** Hands off up to {@code maxSlots} slots to another process; see {@link SlotHandoff}. */
   public void handOffSlots(Holder to, int maxSlots, BitSet candidates) {
     slotHandoff.handOff(to, maxSlots, candidates);
   }
@@ -707,9 +712,9 @@ public final class Runs {
 
   private LiveRun liveView(RunHost host) {
     Holder owner = services.ownership().owners().owner(host.info().ownerSlot());
-    boolean here = services.ownership().owns(host.info().ownerSlot());
+    boolean isLocalOwner = services.ownership().owns(host.info().ownerSlot());
     String node =
-        here
+        isLocalOwner
             ? services.config().node()
             : services.capabilities().nodeName(owner == null ? leader : owner.node());
     return new LiveRun(host, services, node);

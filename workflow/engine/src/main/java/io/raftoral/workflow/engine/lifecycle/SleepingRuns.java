@@ -66,7 +66,10 @@ public final class SleepingRuns implements SleepScheduler {
   private final RunServices services;
   private final EngineConfig.Sleep settings;
 
-  /** Less than the minimum sleep time, so that a woken run does not go back to sleep at once. */
+  /**
+   * How early a run is woken. This is less than the minimum sleep time, so that a woken run does
+   * not go back to sleep at once.
+   */
   private final long wakeAheadMs;
 
   private final Collection<RunHost> hosts;
@@ -128,24 +131,24 @@ public final class SleepingRuns implements SleepScheduler {
       return;
     }
     long nowMs = services.clock().nowMs();
-    boolean again = found;
-    int resting = 0;
-    while (remaining.hasNext() && resting < SLEEP_BATCH_SIZE) {
+    boolean needsAnotherSweep = found;
+    int sleepProposals = 0;
+    while (remaining.hasNext() && sleepProposals < SLEEP_BATCH_SIZE) {
       RunHost host = remaining.next();
       IdleState idle = IdleState.prepareToSleep(host, services, settings.minSleepMs());
       if (idle == null) {
         continue;
       }
-      again = true;
+      needsAnotherSweep = true;
       if (idle.nanos() >= settings.idleMs() * NANOS_PER_MS) {
         proposeSleep(host, idle, nowMs);
-        resting++;
+        sleepProposals++;
       }
     }
     if (remaining.hasNext()) {
-      boolean foundSoFar = again;
+      boolean foundSoFar = needsAnotherSweep;
       services.runtime().schedulePoll(MIN_SWEEP_MS, () -> sweep(remaining, foundSoFar));
-    } else if (again) {
+    } else if (needsAnotherSweep) {
       scheduleSweep();
     }
   }
@@ -265,7 +268,7 @@ public final class SleepingRuns implements SleepScheduler {
     }
   }
 
-  /** Reads the store, so it runs in the background. */
+  /** Wakes the runs that are due. This reads the store, so it runs in the background. */
   private void wakeDue() {
     if (!services.proposer().isLeader()) {
       checking.set(false);
@@ -287,7 +290,7 @@ public final class SleepingRuns implements SleepScheduler {
 
   private void proposeWakeups() {
     long untilMs = services.clock().nowMs() + wakeAheadMs + 1;
-    // Reset before reading, so that a run that goes to sleep concurrently can lower it.
+    // Reset before reading, so that a run that goes to sleep concurrently can lower the wake time.
     earliestWakeMs = RunHead.NEVER;
     List<DueIndex.SleepingRun> due =
         services.reader().dueIndex().runsToWake(untilMs, memory.limitWaking(WAKE_BATCH_SIZE));
@@ -296,12 +299,12 @@ public final class SleepingRuns implements SleepScheduler {
           .proposer()
           .propose(new Command.Wake(services.clock().nowMs(), run.run(), run.slot()));
     }
-    boolean more = !due.isEmpty();
-    long next = more ? Long.MIN_VALUE : services.reader().dueIndex().nextWakeMs();
+    boolean anyDue = !due.isEmpty();
+    long next = anyDue ? Long.MIN_VALUE : services.reader().dueIndex().nextWakeMs();
     lowerEarliestWake(next);
     checking.set(false);
     if (services.proposer().isLeader() && earliestWakeMs != RunHead.NEVER) {
-      scheduleCheck(more ? RECHECK_MS : 0);
+      scheduleCheck(anyDue ? RECHECK_MS : 0);
     }
   }
 

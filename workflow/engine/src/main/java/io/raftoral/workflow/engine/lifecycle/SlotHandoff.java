@@ -17,9 +17,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands off slots to other processes without interrupting or repeating a side effect. Rule
- * <b>Give</b>: a slot is handed off only while none of its runs has an effect or its outcome in
- * flight, and no effect starts in the slot until the fate of the command is known.
+ * Hands off slots (partitions of the workflow IDs) to other processes without interrupting or
+ * repeating a side effect. Rule <b>Give</b>: a slot is handed off only while none of its runs has
+ * an effect or its outcome in flight, and no effect starts in the slot until the result of the
+ * handoff command is known.
  *
  * <p>Slots with open runs are chosen in proportion to their number; otherwise constantly busy slots
  * would never move. A slot with a running effect is handed off when the effect has ended; see
@@ -78,7 +79,7 @@ final class SlotHandoff {
     BitSet slots;
     // A closing process retries shortly. Until then, skip busy slots so that they do not displace
     // idle ones.
-    BitSet waiting =
+    BitSet skippedSlots =
         services.effectAdmission().isDrainingAll()
             ? busySlots(ownership.owners().slots(ownership.self()))
             : new BitSet();
@@ -90,61 +91,63 @@ final class SlotHandoff {
       // command would change
       // nothing, so no event would ever release the slot.
       owners = ownership.owners();
-      BitSet own = owners.slots(ownership.self());
+      BitSet ownedSlots = owners.slots(ownership.self());
       if (candidates.isEmpty()) {
-        own = own.get(0, OwnerTable.SLOTS);
+        ownedSlots = ownedSlots.get(0, OwnerTable.SLOTS);
       } else {
-        own.and(candidates);
+        ownedSlots.and(candidates);
       }
-      own.andNot(waiting);
+      ownedSlots.andNot(skippedSlots);
       long nowNanos = services.runtime().nanoTime();
-      BitSet chosen = barrier.pendingSlots();
-      if (chosen.isEmpty() || nowNanos - pendingSinceNanos > PENDING_TIMEOUT_NANOS) {
-        chosen.clear();
+      BitSet chosenSlots = barrier.pendingSlots();
+      if (chosenSlots.isEmpty() || nowNanos - pendingSinceNanos > PENDING_TIMEOUT_NANOS) {
+        chosenSlots.clear();
         pendingSinceNanos = nowNanos;
       }
-      chosen.and(own);
-      choose(chosen, own, maxSlots);
-      slots = barrier.blockIdleSlots(chosen);
+      chosenSlots.and(ownedSlots);
+      choose(chosenSlots, ownedSlots, maxSlots);
+      slots = barrier.blockIdleSlots(chosenSlots);
       slotsInFlight = slots;
       baseVersion = owners.version();
       target = to;
       targetHadSlots = owners.owners().contains(to);
-      eligibleSlots = own;
-      chosen.andNot(slots);
-      barrier.setPendingSlots(chosen, pendingSinceNanos + PENDING_TIMEOUT_NANOS);
+      eligibleSlots = ownedSlots;
+      chosenSlots.andNot(slots);
+      barrier.setPendingSlots(chosenSlots, pendingSinceNanos + PENDING_TIMEOUT_NANOS);
     }
     propose(slots, to, owners);
   }
 
   /**
-   * Fills {@code chosen} to {@code most} slots, keeping earlier choices and including slots with
-   * open runs in proportion.
+   * Fills {@code chosenSlots} to {@code maxSlots} slots, keeping earlier choices and including
+   * slots with open runs in proportion.
    */
-  private void choose(BitSet chosen, BitSet own, int maxSlots) {
-    for (int surplus = chosen.cardinality() - maxSlots; surplus > 0; surplus--) {
-      chosen.clear(chosen.length() - 1);
+  private void choose(BitSet chosenSlots, BitSet ownedSlots, int maxSlots) {
+    for (int surplus = chosenSlots.cardinality() - maxSlots; surplus > 0; surplus--) {
+      chosenSlots.clear(chosenSlots.length() - 1);
     }
-    BitSet open = new BitSet();
-    hosts.forEach(host -> open.set(host.info().ownerSlot()));
-    open.and(own);
-    int size = own.cardinality();
+    BitSet slotsWithRuns = new BitSet();
+    hosts.forEach(host -> slotsWithRuns.set(host.info().ownerSlot()));
+    slotsWithRuns.and(ownedSlots);
+    int size = ownedSlots.cardinality();
     fillUpTo(
-        chosen, open, size == 0 ? 0 : Math.ceilDiv((long) maxSlots * open.cardinality(), size));
-    BitSet rest = (BitSet) own.clone();
-    rest.andNot(open);
-    fillUpTo(chosen, rest, maxSlots);
-    fillUpTo(chosen, open, maxSlots);
+        chosenSlots,
+        slotsWithRuns,
+        size == 0 ? 0 : Math.ceilDiv((long) maxSlots * slotsWithRuns.cardinality(), size));
+    BitSet slotsWithoutRuns = (BitSet) ownedSlots.clone();
+    slotsWithoutRuns.andNot(slotsWithRuns);
+    fillUpTo(chosenSlots, slotsWithoutRuns, maxSlots);
+    fillUpTo(chosenSlots, slotsWithRuns, maxSlots);
   }
 
-  /** Adds from {@code slots} until {@code chosen} has {@code most} slots. */
-  private static void fillUpTo(BitSet chosen, BitSet slots, long maxSlots) {
-    int count = chosen.cardinality();
+  /** Adds from {@code slots} until {@code chosenSlots} has {@code maxSlots} slots. */
+  private static void fillUpTo(BitSet chosenSlots, BitSet slots, long maxSlots) {
+    int count = chosenSlots.cardinality();
     for (int slot = slots.nextSetBit(0);
         slot >= 0 && count < maxSlots;
         slot = slots.nextSetBit(slot + 1)) {
-      if (!chosen.get(slot)) {
-        chosen.set(slot);
+      if (!chosenSlots.get(slot)) {
+        chosenSlots.set(slot);
         count++;
       }
     }
@@ -156,7 +159,7 @@ final class SlotHandoff {
   void handOffReadySlots() {
     OwnerTable owners;
     BitSet slots;
-    BitSet lost;
+    BitSet withdrawnSlots;
     Holder to;
     synchronized (this) {
       to = target;
@@ -166,11 +169,11 @@ final class SlotHandoff {
       }
       owners = services.ownership().owners();
       slots = barrier.takeReadySlots();
-      lost = (BitSet) slots.clone();
+      withdrawnSlots = (BitSet) slots.clone();
       if (!targetHadSlots || owners.owners().contains(to)) {
-        BitSet free = owners.slots(services.ownership().self());
-        free.and(eligibleSlots);
-        lost.andNot(free);
+        BitSet transferableSlots = owners.slots(services.ownership().self());
+        transferableSlots.and(eligibleSlots);
+        withdrawnSlots.andNot(transferableSlots);
       } else {
         // The target has died in the meantime.
         barrier.setPendingSlots(new BitSet(), 0);
@@ -178,8 +181,8 @@ final class SlotHandoff {
       slotsInFlight = slots;
       baseVersion = owners.version();
     }
-    release(lost);
-    slots.andNot(lost);
+    release(withdrawnSlots);
+    slots.andNot(withdrawnSlots);
     propose(slots, to, owners);
   }
 
@@ -197,12 +200,12 @@ final class SlotHandoff {
 
   private void propose(BitSet slots, Holder to, OwnerTable owners) {
     BitSet busy = busySlots(slots);
-    // Their effects have ended, but the outcomes are not applied yet.
+    // The effects in the busy slots have ended, but the outcomes are not applied yet.
     barrier.addPendingSlots(busy);
     release(busy);
-    BitSet given = (BitSet) slots.clone();
-    given.andNot(busy);
-    if (given.isEmpty()) {
+    BitSet slotsToAssign = (BitSet) slots.clone();
+    slotsToAssign.andNot(busy);
+    if (slotsToAssign.isEmpty()) {
       return;
     }
     barrier.delayUntil(services.runtime().nanoTime() + hosts.size() * PAUSE_PER_RUN_NANOS);
@@ -211,7 +214,9 @@ final class SlotHandoff {
         .proposer()
         .proposeAsOwner(
             new Command.AssignSlots(
-                nowMs, owners.version(), List.of(new Command.AssignSlots.Assignment(given, to))),
+                nowMs,
+                owners.version(),
+                List.of(new Command.AssignSlots.Assignment(slotsToAssign, to))),
             new ProposalListener() {
               @Override
               public void appended(long term, long index) {
@@ -220,7 +225,7 @@ final class SlotHandoff {
 
               @Override
               public void refused(Reason reason, long leader) {
-                release(given);
+                release(slotsToAssign);
               }
             });
   }
@@ -249,9 +254,9 @@ final class SlotHandoff {
       return;
     }
     synchronized (this) {
-      BitSet left = (BitSet) slotsInFlight.clone();
-      left.andNot(slots);
-      slotsInFlight = left;
+      BitSet remainingSlots = (BitSet) slotsInFlight.clone();
+      remainingSlots.andNot(slots);
+      slotsInFlight = remainingSlots;
     }
     barrier.unblockSlots(slots);
     for (RunHost host : hosts) {

@@ -39,8 +39,8 @@ public final class VersionProbe {
   private static final long REPLAY_TIMEOUT_NANOS = 5_000_000_000L;
 
   /**
-   * The maximum number of change IDs remembered. More than this means computed IDs, which are
-   * rarely searched for.
+   * The maximum number of change IDs remembered. Only code that computes its IDs exceeds this
+   * limit, and such IDs are rarely searched for.
    */
   private static final int MAX_CHANGE_IDS = 10_000;
 
@@ -158,23 +158,23 @@ public final class VersionProbe {
   synchronized @Nullable ChangePath probe(RunInfo info, String changeId) {
     lastRequestNanos = services.runtime().nanoTime();
     Key key = new Key(changeId, info.run());
-    ProbeReplay known = replays.get(key);
-    if (known == null) {
+    ProbeReplay replay = replays.get(key);
+    if (replay == null) {
       if (replaysInFlight == MAX_CONCURRENT_REPLAYS) {
         replays.values().forEach(ProbeReplay::pollResult);
         if (replaysInFlight == MAX_CONCURRENT_REPLAYS) {
           return null;
         }
       }
-      known = new ProbeReplay(info, changeId);
+      replay = new ProbeReplay(info, changeId);
       replaysInFlight++;
-      replays.put(key, known);
-      if (known.host != null) {
-        known.host.startProbe();
+      replays.put(key, replay);
+      if (replay.host != null) {
+        replay.host.startProbe();
       }
       trim();
     }
-    return known.pollResult();
+    return replay.pollResult();
   }
 
   private void trim() {
@@ -205,9 +205,9 @@ public final class VersionProbe {
    * again.
    */
   synchronized void invalidate(long run, String changeId) {
-    ProbeReplay over = replays.remove(new Key(changeId, run));
-    if (over != null) {
-      over.end();
+    ProbeReplay removedReplay = replays.remove(new Key(changeId, run));
+    if (removedReplay != null) {
+      removedReplay.end();
     }
   }
 

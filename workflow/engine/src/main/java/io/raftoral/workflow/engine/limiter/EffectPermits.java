@@ -36,8 +36,8 @@ import org.slf4j.Logger;
 
 /**
  * Acquires and releases queue permits for the side effects of this process. An effect requests a
- * permit before it runs. The permit is released when the body has actually returned, regardless of
- * who owns the workflow by then.
+ * permit before it runs. The permit is released when the effect's body has actually returned,
+ * regardless of who owns the workflow by then.
  *
  * <p>Requests and releases are commands sent through the {@linkplain Ownership#relay relay}, which
  * orders and batches them and reports losses. Responses arrive as applied events. A permit that is
@@ -144,7 +144,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
       ClusterCapabilities capabilities,
       StateReader reader,
       LingerBuffer lingerBuffer,
-      int busyEffects) {
+      int busyThreshold) {
     this.lingerBuffer = lingerBuffer;
     this.runtime = runtime;
     this.ownership = ownership;
@@ -152,7 +152,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
     this.capabilities = capabilities;
     this.reader = reader;
     self = ownership.self();
-    cache = new PermitCache(runtime, busyEffects, new CacheCallbacks());
+    cache = new PermitCache(runtime, busyThreshold, new CacheCallbacks());
   }
 
   /** The location of an effect in its run. */
@@ -221,7 +221,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
       state = next;
     }
 
-    /** Continues where the request of an earlier incarnation stands, and closes that one. */
+    /**
+     * Takes over the number and state of the request that the run made before it was rebuilt, and
+     * closes that request.
+     */
     private void resume(PermitRequest earlier) {
       number = earlier.number;
       minHeartbeatMs = earlier.minHeartbeatMs;
@@ -363,10 +366,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
     /**
      * Delays the release after an interrupt: the remote service may still be processing the call.
      */
-    public void releaseAfterInterrupt(long beganMs) {
-      long leftMs = beganMs + reader.permitRetentionMs(entry.queue()) - clock.nowMs();
-      if (leftMs > 0) {
-        runtime.schedule(leftMs, this::release);
+    public void releaseAfterInterrupt(long startedMs) {
+      long remainingMs = startedMs + reader.permitRetentionMs(entry.queue()) - clock.nowMs();
+      if (remainingMs > 0) {
+        runtime.schedule(remainingMs, this::release);
       } else {
         release();
       }
@@ -432,8 +435,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
    * Requests a permit for the effect at a position of a run, or resumes the request of an earlier
    * incarnation.
    *
-   * @param claims whether the run may have kept a queue position while it slept; if so, the request
-   *     goes to the group and takes no cached permit
+   * @param claimsPosition whether the run may have kept a queue position while it slept; if so, the
+   *     request goes to the group and takes no cached permit
    * @param wake called when the permit is granted
    */
   public PermitRequest request(
@@ -442,7 +445,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
       String effect,
       BranchPath branch,
       long position,
-      boolean claims,
+      boolean claimsPosition,
       Runnable wake) {
     ownership.reportPermitUse();
     PermitRequest request =
@@ -465,10 +468,11 @@ public final class EffectPermits implements LingerBuffer.Sender {
         if (earlier != null) {
           earlier.release();
         }
-        long spare = claims ? PermitCache.NONE : cache.tryAcquire(entry, request.run, effect);
-        if (spare != PermitCache.NONE) {
-          assignCachedPermit(request, spare);
-        } else if (!claims && cache.shouldDefer(entry)) {
+        long cachedPermit =
+            claimsPosition ? PermitCache.NONE : cache.tryAcquire(entry, request.run, effect);
+        if (cachedPermit != PermitCache.NONE) {
+          assignCachedPermit(request, cachedPermit);
+        } else if (!claimsPosition && cache.shouldDefer(entry)) {
           request.transitionTo(RequestState.DEFERRED);
           request.number = ++lastRequestNumber;
           requests.put(request.number, request);
@@ -511,11 +515,11 @@ public final class EffectPermits implements LingerBuffer.Sender {
   }
 
   private List<Long> takePendingReleases() {
-    List<Long> taken = new ArrayList<>(1);
+    List<Long> releases = new ArrayList<>(1);
     for (Long number = pendingReleases.poll(); number != null; number = pendingReleases.poll()) {
-      taken.add(number);
+      releases.add(number);
     }
-    return taken;
+    return releases;
   }
 
   /** Releases unused permits and stops caching, because the process is shutting down. */
@@ -602,9 +606,10 @@ public final class EffectPermits implements LingerBuffer.Sender {
   private void removeDetached(PermitRequest request) {
     if (request.attachment == Attachment.DETACHED) {
       request.attachment = Attachment.SUSPENDABLE;
-      List<PermitRequest> ofRun = Objects.requireNonNull(detachedByRun.get(request.run.run()));
-      ofRun.remove(request);
-      if (ofRun.isEmpty()) {
+      List<PermitRequest> runRequests =
+          Objects.requireNonNull(detachedByRun.get(request.run.run()));
+      runRequests.remove(request);
+      if (runRequests.isEmpty()) {
         detachedByRun.remove(request.run.run());
       }
     }
@@ -698,12 +703,18 @@ public final class EffectPermits implements LingerBuffer.Sender {
     if (number == PermitCache.NONE) {
       return;
     }
-    List<Long> with = takePendingReleases();
+    List<Long> batchedReleases = takePendingReleases();
     send(
         new Command.RequestPermit(
-            clock.nowMs(), self, number, request.entry, request.run, request.effect, with),
+            clock.nowMs(),
+            self,
+            number,
+            request.entry,
+            request.run,
+            request.effect,
+            batchedReleases),
         () -> {
-          sendRelease(with);
+          sendRelease(batchedReleases);
           ifRegistered(number, () -> send(request, number));
         });
   }
@@ -810,8 +821,8 @@ public final class EffectPermits implements LingerBuffer.Sender {
     }
 
     @Override
-    public void inheritRequest(long heir, long number) {
-      PermitRequest request = Objects.requireNonNull(requests.remove(heir));
+    public void inheritRequest(long inheritor, long number) {
+      PermitRequest request = Objects.requireNonNull(requests.remove(inheritor));
       request.number = number;
       request.transitionTo(RequestState.INHERITED);
       requests.put(number, request);
@@ -858,13 +869,13 @@ public final class EffectPermits implements LingerBuffer.Sender {
    * @param stillLoaded whether the run's replica is still loaded, so that its effects have to claim
    *     the positions
    */
-  public void onPositionsKept(Applied.WaitersParked kept, boolean stillLoaded) {
-    if (!kept.holder().equals(self)) {
+  public void onPositionsKept(Applied.WaitersParked parkedWaiters, boolean stillLoaded) {
+    if (!parkedWaiters.holder().equals(self)) {
       return;
     }
     lock.lock();
     try {
-      for (long number : kept.numbers()) {
+      for (long number : parkedWaiters.numbers()) {
         PermitRequest request = requests.get(number);
         if (request != null && stillLoaded) {
           replaceRequest(request);
@@ -891,7 +902,7 @@ public final class EffectPermits implements LingerBuffer.Sender {
       for (Applied event : pendingEvents) {
         switch (event) {
           case Applied.PermitDecision decision -> onResponse(decision, woken);
-          case Applied.HolderHeartbeat seen -> onHeartbeatApplied(seen, woken);
+          case Applied.HolderHeartbeat heartbeat -> onHeartbeatApplied(heartbeat, woken);
           case Applied.PermitsRevoked lost -> onPermitsLost(lost, woken);
           // Contention for the queue's permits has changed.
           case Applied.PermitReuseChanged changed ->
@@ -964,21 +975,21 @@ public final class EffectPermits implements LingerBuffer.Sender {
 
   /** Handles an applied heartbeat of this process. */
   @GuardedBy("lock")
-  private void onHeartbeatApplied(Applied.HolderHeartbeat seen, List<PermitRequest> woken) {
-    if (seen.timeoutMs() == Long.MAX_VALUE) {
+  private void onHeartbeatApplied(Applied.HolderHeartbeat heartbeat, List<PermitRequest> woken) {
+    if (heartbeat.timeoutMs() == Long.MAX_VALUE) {
       return;
     }
-    boolean before = hasRecentHeartbeat();
-    lastHeartbeatMs = seen.lastHeartbeatMs();
+    boolean hadRecentHeartbeat = hasRecentHeartbeat();
+    lastHeartbeatMs = heartbeat.lastHeartbeatMs();
     collectConfirmed(woken);
-    boolean sooner = seen.timeoutMs() < permitTimeoutMs;
-    permitTimeoutMs = seen.timeoutMs();
-    if (!before) {
+    boolean timeoutShortened = heartbeat.timeoutMs() < permitTimeoutMs;
+    permitTimeoutMs = heartbeat.timeoutMs();
+    if (!hadRecentHeartbeat) {
       requests.values().stream()
           .filter(request -> request.state == RequestState.GRANTED)
           .forEach(woken::add);
     }
-    if (sooner && heartbeatTimer != null) {
+    if (timeoutShortened && heartbeatTimer != null) {
       heartbeatTimer.cancel();
       heartbeatTimer = null;
       scheduleHeartbeat();
@@ -1022,11 +1033,11 @@ public final class EffectPermits implements LingerBuffer.Sender {
    * ID; no other process releases its permits.
    */
   public void reconcileWithState() {
-    Map<Long, Applied.PermitDecision> known = reader.permitsRequestedBy(self);
+    Map<Long, Applied.PermitDecision> stored = reader.permitsRequestedBy(self);
     lock.lock();
     try {
       cache.evictAll();
-      for (long number : known.keySet()) {
+      for (long number : stored.keySet()) {
         lastRequestNumber = Math.max(lastRequestNumber, number);
         if (!requests.containsKey(number)) {
           releaseNumber(number);
@@ -1035,37 +1046,37 @@ public final class EffectPermits implements LingerBuffer.Sender {
       // A granted permit may have been lost since. A request in flight may still be granted, and is
       // then released.
       for (PermitRequest request : List.copyOf(requests.values())) {
-        if (!matchesState(request, known.get(request.number))) {
+        if (!matchesState(request, stored.get(request.number))) {
           replaceRequest(request);
         }
       }
     } finally {
       lock.unlock();
     }
-    // The order matters. Earlier, the heartbeat would let an effect start with a lost permit.
-    // Later, a new permit
-    // could be used although it has a shorter timeout than the previous ones.
-    reader.permitHolders().forEach(seen -> enqueueEvent(seen.holder(), seen));
+    // The stored heartbeat must be processed exactly here. Before the step above, it would let an
+    // effect start with a lost permit. After the step below, a new permit could be used although it
+    // has a shorter timeout than the previous ones.
+    reader.permitHolders().forEach(heartbeat -> enqueueEvent(heartbeat.holder(), heartbeat));
     processEvents();
-    List<PermitRequest> given = new ArrayList<>();
+    List<PermitRequest> grantedRequests = new ArrayList<>();
     lock.lock();
     try {
-      for (Applied.PermitDecision decision : known.values()) {
+      for (Applied.PermitDecision decision : stored.values()) {
         PermitRequest request = requests.get(decision.number());
         if (request != null && decision.granted() && request.state.isWaiting()) {
-          markGranted(request, decision, given);
+          markGranted(request, decision, grantedRequests);
         }
       }
     } finally {
       lock.unlock();
     }
-    given.forEach(request -> request.wake.run());
+    grantedRequests.forEach(request -> request.wake.run());
   }
 
   /** Returns whether the replicated state matches the request, or has granted it since. */
   private static boolean matchesState(
-      PermitRequest request, Applied.@Nullable PermitDecision known) {
-    return known != null && (request.state.isWaiting() || known.granted());
+      PermitRequest request, Applied.@Nullable PermitDecision stored) {
+    return stored != null && (request.state.isWaiting() || stored.granted());
   }
 
   /** Stops sending commands. */

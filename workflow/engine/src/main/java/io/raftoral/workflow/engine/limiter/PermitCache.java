@@ -17,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  * without a command. The group counts a cached permit as taken, and only one body uses it at a
  * time, so the queue's limit still holds.
  *
- * <p>The queue decides how long a permit may be cached. The process periodically reports which
- * effect holds each permit, and releases the permits it does not need. While the queue is full,
- * most effects wait for a cached permit without sending a request: see {@link WaitingEffects}.
+ * <p>The queue's <i>lending mode</i>, a {@link PermitReuse}, determines how long a permit may be
+ * cached. The process periodically reports which effect holds each permit, and releases the permits
+ * it does not need. While the queue is full, most effects wait for a cached permit without sending
+ * a request: see {@link WaitingEffects}.
  *
  * <p>Permits are identified by the numbers that {@link EffectPermits} assigns. All state is guarded
  * by its lock.
@@ -107,7 +108,7 @@ final class PermitCache {
     final long number;
     PermitReuse lending = PermitReuse.UNLIMITED;
 
-    /** When contention began. The next field is the number of passes at that time. */
+    /** When contention began. The next field is how often the permit had been passed on by then. */
     long contendedSinceNanos;
 
     long passesBeforeContention;
@@ -127,21 +128,22 @@ final class PermitCache {
       reportedNanos = nowNanos;
     }
 
-    void setLending(PermitReuse changed, long nowNanos) {
+    void setLending(PermitReuse mode, long nowNanos) {
       if (lending == PermitReuse.UNLIMITED) {
         contendedSinceNanos = nowNanos;
         passesBeforeContention = passes;
       }
-      lending = changed;
+      lending = mode;
     }
 
     boolean isExpired(long nowNanos) {
-      boolean serves =
+      boolean servesBatch =
           lending == PermitReuse.ONE_BATCH
               && !idle
               && passes - passesBeforeContention < WaitingEffects.BATCH_SIZE - 1;
       return lending != PermitReuse.UNLIMITED
-          && nowNanos - contendedSinceNanos >= (serves ? BATCH_TTL_NANOS : CONTENDED_TTL_NANOS);
+          && nowNanos - contendedSinceNanos
+              >= (servesBatch ? BATCH_TTL_NANOS : CONTENDED_TTL_NANOS);
     }
   }
 
@@ -188,9 +190,9 @@ final class PermitCache {
   }
 
   private static void countRequest(Pool pool, long nowNanos) {
-    long passedNanos = nowNanos - pool.windowStartNanos;
-    if (pool.windowCount == 0 || passedNanos >= BUSY_WINDOW_NANOS) {
-      pool.previousWindowCount = passedNanos < 2 * BUSY_WINDOW_NANOS ? pool.windowCount : 0;
+    long elapsedNanos = nowNanos - pool.windowStartNanos;
+    if (pool.windowCount == 0 || elapsedNanos >= BUSY_WINDOW_NANOS) {
+      pool.previousWindowCount = elapsedNanos < 2 * BUSY_WINDOW_NANOS ? pool.windowCount : 0;
       pool.windowCount = 0;
       pool.windowStartNanos = nowNanos;
     }
@@ -257,14 +259,14 @@ final class PermitCache {
       return;
     }
     long nowNanos = runtime.nanoTime();
-    boolean lent = lending != PermitReuse.NONE && !closed && isBusy(pool, nowNanos);
-    if (lent) {
+    boolean cacheable = lending != PermitReuse.NONE && !closed && isBusy(pool, nowNanos);
+    if (cacheable) {
       CachedPermit permit = new CachedPermit(pool, number, nowNanos);
       permit.setLending(lending, nowNanos);
       permits.put(number, permit);
       pool.permits.add(permit);
     }
-    applyLendingMode(pool, lent ? lending : PermitReuse.NONE);
+    applyLendingMode(pool, cacheable ? lending : PermitReuse.NONE);
   }
 
   /**

@@ -40,7 +40,7 @@ final class WaitingEffects {
     void reportInheritor(long request);
 
     /** Gives a deferred effect the number of a pending request. */
-    void inheritRequest(long heir, long request);
+    void inheritRequest(long inheritor, long request);
   }
 
   private final Effects effects;
@@ -88,7 +88,7 @@ final class WaitingEffects {
    * @return whether any request is still deferred
    */
   boolean rampUpRequests() {
-    for (int more = 0; more < 2; more++) {
+    for (int i = 0; i < 2; i++) {
       dropStaleHeads();
       if (!deferred.isEmpty()) {
         requestIfWaiting(deferred.removeFirst().number());
@@ -120,10 +120,10 @@ final class WaitingEffects {
     if (deferred.isEmpty() || requested.size() > 2 * Math.ceilDiv(deferred.size(), BATCH_SIZE)) {
       return false;
     }
-    Deferred heir = deferred.removeFirst();
-    effects.inheritRequest(heir.number(), request);
+    Deferred inheritor = deferred.removeFirst();
+    effects.inheritRequest(inheritor.number(), request);
     requested.add(request);
-    inherited.put(request, heir.sinceNanos());
+    inherited.put(request, inheritor.sinceNanos());
     return true;
   }
 

@@ -41,7 +41,10 @@ import org.slf4j.Logger;
 
 /**
  * Executes an {@link EffectAttempt} on the run's owner: waits for a permit, thread or worker, runs
- * the body or the verifier under the lease, and builds the outcome.
+ * the body or the verifier under the owner lease, and builds the outcome.
+ *
+ * <p>An at-most-once effect commits an <i>intent</i> before it starts. If an earlier owner left an
+ * intent without an outcome, the effect's {@link EffectVerifier} determines what happened.
  */
 final class AttemptRunner<T extends @Nullable Object> {
   /** The maximum number of calls to a verifier that keeps failing. */
@@ -103,8 +106,9 @@ final class AttemptRunner<T extends @Nullable Object> {
   }
 
   /**
-   * Waits for the attempt's recorded execution, which already has its permit, its intent and its
-   * input.
+   * Adopts an execution of this task that a worker is already running, and waits for its result.
+   * Such an execution has an {@link ExecutionRecord}, and already has its permit, its intent and
+   * its input.
    *
    * @return null if there is none or its worker is lost, so that the attempt continues as after any
    *     failover
@@ -125,15 +129,15 @@ final class AttemptRunner<T extends @Nullable Object> {
         new TaskTimeout(context.services(), options.timeoutMs(), record.deadlineMs());
     try (RemoteBody<T> body = new RemoteBody<>(context, call.type(), offer, record, timeout)) {
       remote = body;
-      Execution<T> ran =
+      Execution<T> execution =
           executeBody(
               record.deadlineMs() == RunHead.NEVER
                   ? options.timeoutMs()
                   : Math.max(1, record.deadlineMs() - record.startedMs()),
               null);
       String lost = body.timeoutReason();
-      if (lost == null || ran.cancelled()) {
-        return conclude(ran);
+      if (lost == null || execution.cancelled()) {
+        return conclude(execution);
       }
       recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
       remote = null;
@@ -145,7 +149,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   private @Nullable Outcome onAdoptedWorkerLost(String reason) {
     LOG.warn(
         "{} of {} has lost its adopted execution: {}", description(), context.workflowId(), reason);
-    // Verifying needs no permit, and the record's is still retained.
+    // Verifying needs no permit, and the execution record's permit is still retained.
     return options.delivery() == Delivery.AT_MOST_ONCE ? toOutcome(verify()) : null;
   }
 
@@ -227,7 +231,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   private Outcome runWhenWorkerIsFree(
       RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request, long waitedMs) {
     if (options.delivery() == Delivery.AT_MOST_ONCE && branch.journal().hasIntent()) {
-      // An earlier owner has started it, so it can only be verified.
+      // An earlier owner has started the task, so its outcome can only be verified.
       return cancelBeforeStart();
     }
     Result encoded =
@@ -244,11 +248,11 @@ final class AttemptRunner<T extends @Nullable Object> {
     TaskTimeout timeout = new TaskTimeout(context.services(), options.timeoutMs(), deadlineMs);
     ExecutionRecorder recorder =
         new ExecutionRecorder(context, options.name(), attempt.position, request);
-    try (RemoteBody<T> offered =
+    try (RemoteBody<T> remoteBody =
         new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs, timeout, recorder)) {
-      remote = offered;
+      remote = remoteBody;
       // An evicted run would lose its permit.
-      awaitWorker(offered, deadlineMs, request == null);
+      awaitWorker(remoteBody, deadlineMs, request == null);
       if (branch.scope().pendingCancel() != null) {
         return cancelBeforeStart();
       }
@@ -256,12 +260,17 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
   }
 
-  private void awaitWorker(RemoteBody<T> offered, long deadlineMs, boolean mayEvict) {
+  private void awaitWorker(RemoteBody<T> remoteBody, long deadlineMs, boolean mayEvict) {
     attempt.handleSignalsUntil(
-        () -> offered.hasWorker() || branch.scope().pendingCancel() != null, deadlineMs, mayEvict);
+        () -> remoteBody.hasWorker() || branch.scope().pendingCancel() != null,
+        deadlineMs,
+        mayEvict);
   }
 
-  /** The outcome is known even for an at-most-once task. */
+  /**
+   * Fails a task that timed out before a worker started it. The task has not run, so even an
+   * at-most-once task needs no verification.
+   */
   private Outcome timeOutBeforeStart() {
     return toOutcome(
         logFailure(new TimeoutException("the timeout expired while the task waited for a worker")));
@@ -282,13 +291,14 @@ final class AttemptRunner<T extends @Nullable Object> {
   /**
    * Runs the attempt on this node.
    *
-   * @param asked the permit to release when the body returns; null if none is needed
+   * @param permitRequest the permit to release when the body returns; null if none is needed
    * @param waitedMs the time spent waiting to start, which does not count towards timeouts
    */
-  private Outcome run(EffectPermits.@Nullable PermitRequest asked, long waitedMs) {
+  private Outcome run(EffectPermits.@Nullable PermitRequest permitRequest, long waitedMs) {
     branch.journal().awaitOutputCommit();
     if (branch.turn() != null && branch.scope().pendingCancel() != null) {
-      // A branch that took its turn in the meantime may have decided the join.
+      // A branch that took its turn in the meantime may have decided the join, which cancels this
+      // branch.
       return cancelBeforeStart();
     }
     if (options.delivery() == Delivery.AT_MOST_ONCE
@@ -304,7 +314,7 @@ final class AttemptRunner<T extends @Nullable Object> {
               + unreadable;
       return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
     }
-    return conclude(executeBody(effectiveTimeoutMs(waitedMs), asked));
+    return conclude(executeBody(effectiveTimeoutMs(waitedMs), permitRequest));
   }
 
   private Execution<T> executeBody(long limitMs, EffectPermits.@Nullable PermitRequest permit) {
@@ -321,35 +331,42 @@ final class AttemptRunner<T extends @Nullable Object> {
   }
 
   /** Returns the outcome of an attempt whose body has ended. */
-  private Outcome conclude(Execution<T> ran) {
+  private Outcome conclude(Execution<T> execution) {
     RemoteBody<T> task = remote;
-    if (task != null && ran.timedOut() && !ran.cancelled() && task.withdrawUnstarted()) {
+    if (task != null
+        && execution.timedOut()
+        && !execution.cancelled()
+        && task.withdrawUnstarted()) {
       recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
       return timeOutBeforeStart();
     }
-    if (task != null && !ran.timedOut() && !(ran.cancelled() && ran.thrown() != null)) {
+    if (task != null
+        && !execution.timedOut()
+        && !(execution.cancelled() && execution.thrown() != null)) {
       task.markResultUsed();
     }
-    if (ran.cancelled() && ran.thrown() != null && options.delivery() == Delivery.AT_LEAST_ONCE) {
+    if (execution.cancelled()
+        && execution.thrown() != null
+        && options.delivery() == Delivery.AT_LEAST_ONCE) {
       recordLatency(LatencyRecorder.EffectEnd.CANCELLED);
       return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
     }
-    Result result = toResult(ran);
-    recordLatency(classifyEnd(result, ran.timedOut()));
+    Result result = toResult(execution);
+    recordLatency(classifyEnd(result, execution.timedOut()));
     return toOutcome(result instanceof Result.Unknown ? verify() : result);
   }
 
-  private Result toResult(Execution<T> ran) {
-    Throwable thrown = ran.thrown();
+  private Result toResult(Execution<T> execution) {
+    Throwable thrown = execution.thrown();
     if (thrown != null) {
       return rules.classifyFailure(
           logFailure(thrown),
-          ran.timedOut() || ran.cancelled(),
+          execution.timedOut() || execution.cancelled(),
           RetryRules.isInterruptOrTimeout(thrown));
     }
-    Result result = encodeResult("what effect " + options.name() + " returned", ran.value());
-    RemoteBody<T> offered = remote;
-    return offered == null ? result : offered.withUnknownProperties(result);
+    Result result = encodeResult("what effect " + options.name() + " returned", execution.value());
+    RemoteBody<T> remoteBody = remote;
+    return remoteBody == null ? result : remoteBody.withUnknownProperties(result);
   }
 
   private static LatencyRecorder.EffectEnd classifyEnd(Result result, boolean timedOut) {
@@ -374,13 +391,13 @@ final class AttemptRunner<T extends @Nullable Object> {
     timerRunning.set(true);
   }
 
-  private void recordLatency(LatencyRecorder.EffectEnd how) {
+  private void recordLatency(LatencyRecorder.EffectEnd endKind) {
     if (timerRunning.compareAndSet(true, false)) {
-      long tookNanos = context.services().runtime().nanoTime() - startNanos;
+      long durationNanos = context.services().runtime().nanoTime() - startNanos;
       context
           .services()
           .latencies()
-          .effectEnded(context.workflowType(), options.name(), how, tookNanos);
+          .effectEnded(context.workflowType(), options.name(), endKind, durationNanos);
     }
   }
 
@@ -388,9 +405,9 @@ final class AttemptRunner<T extends @Nullable Object> {
    * Returns the outcome to record after a timeout while the body still occupies the branch's
    * thread.
    */
-  private Outcome recordTimeout(Throwable overdue) {
+  private Outcome recordTimeout(Throwable timeoutException) {
     recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
-    return toOutcome(logFailure(overdue));
+    return toOutcome(logFailure(timeoutException));
   }
 
   private String description() {
@@ -398,13 +415,13 @@ final class AttemptRunner<T extends @Nullable Object> {
   }
 
   Outcome toOutcome(Result result) {
-    ArgumentFingerprints prints = attempt.number == 1 ? options.argumentFingerprints() : null;
-    RunCounts.AttemptCounts here = counts;
-    Map<String, Long> counted =
-        here == null || context.services().capabilities().format() < Format.THIRD
+    ArgumentFingerprints fingerprints = attempt.number == 1 ? options.argumentFingerprints() : null;
+    RunCounts.AttemptCounts localCounts = counts;
+    Map<String, Long> counterValues =
+        localCounts == null || context.services().capabilities().format() < Format.THIRD
             ? Map.of()
-            : here.own();
-    FailureHandling decided =
+            : localCounts.own();
+    FailureHandling handling =
         result instanceof Result.Failure failure
                 && context.services().capabilities().format() >= Format.FOURTH
             ? rules.applyRetryPolicy(attempt, failure, rules.canRebuild(failure))
@@ -414,10 +431,10 @@ final class AttemptRunner<T extends @Nullable Object> {
         options.name(),
         attempt.number,
         result,
-        prints == null ? ArgumentFingerprints.UNKNOWN : prints.prints(),
+        fingerprints == null ? ArgumentFingerprints.UNKNOWN : fingerprints.prints(),
         recordedInputJson,
-        counted,
-        decided,
+        counterValues,
+        handling,
         task == null || context.services().capabilities().format() < Format.FIFTH
             ? ""
             : task.worker());
@@ -451,7 +468,7 @@ final class AttemptRunner<T extends @Nullable Object> {
       EffectPermits.@Nullable PermitRequest request) {
     Epoch epoch = branch.effects().epoch();
     ProgressReporter progress = new ProgressReporter(context, branch, epoch, attempt.firstPosition);
-    Supplier<TimeoutException> overdue =
+    Supplier<TimeoutException> timeoutException =
         () -> new TimeoutException(timeoutReason(progress, limitMs));
     boolean repeatable = options.delivery() == Delivery.AT_LEAST_ONCE;
     BranchEffects.RunningEffect running =
@@ -463,12 +480,12 @@ final class AttemptRunner<T extends @Nullable Object> {
                 limitMs,
                 options.cancellationWaitMs(),
                 progress,
-                repeatable ? () -> recordTimeout(overdue.get()) : null,
+                repeatable ? () -> recordTimeout(timeoutException.get()) : null,
                 request);
     bodyStarted |= cancellable;
-    RunCounts.AttemptCounts counting = context.counts().new AttemptCounts();
+    RunCounts.AttemptCounts attemptCounts = context.counts().new AttemptCounts();
     if (cancellable) {
-      counts = counting;
+      counts = attemptCounts;
     }
     String key = attempt.key();
     EffectContext effect =
@@ -484,24 +501,24 @@ final class AttemptRunner<T extends @Nullable Object> {
             context.workflowType(),
             context.headers(),
             attempt.number > 1 || !branch.journal().followsOwnOutcome(attempt.position),
-            counting);
+            attemptCounts);
     if (cancellable) {
       startTimer();
     }
     EngineRuntime runtime = context.services().runtime();
-    EngineRuntime.EffectRun here =
+    EngineRuntime.EffectRun effectRun =
         new EngineRuntime.EffectRun(
             options.name(), context.info().run(), branch.path().label(), attempt.position);
     AtomicReference<@Nullable R> value = new AtomicReference<>();
     AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
     Runnable work =
         () -> {
-          EngineRuntime.@Nullable Cancellable alarm =
+          EngineRuntime.@Nullable Cancellable timeoutTimer =
               startTimeout(what, limitMs, () -> branch.effects().onTimeout(running));
           progress.watchHeartbeat(
               options.heartbeatTimeoutMs(), () -> branch.effects().onTimeout(running));
           if (cancellable) {
-            runtime.onEffectBoundary(here, false);
+            runtime.onEffectBoundary(effectRun, false);
           }
           runtime.runApplicationCode(
               () -> {
@@ -515,10 +532,10 @@ final class AttemptRunner<T extends @Nullable Object> {
                 }
               });
           if (cancellable) {
-            runtime.onEffectBoundary(here, true);
+            runtime.onEffectBoundary(effectRun, true);
           }
-          if (alarm != null) {
-            alarm.cancel();
+          if (timeoutTimer != null) {
+            timeoutTimer.cancel();
           }
           progress.end();
           branch.effects().onBodyReturned(running, thrown.get() != null);
@@ -540,7 +557,10 @@ final class AttemptRunner<T extends @Nullable Object> {
     // workflow.
     if (running.timedOut() && !(running.committedInTime() && thrown.get() == null)) {
       return new Execution<>(
-          running.isAbandoned() ? null : value.get(), overdue.get(), true, running.cancelled());
+          running.isAbandoned() ? null : value.get(),
+          timeoutException.get(),
+          true,
+          running.cancelled());
     }
     return running.isAbandoned()
         ? new Execution<>(
@@ -559,8 +579,8 @@ final class AttemptRunner<T extends @Nullable Object> {
   }
 
   private String timeoutReason(ProgressReporter progress, long limitMs) {
-    RemoteBody<T> offered = remote;
-    String lost = offered == null ? null : offered.timeoutReason();
+    RemoteBody<T> remoteBody = remote;
+    String lost = remoteBody == null ? null : remoteBody.timeoutReason();
     return lost != null
         ? lost
         : progress.heartbeatTimedOut()
@@ -592,17 +612,17 @@ final class AttemptRunner<T extends @Nullable Object> {
 
   /** Returns the timeout of an attempt that starts now. */
   private long effectiveTimeoutMs(long waitedMs) {
-    long leftMs =
+    long remainingMs =
         attempt.deadlineMs == EffectCall.NO_LIMIT
             ? EffectCall.NO_LIMIT
             : Math.max(1, attempt.deadlineMs + waitedMs - context.services().clock().nowMs());
-    return Math.min(options.timeoutMs(), leftMs);
+    return Math.min(options.timeoutMs(), remainingMs);
   }
 
   /**
    * Asks the verifier for the result of an attempt whose outcome was lost. The effect can run again
-   * only if the verifier rules the attempt out. That the target has no record of it is no proof,
-   * because a request may still be in flight.
+   * only if the verifier rules the attempt out. It is not enough that the called service has no
+   * record of the attempt, because a request may still be in flight.
    */
   private Result verify() {
     EffectVerifier<T> effectVerifier = options.verifier();
@@ -611,12 +631,12 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
     for (int verifyAttempt = 1; ; verifyAttempt++) {
       // Not cancellable: a cancelled run needs to know what to compensate.
-      Execution<Verified<T>> ran =
+      Execution<Verified<T>> execution =
           execute(effectVerifier::verify, options.timeoutMs(), false, null);
-      Throwable thrown = ran.thrown();
-      Verified<T> answer = ran.value();
-      if (answer != null) {
-        return switch (answer) {
+      Throwable thrown = execution.thrown();
+      Verified<T> verification = execution.value();
+      if (verification != null) {
+        return switch (verification) {
           case Verified.Happened<T> happened ->
               encodeResult(
                   "what the verification of effect " + options.name() + " returned",

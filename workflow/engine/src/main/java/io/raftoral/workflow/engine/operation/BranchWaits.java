@@ -24,11 +24,11 @@ final class BranchWaits {
   static final long NO_TIMER = RunHead.NEVER;
 
   private final RunContext context;
-  private final SignalDispatcher reception;
+  private final SignalDispatcher dispatcher;
 
-  BranchWaits(RunContext context, SignalDispatcher reception) {
+  BranchWaits(RunContext context, SignalDispatcher dispatcher) {
     this.context = context;
-    this.reception = reception;
+    this.dispatcher = dispatcher;
   }
 
   /**
@@ -45,14 +45,14 @@ final class BranchWaits {
    * true.
    */
   boolean await(Operation.Purpose purpose, BooleanSupplier condition, long deadlineMs) {
-    Outcome over =
+    Outcome waitOutcome =
         await(
             timedWait(purpose, "", deadlineMs, null),
             "",
             Void.class,
             new Timer(deadlineMs),
             condition);
-    return over == null || condition.getAsBoolean();
+    return waitOutcome == null || condition.getAsBoolean();
   }
 
   /** Waits for a signal until the deadline, or forever if that is {@link #NO_TIMER}. */
@@ -66,10 +66,10 @@ final class BranchWaits {
   }
 
   /** Waits until a failed effect is due for its next attempt. */
-  void awaitRetry(String effect, Operation.FailedAttempts failing, long deadlineMs) {
+  void awaitRetry(String effect, Operation.FailedAttempts failedAttempts, long deadlineMs) {
     var _ =
         await(
-            timedWait(Operation.Purpose.RETRY, effect, deadlineMs, failing),
+            timedWait(Operation.Purpose.RETRY, effect, deadlineMs, failedAttempts),
             "",
             Void.class,
             new Timer(deadlineMs),
@@ -98,10 +98,10 @@ final class BranchWaits {
       Operation.Purpose purpose,
       String name,
       long deadlineMs,
-      Operation.@Nullable FailedAttempts failing) {
+      Operation.@Nullable FailedAttempts failedAttempts) {
     return (signals, sinceMs) ->
         new Operation.Wait(
-            purpose, name, signals, new Operation.Span(sinceMs, deadlineMs), failing);
+            purpose, name, signals, new Operation.Span(sinceMs, deadlineMs), failedAttempts);
   }
 
   /** Fires at a deadline on the group's clock, or never. */
@@ -125,8 +125,8 @@ final class BranchWaits {
   }
 
   /** Waits for an arbitrary event and returns its outcome. */
-  Outcome await(OperationFactory factory, Branch.AwaitedEvent waiting) {
-    return Objects.requireNonNull(await(factory, "", Void.class, waiting, () -> false));
+  Outcome await(OperationFactory factory, Branch.AwaitedEvent event) {
+    return Objects.requireNonNull(await(factory, "", Void.class, event, () -> false));
   }
 
   /**
@@ -142,7 +142,7 @@ final class BranchWaits {
       OperationFactory factory,
       String signal,
       Type type,
-      Branch.AwaitedEvent waiting,
+      Branch.AwaitedEvent event,
       BooleanSupplier done) {
     if (done.getAsBoolean()) {
       return null;
@@ -170,11 +170,10 @@ final class BranchWaits {
             && wait.purpose() == Operation.Purpose.CONDITION) {
           turn.watch(done);
         }
-        Outcome outcome =
-            branch.await(operation, new SignalOrEvent(signals, signal, type, waiting));
+        Outcome outcome = branch.await(operation, new SignalOrEvent(signals, signal, type, event));
         if (outcome instanceof Outcome.Received received
             && !received.entry().name().equals(signal)) {
-          reception.handle(received);
+          dispatcher.handle(received);
         } else if (outcome != null || branch.requireTurn().isConditionMet()) {
           return outcome;
         }
@@ -202,7 +201,10 @@ final class BranchWaits {
     }
   }
 
-  /** Waits for cooperative branches, the last of which interrupts the wait. */
+  /**
+   * Waits until the branches of a {@link CooperativeFork} have ended. The last branch to end
+   * interrupts the wait.
+   */
   void awaitBranches(BooleanSupplier ended) {
     var _ = await(Operation.AwaitJoin::new, "", Void.class, () -> null, ended);
   }
@@ -237,33 +239,36 @@ final class BranchWaits {
     @Override
     public @Nullable Outcome poll() {
       InboxEntry entry = nextSignal();
-      Outcome came = entry == null ? other.poll() : null;
-      entry = came == null ? entry : storedSignalBefore(came);
+      Outcome eventOutcome = entry == null ? other.poll() : null;
+      entry = eventOutcome == null ? entry : storedSignalBefore(eventOutcome);
       return entry == null
-          ? came
-          : reception.receivedOutcome(
-              entry, entry.name().equals(signal) ? type : reception.handlerArgumentType(entry));
+          ? eventOutcome
+          : dispatcher.receivedOutcome(
+              entry, entry.name().equals(signal) ? type : dispatcher.handlerArgumentType(entry));
     }
 
     @Override
     public @Nullable Outcome pollBeforeCommit() {
-      Outcome ahead = other.pollBeforeCommit();
-      return ahead == null || nextSignal() != null || storedSignalBefore(ahead) != null
+      Outcome earlyOutcome = other.pollBeforeCommit();
+      return earlyOutcome == null
+              || nextSignal() != null
+              || storedSignalBefore(earlyOutcome) != null
           ? null
-          : ahead;
+          : earlyOutcome;
     }
 
     private @Nullable InboxEntry nextSignal() {
-      return signals.isEmpty() ? null : reception.firstUnclaimed(this::accepts);
+      return signals.isEmpty() ? null : dispatcher.firstUnclaimed(this::accepts);
     }
 
     /**
-     * A child's end is read from the store, which may hold signals of the same batch that the run
-     * has not been notified of yet.
+     * Returns a signal that must be handled before a child's end, or null. A child's end is read
+     * from the store, which may hold signals of the same batch that the run has not been notified
+     * of yet.
      */
-    private @Nullable InboxEntry storedSignalBefore(Outcome came) {
-      return came instanceof Outcome.ChildEnded && !signals.isEmpty()
-          ? reception.firstUnclaimedInStore(this::accepts)
+    private @Nullable InboxEntry storedSignalBefore(Outcome eventOutcome) {
+      return eventOutcome instanceof Outcome.ChildEnded && !signals.isEmpty()
+          ? dispatcher.firstUnclaimedInStore(this::accepts)
           : null;
     }
 

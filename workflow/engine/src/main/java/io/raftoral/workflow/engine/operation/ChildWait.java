@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChildWait implements Branch.AwaitedEvent {
   /**
-   * Half of the hour that a timed-out run has for compensation, so that its own steps still fit.
+   * How long a cancelled parent waits for its child to compensate. A timed-out run has one hour for
+   * compensation, so this leaves half of it for the parent's own steps.
    */
   private static final long COMPENSATION_WAIT_MS = 30 * 60_000;
 
@@ -43,7 +44,10 @@ final class ChildWait implements Branch.AwaitedEvent {
     scope = context.branch().scope();
   }
 
-  /** A run that was restarted from a position of another run takes over that run's children. */
+  /**
+   * Whether {@code run} counts as a child of {@code parent}. A run that was restarted from a
+   * position of another run takes over that run's children.
+   */
   static boolean isChildOf(RunInfo parent, RunInfo run) {
     return parent.origin().restartOf() != RunInfo.Origin.NO_RUN
         || run.origin().parent() == parent.family();
@@ -108,18 +112,19 @@ final class ChildWait implements Branch.AwaitedEvent {
       return null;
     }
     if (cancelledWithParentMs(child) != NOT_CANCELLED && !scope.isCleaningUp()) {
-      // The store is ahead of the run's notifications. The next one delivers the cancellation,
-      // which the code must see instead of its consequence.
+      // The store is ahead of the run's notifications. The next notification delivers the parent's
+      // cancellation. The workflow code must see that cancellation, rather than the end of the
+      // child that it caused.
       return null;
     }
     Result result = reader.result(child, head);
-    Result kept =
+    Result recordedResult =
         result instanceof Result.Failure failure ? failure.keptIn(parent.format()) : result;
     // A replica of an older release would ignore the status, and its copy of the parent could take
     // another path.
     return context.services().capabilities().format() < Format.FOURTH
-        ? new Outcome.ChildEnded(id, kept)
-        : new Outcome.ChildEnded(id, kept, head.status());
+        ? new Outcome.ChildEnded(id, recordedResult)
+        : new Outcome.ChildEnded(id, recordedResult, head.status());
   }
 
   private long cancelledWithParentMs(RunInfo child) {

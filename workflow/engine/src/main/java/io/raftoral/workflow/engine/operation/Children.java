@@ -25,7 +25,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Starts and awaits child workflows for one incarnation of the parent run. */
 final class Children {
-  /** Marker among the supertypes of a recorded refusal that gives its reason. */
+  /**
+   * A refused start is recorded as a failure, with a code such as this one in its list of
+   * supertypes.
+   */
   private static final String ID_IN_USE = RefusedException.Code.ID_IN_USE.name();
 
   private static final String UNAVAILABLE = RefusedException.Code.UNAVAILABLE.name();
@@ -64,23 +67,24 @@ final class Children {
     if (context.checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw RunContext.toException(what, tooLarge);
     }
-    TypedValue typed = new TypedValue(context.payloads(), type.inputType(), input);
+    TypedValue typedInput = new TypedValue(context.payloads(), type.inputType(), input);
     ChildStart start =
         new ChildStart(
             id, type.name(), type.version(), json, RunInfo.Origin.NO_DEADLINE, onClose, queue);
     Outcome outcome =
         context
             .branch()
-            .perform(new Operation.StartChild(start, typed), () -> decideStart(start, typed));
+            .perform(
+                new Operation.StartChild(start, typedInput), () -> decideStart(start, typedInput));
     if (outcome instanceof Outcome.ChildEnded refused
-        && refused.result() instanceof Result.Failure why) {
+        && refused.result() instanceof Result.Failure refusal) {
       throw new RefusedException(
-          why.isA(ID_IN_USE)
+          refusal.isA(ID_IN_USE)
               ? RefusedException.Code.ID_IN_USE
-              : why.isA(UNAVAILABLE)
+              : refusal.isA(UNAVAILABLE)
                   ? RefusedException.Code.UNAVAILABLE
                   : RefusedException.Code.UNKNOWN_TYPE,
-          why.message());
+          refusal.message());
     }
     return handleFor(id, type.resultType());
   }
@@ -123,33 +127,33 @@ final class Children {
       version = capabilities.resolveVersion(start.type(), start.version());
     }
     if (version == ClusterCapabilities.NONE) {
-      List<String> lacking = capabilities.membersLacking(start.type());
+      List<String> membersWithoutType = capabilities.membersLacking(start.type());
       String message =
           "child \""
               + start.workflowId()
               + "\" was not started: workflow type "
               + start.type()
               + " is not registered on "
-              + String.join(", ", lacking)
+              + String.join(", ", membersWithoutType)
               + "; register it on every node";
       return new Outcome.ChildEnded(
           start.workflowId(),
           new Result.Failure(RefusedException.class.getName(), message, List.of()));
     }
-    String noQueue = start.queue() == null ? null : queueRejectionReason(start.queue());
-    if (noQueue != null) {
-      String message = "child \"" + start.workflowId() + "\" was not started: " + noQueue;
+    String queueRejection = start.queue() == null ? null : queueRejectionReason(start.queue());
+    if (queueRejection != null) {
+      String message = "child \"" + start.workflowId() + "\" was not started: " + queueRejection;
       return new Outcome.ChildEnded(
           start.workflowId(),
           new Result.Failure(RefusedException.class.getName(), message, List.of(UNAVAILABLE)));
     }
-    String other = context.info().format() == Format.FIRST ? null : findConflict(start, input);
-    if (other != null) {
+    String conflict = context.info().format() == Format.FIRST ? null : findConflict(start, input);
+    if (conflict != null) {
       String message =
           "child \""
               + start.workflowId()
               + "\" was not started: this run has started a child of that id with another "
-              + other
+              + conflict
               + "; choose another id";
       return new Outcome.ChildEnded(
           start.workflowId(),
@@ -167,8 +171,9 @@ final class Children {
   }
 
   /**
-   * Older runs keep terminating their children. A child that is part of a cleanup must not be
-   * cancelled with its parent.
+   * Returns the policy to record for a child. Runs that started before format 5 terminate their
+   * children instead of cancelling them. A child that is part of a cleanup must not be cancelled
+   * with its parent.
    */
   private ChildPolicy effectivePolicy(ChildPolicy requested) {
     if (!requested.isCancelledWithParent()) {
@@ -199,10 +204,10 @@ final class Children {
    */
   private @Nullable String findConflict(ChildStart start, TypedValue input) {
     StateReader reader = context.services().reader();
-    ChildStart before;
+    ChildStart earlierStart;
     List<String> oldest;
     synchronized (unappliedStarts) {
-      before = unappliedStarts.putIfAbsent(start.workflowId(), start);
+      earlierStart = unappliedStarts.putIfAbsent(start.workflowId(), start);
       // Each start prunes at most two entries, which bounds its cost.
       oldest = unappliedStarts.keySet().stream().limit(2).toList();
     }
@@ -217,7 +222,9 @@ final class Children {
     }
     RunInfo known = reader.info(start.workflowId());
     if (known == null) {
-      return before == null ? null : difference(start, input, before.type(), before.input());
+      return earlierStart == null
+          ? null
+          : difference(start, input, earlierStart.type(), earlierStart.input());
     }
     return known.origin().parent() == context.info().family()
             && !context.info().isRestartOfParentOf(known)
@@ -230,9 +237,9 @@ final class Children {
     if (!start.type().equals(type)) {
       return "type";
     }
-    byte[] earlier = context.decrypt("the input of " + start.workflowId(), stored);
-    return Arrays.equals(start.input(), earlier)
-            || input.differsOnlyInProperties(start.input(), earlier)
+    byte[] earlierInput = context.decrypt("the input of " + start.workflowId(), stored);
+    return Arrays.equals(start.input(), earlierInput)
+            || input.differsOnlyInProperties(start.input(), earlierInput)
         ? null
         : "input";
   }

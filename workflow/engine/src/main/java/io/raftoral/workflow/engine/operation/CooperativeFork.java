@@ -14,16 +14,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * One fork and join under the cooperative scheduler. Branches start in index order, and only when
  * the concurrency limit allows it. The first branch whose result decides the join cancels the
- * others, and the parent continues once all have ended. Confined to the holder of the turn.
+ * others, and the parent continues once all have ended. Only the branch that holds the turn, which
+ * is the right to execute workflow code, accesses this object.
  */
 final class CooperativeFork<T extends @Nullable Object> {
-  /** A bounded {@code all} is refused unless the journal can hold this many positions per item. */
+  /**
+   * A call of {@code all} with a concurrency limit is refused unless the journal can hold this many
+   * positions per item.
+   */
   private static final int POSITIONS_PER_ITEM = 10;
 
   private final RunContext context;
   private final Branch parent;
   private final Outcome.Join join;
-  private final List<? extends Callable<? extends T>> code;
+  private final List<? extends Callable<? extends T>> branchBodies;
 
   /** The branches that have started and not ended, by index. */
   private final Map<Integer, Branch> open = new LinkedHashMap<>();
@@ -42,21 +46,22 @@ final class CooperativeFork<T extends @Nullable Object> {
   private boolean reportsCancelledBranch;
 
   CooperativeFork(
-      RunContext context, Outcome.Join join, List<? extends Callable<? extends T>> code) {
+      RunContext context, Outcome.Join join, List<? extends Callable<? extends T>> branchBodies) {
     this.context = context;
     this.join = join;
     // The caller's list may change before the last branch starts.
-    this.code = new ArrayList<>(code);
+    this.branchBodies = new ArrayList<>(branchBodies);
     parent = context.branch();
   }
 
   /** Runs the branches, and returns all results or only the deciding one. */
   @SuppressWarnings("NullAway") // a value is null only if T may be
   List<T> run(int maxConcurrency) {
-    int requested = Math.min(maxConcurrency, code.size());
+    int requested = Math.min(maxConcurrency, branchBodies.size());
     Outcome.Forked forked =
         (Outcome.Forked)
-            parent.perform(new Operation.Fork(join, code.size()), () -> decideFork(requested));
+            parent.perform(
+                new Operation.Fork(join, branchBodies.size()), () -> decideFork(requested));
     atOnce = concurrency(requested, forked.atOnce());
     position = parent.journal().position();
     parent.enableTurns();
@@ -84,7 +89,8 @@ final class CooperativeFork<T extends @Nullable Object> {
   }
 
   /**
-   * The limit determines the order of entries, so a deployment changes only that of later forks.
+   * Returns the recorded concurrency limit, if there is one. The limit determines the order of
+   * journal entries, so newly deployed code can change it only for later forks.
    */
   private static int concurrency(int requested, int recorded) {
     return recorded > 0 ? recorded : requested;
@@ -92,21 +98,21 @@ final class CooperativeFork<T extends @Nullable Object> {
 
   private Outcome decideFork(int concurrency) {
     long maxItems = parent.scope().remainingItemPositions() / POSITIONS_PER_ITEM;
-    if (concurrency < code.size() && code.size() > maxItems) {
+    if (concurrency < branchBodies.size() && branchBodies.size() > maxItems) {
       return new Outcome.LimitReached(
           "the journal of "
               + context.workflowId()
               + " has capacity for "
               + maxItems
               + " more items, not "
-              + code.size()
+              + branchBodies.size()
               + "; none was started. Split the work into several runs");
     }
-    return new Outcome.Forked(join, code.size(), concurrency);
+    return new Outcome.Forked(join, branchBodies.size(), concurrency);
   }
 
   private void startBranches() {
-    while (!cancelled && values.size() < code.size() && open.size() < atOnce) {
+    while (!cancelled && values.size() < branchBodies.size() && open.size() < atOnce) {
       int index = values.size();
       values.add(null);
       open.put(
@@ -115,7 +121,7 @@ final class CooperativeFork<T extends @Nullable Object> {
               .requireTurn()
               .fork(
                   parent.path().child(position, index),
-                  atOnce < code.size(),
+                  atOnce < branchBodies.size(),
                   () -> runBranch(index)));
     }
   }
@@ -124,7 +130,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     Branch branch = context.branch();
     Throwable thrown = null;
     try {
-      values.set(index, context.handlers().<T>runAndFinishHandlers(code.get(index)));
+      values.set(index, context.handlers().<T>runAndFinishHandlers(branchBodies.get(index)));
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable failed) {

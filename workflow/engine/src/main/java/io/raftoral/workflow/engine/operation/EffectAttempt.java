@@ -15,8 +15,8 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single attempt. Its outcome is read from the journal or, on the active replica, produced by
- * running the body.
+ * A single attempt of a side effect. Its outcome is read from the journal or, on the active
+ * replica, produced by running the body.
  *
  * <p>If the branch handles signals or updates, the body runs on a separate thread, and the messages
  * handled in the meantime take the positions before the outcome. An exception from a signal handler
@@ -67,19 +67,25 @@ final class EffectAttempt<T extends @Nullable Object> {
     this(context, options, deadlineMs, null, null, null);
   }
 
-  /** Creates the attempt that follows {@code before}, at the branch's next position. */
+  /** Creates the attempt that follows {@code previous}, at the branch's next position. */
   EffectAttempt(
-      EffectAttempt<T> before,
+      EffectAttempt<T> previous,
       Operation.FailedAttempts failing,
       Result.@Nullable Failure failureToRepeat) {
-    this(before.context, before.options, before.deadlineMs, before, failing, failureToRepeat);
+    this(
+        previous.context,
+        previous.options,
+        previous.deadlineMs,
+        previous,
+        failing,
+        failureToRepeat);
   }
 
   private EffectAttempt(
       RunContext context,
       EffectOptions<T> options,
       long deadlineMs,
-      @Nullable EffectAttempt<T> before,
+      @Nullable EffectAttempt<T> previous,
       Operation.@Nullable FailedAttempts failing,
       Result.@Nullable Failure failureToRepeat) {
     this.context = context;
@@ -88,9 +94,9 @@ final class EffectAttempt<T extends @Nullable Object> {
     this.failing = failing;
     this.failureToRepeat = failureToRepeat;
     branch = context.branch();
-    number = before == null ? 1 : before.number + 1;
+    number = previous == null ? 1 : previous.number + 1;
     position = branch.journal().position() + 1;
-    firstPosition = before == null ? position : before.firstPosition;
+    firstPosition = previous == null ? position : previous.firstPosition;
     sinceMs = branch.journal().operationStartMs();
     signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
     variables = branch.turn() == null ? null : branch.scope().captureInheritedVariables();
@@ -142,10 +148,10 @@ final class EffectAttempt<T extends @Nullable Object> {
     Outcome.EffectDone done;
     try {
       done = (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);
-    } catch (Throwable ended) {
+    } catch (Throwable thrown) {
       // A cancellation takes precedence over the exception of a handler.
       var _ = branch.scope().takeHandlerFailure();
-      throw ended;
+      throw thrown;
     }
     context.counts().add(done.counts());
     handling = done.handling();
@@ -179,16 +185,19 @@ final class EffectAttempt<T extends @Nullable Object> {
     handleSignalsUntil(condition, RunHead.NEVER, maySuspend);
   }
 
-  /** Also returns at {@code untilMs} on the group's clock. A suspended run is loaded again then. */
+  /**
+   * Like {@link #handleSignalsUntil(BooleanSupplier, boolean)}, but also returns at {@code untilMs}
+   * on the group's clock. A suspended run is loaded again then.
+   */
   void handleSignalsUntil(BooleanSupplier condition, long untilMs, boolean maySuspend) {
     RunHost host = branch.incarnation().host();
     while (true) {
-      long seen = host.changeCount();
-      boolean handles =
+      long lastChangeCount = host.changeCount();
+      boolean canHandleMessages =
           !signals.isEmpty()
               && !branch.scope().hasHandlerFailure()
               && !branch.scope().isJournalFull();
-      InboxEntry entry = handles ? context.signals().claimNext(signals) : null;
+      InboxEntry entry = canHandleMessages ? context.signals().claimNext(signals) : null;
       if (entry != null) {
         Outcome.Received received =
             context.signals().receivedOutcome(entry, context.signals().handlerArgumentType(entry));
@@ -199,7 +208,9 @@ final class EffectAttempt<T extends @Nullable Object> {
         }
       } else {
         branch.parkUntil(
-            () -> condition.getAsBoolean() || host.changeCount() != seen, untilMs, maySuspend);
+            () -> condition.getAsBoolean() || host.changeCount() != lastChangeCount,
+            untilMs,
+            maySuspend);
         branch.markProgress();
         if (condition.getAsBoolean()
             || untilMs != RunHead.NEVER && context.services().clock().nowMs() >= untilMs) {

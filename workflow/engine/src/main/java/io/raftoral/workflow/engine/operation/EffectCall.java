@@ -194,7 +194,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
               + " has no retry policy, and would fail whenever its worker is lost: call withRetry on its"
               + " TaskType or on this call; RetryPolicy.NONE accepts such failures");
     }
-    ArgumentFingerprints prints =
+    ArgumentFingerprints fingerprints =
         arguments != null && context.services().capabilities().format() >= Format.THIRD
             ? arguments.apply(context.branch().incarnation().host().code().fingerprint())
             : null;
@@ -216,7 +216,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                 noOp,
                 platformThread,
                 input,
-                prints))
+                fingerprints))
         .call();
   }
 }

@@ -43,8 +43,9 @@ final class EffectRetries<T extends @Nullable Object> {
       return turn.callEffect(this::runAttempts);
     }
     if (options.delivery() == Delivery.AT_MOST_ONCE && context.signals().canRunHandlers()) {
-      // An intent refers to the next position, which a signal handled in the meantime would take.
-      // So the effect runs in a branch with its own journal.
+      // The intent that is committed before an at-most-once effect refers to the next position,
+      // which a signal handled in the meantime would take. So the effect runs in a branch with its
+      // own journal.
       return context.all(List.<Callable<T>>of(this::runAttempts)).getFirst();
     }
     return runAttempts();
@@ -101,8 +102,8 @@ final class EffectRetries<T extends @Nullable Object> {
   }
 
   /**
-   * A recorded decision stands, even if the retry policy has changed. Entries before format 4
-   * record none.
+   * Returns whether and when to retry a failed attempt. A recorded decision applies, even if the
+   * retry policy has changed. Entries before format 4 record none.
    */
   private FailureHandling recordedOrCurrentHandling(
       EffectAttempt<T> failed, Result.Failure failure) {
@@ -139,8 +140,9 @@ final class EffectRetries<T extends @Nullable Object> {
   }
 
   /**
-   * Blocks the replica if the code is about to receive another exception than the writer's code
-   * did, for example because its class was renamed. Catch blocks would no longer match it.
+   * Blocks the replica if the code is about to receive a different exception than on the node that
+   * recorded the failure, for example because its class was renamed. Catch blocks would no longer
+   * match it.
    */
   private void checkRebuildable(EffectAttempt<T> failed, Result.Failure failure) {
     if (!(options.body() instanceof ExceptionRebuilder rebuilder)) {

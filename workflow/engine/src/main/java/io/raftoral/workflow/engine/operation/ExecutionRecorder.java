@@ -13,8 +13,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes the execution records of one attempt, and hands its queue permit over to them. The
- * body's thread calls it, so these commands precede the attempt's outcome.
+ * Proposes the {@link ExecutionRecord}s of one attempt of a task. A record states which worker is
+ * executing the task, so that a new owner can wait for that worker instead of repeating the task.
+ * The record also takes over the attempt's queue permit.
+ *
+ * <p>This class is called on the thread of the effect's body, so its commands precede the attempt's
+ * outcome.
  */
 final class ExecutionRecorder {
   private final RunContext context;
@@ -78,7 +82,7 @@ final class ExecutionRecorder {
             services.clock().nowMs(), epoch, services.ownership().self(), record));
   }
 
-  /** Closes the process's request, whose permit now belongs to the record. */
+  /** Closes this process's permit request, whose permit now belongs to the record. */
   void onRecorded() {
     if (permit != null) {
       permit.release();

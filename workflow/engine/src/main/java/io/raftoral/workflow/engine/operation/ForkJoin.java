@@ -15,12 +15,15 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forks and joins structured parallel branches.
+ * Implements {@code all}, {@code any} and {@code race}: forks parallel branches and waits for them.
+ * A branch <i>decides the join</i> if its result makes the others unnecessary: the first failure
+ * for {@code all}, the first success for {@code any}, and the first result for {@code race}. The
+ * other branches are then cancelled, and the parent continues only after all of them have ended.
  *
- * <p>A cooperative run uses {@link CooperativeFork}. Otherwise each branch has its own thread and
- * journal ({@link ThreadFork}), so an operation's position never depends on thread scheduling.
- * Which branch decides the join does, so that is an outcome of the parent branch. The parent
- * continues only after all its branches have ended, including the losers.
+ * <p>A cooperative run, whose branches execute one at a time, uses {@link CooperativeFork}.
+ * Otherwise each branch has its own thread and journal ({@link ThreadFork}), so an operation's
+ * journal position never depends on thread scheduling. Thread scheduling does determine which
+ * branch finishes first, so the index of the deciding branch is recorded in the parent's journal.
  */
 final class ForkJoin {
   /** The maximum number of branches in one fork. */
@@ -58,20 +61,22 @@ final class ForkJoin {
 
   @SuppressWarnings("NullAway") // a value is null only if T may be
   <T extends @Nullable Object> List<T> all(
-      List<? extends Callable<? extends T>> callables, int atOnce) {
-    if (atOnce < 1) {
+      List<? extends Callable<? extends T>> callables, int maxConcurrency) {
+    if (maxConcurrency < 1) {
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-      throw new IllegalArgumentException("at least 1 branch has to run at once, not " + atOnce);
+      throw new IllegalArgumentException(
+          "at least 1 branch has to run at once, not " + maxConcurrency);
     }
     if (callables.isEmpty()) {
       return List.of();
     }
     if (context.info().cooperative()) {
       return new CooperativeFork<T>(context, Outcome.Join.ALL, callables)
-          .run(Math.min(atOnce, MAX_BRANCHES));
+          .run(Math.min(maxConcurrency, MAX_BRANCHES));
     }
     List<Task<T>> tasks = new ArrayList<>();
-    int decidedBy = forkAndJoin(Outcome.Join.ALL, callables, tasks, Math.min(atOnce, MAX_BRANCHES));
+    int decidedBy =
+        forkAndJoin(Outcome.Join.ALL, callables, tasks, Math.min(maxConcurrency, MAX_BRANCHES));
     if (decidedBy != NO_DECIDING_BRANCH) {
       throw toUnchecked(tasks.get(decidedBy).thrown);
     }
@@ -94,22 +99,22 @@ final class ForkJoin {
     }
     List<Task<T>> tasks = new ArrayList<>();
     int decidedBy = forkAndJoin(join, callables, tasks, MAX_BRANCHES);
-    Task<T> decisive = tasks.get(Math.max(0, decidedBy));
-    if (decisive.failed()) {
-      throw toUnchecked(decisive.thrown);
+    Task<T> decidingTask = tasks.get(Math.max(0, decidedBy));
+    if (decidingTask.failed()) {
+      throw toUnchecked(decidingTask.thrown);
     }
-    return decisive.value;
+    return decidingTask.value;
   }
 
   /**
-   * Runs the branches, at most {@code atOnce} concurrently, until all have ended. Returns the index
-   * of the deciding branch, or {@link #NO_DECIDING_BRANCH} if no single branch decided.
+   * Runs the branches, at most {@code maxConcurrency} concurrently, until all have ended. Returns
+   * the index of the deciding branch, or {@link #NO_DECIDING_BRANCH} if no single branch decided.
    */
   private <T extends @Nullable Object> int forkAndJoin(
       Outcome.Join join,
       List<? extends Callable<? extends T>> callables,
       List<Task<T>> tasks,
-      int atOnce) {
+      int maxConcurrency) {
     int count = callables.size();
     if (count > MAX_BRANCHES) {
       throw new IllegalArgumentException(
@@ -130,7 +135,7 @@ final class ForkJoin {
     // outcomes.
     long emptyBase = forkedHere[0] ? -1 : 0;
     callables.forEach(code -> tasks.add(new Task<>(code)));
-    ThreadFork fork = new ThreadFork(parent, atOnce);
+    ThreadFork fork = new ThreadFork(parent, maxConcurrency);
     fork.start(count, emptyBase, index -> runBranch(tasks.get(index)));
     int decidedBy;
     try {

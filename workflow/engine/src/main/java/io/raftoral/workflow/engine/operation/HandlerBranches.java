@@ -12,20 +12,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs each handler of a cooperative run in a branch of its own, which ends no later than the
- * branch that registered the handler.
+ * Runs each signal or update handler of a cooperative run in a branch of its own, which ends no
+ * later than the branch that registered the handler.
  */
 record HandlerBranches(RunContext context) {
   private static final Logger LOG = QueuedLog.of(HandlerBranches.class);
 
   /** Starts a handler, and returns once it waits or has ended. */
   void start(String name, Runnable handler) {
-    Branch registrant = context.branch();
-    registrant.requireTurn().callHandler(() -> run(registrant, name, handler));
+    Branch registeringBranch = context.branch();
+    registeringBranch.requireTurn().callHandler(() -> run(registeringBranch, name, handler));
   }
 
-  /** An exception that leaves a signal handler is thrown where the registrant waits. */
-  private void run(Branch registrant, String name, Runnable handler) {
+  /**
+   * Runs a handler in its branch. If a signal handler throws, the branch that registered it
+   * rethrows the exception from its current wait.
+   */
+  private void run(Branch registeringBranch, String name, Runnable handler) {
     Branch branch = context.branch();
     try {
       var _ = Interception.runBranch(context, Executors.callable(handler, true));
@@ -36,8 +39,8 @@ record HandlerBranches(RunContext context) {
         ForkJoin.recordEnd(branch, context.toFailure(thrown));
       }
       if (!(thrown instanceof WorkflowCancelledException && branch.scope().wasCancelled())) {
-        registrant.scope().addHandlerFailure(thrown);
-        registrant.requireTurn().interruptWait();
+        registeringBranch.scope().addHandlerFailure(thrown);
+        registeringBranch.requireTurn().interruptWait();
       } else if (branch.journal().isLive()) {
         LOG.warn(
             "the handler of signal {} in {} was cancelled before it finished; to let handlers finish, await Workflow.handlersFinished() before the run ends",
@@ -55,11 +58,11 @@ record HandlerBranches(RunContext context) {
       result = Interception.<T>runBranch(context, code);
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
-    } catch (ContinueAsNew next) {
+    } catch (ContinueAsNew continuation) {
       // The next run's input is final, so a handler that continued now would lose its changes.
       cancelHandlers(branch);
       throwHandlerFailure(branch);
-      throw next;
+      throw continuation;
     } catch (Throwable thrown) {
       if (hasOpenHandlers(branch)) {
         context.suspension().check(branch, thrown);
@@ -88,7 +91,7 @@ record HandlerBranches(RunContext context) {
     }
   }
 
-  /** Throws the exception that has left one of the branch's signal handlers, if there is one. */
+  /** Throws the exception that one of the branch's signal handlers has thrown, if there is one. */
   static void throwHandlerFailure(Branch branch) {
     Throwable failure = branch.scope().takeHandlerFailure();
     if (failure != null) {

@@ -33,7 +33,8 @@ final class MessageSender {
   private static final long PAUSE_MS = 250;
 
   /**
-   * How long a sender waits for a full inbox. Without a limit, two runs could wait for each other.
+   * How long a sender waits for free space in the target's inbox. Without a limit, two runs could
+   * wait for each other.
    */
   private static final long FULL_INBOX_TIMEOUT_MS = 60_000;
 
@@ -140,7 +141,10 @@ final class MessageSender {
     }
   }
 
-  /** As for a refused child, the code is recorded in place of the exception's supertypes. */
+  /**
+   * Returns the outcome of a refused message. As for a refused child start, the error code is
+   * recorded in place of the exception's supertypes.
+   */
   private MessageSent refused(MessageSent message, Code code, String reason) {
     String action = message.isCancel() ? "cancelled" : "sent signal " + message.signal();
     String text = "workflow \"" + id + "\" was not " + action + ": " + reason;

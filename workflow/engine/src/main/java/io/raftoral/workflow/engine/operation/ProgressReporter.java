@@ -39,7 +39,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   private final long firstAttemptPosition;
 
   // Guarded by the lock.
-  private byte @Nullable [] latest;
+  private byte @Nullable [] latestReport;
   private boolean finished;
   private long reportedNanos;
   private boolean heartbeatPaused;
@@ -120,7 +120,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
         }
         return;
       }
-      latest = value.json();
+      latestReport = value.json();
       if (!sendPending && !finished) {
         sendPending = true;
         var _ = runtime().schedule(COALESCE_MS, this::send);
@@ -150,12 +150,12 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     if (!sendPending) {
       return;
     }
-    // Read before the check for abandonment, after which the position may be another attempt's.
-    // Also read before
-    // taking the lock: timers wait for that lock, and this call waits for the run's.
+    // Read the position before checking for abandonment, because afterwards it may belong to
+    // another attempt. Also read it before taking the lock: this call may wait for the run's lock,
+    // and timers that need the reporter's lock would have to wait too.
     long position = branch.journal().nextPosition();
     try (ShortLock _ = lock.hold()) {
-      byte[] json = latest;
+      byte[] json = latestReport;
       if (sendPending && json != null && !abandoned) {
         // If the command is lost, a retry resumes from an earlier report.
         context
@@ -206,9 +206,9 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   byte @Nullable [] lastJson() {
     byte @Nullable [] json;
     try (ShortLock _ = lock.hold()) {
-      json = latest;
+      json = latestReport;
     }
-    // A read would force the applier to write its open batch.
+    // Avoid reading the store if possible: a read forces the applier to write its open batch.
     if (json == null && branch.incarnation().host().mayHaveStoredProgress()) {
       try {
         json =
@@ -228,7 +228,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     try {
       return context.services().config().envelopes().open("the progress of an effect", json);
     } catch (PayloadException withoutKey) {
-      // As if the report had been lost.
+      // Continue as if the report had been lost.
       LOG.warn("{}; the effect restarts without its saved progress", withoutKey.getMessage());
       return null;
     }
@@ -244,7 +244,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     branch.effects().endCommit(this, committed);
   }
 
-  /** Calls {@code late} if no progress is reported for {@code silenceMs}. */
+  /** Calls {@code onTimeout} if no progress is reported for {@code timeoutMs}. */
   void watchHeartbeat(long timeoutMs, Runnable onTimeout) {
     try (ShortLock _ = lock.hold()) {
       if (timeoutMs == EffectCall.NO_LIMIT || finished) {

@@ -31,17 +31,16 @@ record RecordedInput(@Nullable Object value) {
       return EffectDone.NO_INPUT;
     }
     return switch (context.encodeResult("the input of effect " + effect, Object.class, value)) {
-      case Result.Value written when written.json().length <= MAX_BYTES -> written.json();
-      case Result.Value written ->
+      case Result.Value encoded when encoded.json().length <= MAX_BYTES -> encoded.json();
+      case Result.Value encoded ->
           encodeString(
               context,
-              Texts.start(Payloads.text(written.json()), TRUNCATED_CHARS)
+              Texts.start(Payloads.text(encoded.json()), TRUNCATED_CHARS)
                   + "… ("
-                  + written.json().length
+                  + encoded.json().length
                   + " bytes in all)");
-      case Result.Failure unwritten ->
-          encodeString(
-              context, Texts.start("not recorded: " + unwritten.message(), TRUNCATED_CHARS));
+      case Result.Failure failure ->
+          encodeString(context, Texts.start("not recorded: " + failure.message(), TRUNCATED_CHARS));
       case Result.Unknown _ -> EffectDone.NO_INPUT;
     };
   }

@@ -85,10 +85,10 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   /**
    * Why the worker's result will never come; null unless the attempt has timed out for that reason.
    */
-  private volatile @Nullable String lost;
+  private volatile @Nullable String workerLossReason;
 
   /** The JSON of the value that the worker returned; null until it has been accepted. */
-  private volatile byte @Nullable [] returned;
+  private volatile byte @Nullable [] resultJson;
 
   /**
    * Offers the attempt to workers. The input counts towards the run's memory until {@link #close}.
@@ -144,7 +144,10 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     return adopted;
   }
 
-  /** An adopted task may have returned long before its run has replayed, and is then not late. */
+  /**
+   * Starts the attempt's timeout. An adopted task does not time out if its worker has already
+   * returned the result, which may happen long before the run has finished replaying.
+   */
   EngineRuntime.Cancellable startTimeout(Runnable onTimeout) {
     return timeout.start(
         () -> {
@@ -181,7 +184,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
 
   /** Returns the reason for a timeout that the loss of the worker has caused, or null. */
   @Nullable String timeoutReason() {
-    return lost;
+    return workerLossReason;
   }
 
   /**
@@ -189,7 +192,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
    * a later build may need them. They are dropped if they would exceed the payload limit.
    */
   Result withUnknownProperties(Result encoded) {
-    byte[] original = returned;
+    byte[] original = resultJson;
     if (original == null
         || !(encoded instanceof Result.Value value)
         || Arrays.equals(original, value.json())) {
@@ -219,29 +222,30 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     ProgressReporter progress = (ProgressReporter) effect.progress();
     branch.effects().setAwaitedWorker(null);
     try {
-      EngineRuntime.EngineThread self = branch.effects().bodyThread(progress);
-      if (self == null) {
+      EngineRuntime.EngineThread bodyThread = branch.effects().bodyThread(progress);
+      if (bodyThread == null) {
         throw interrupted();
       }
       if (adopted) {
-        offer.resume(self::wake);
+        offer.resume(bodyThread::wake);
       } else {
-        start(withCodec(progress, self, () -> prepare(effect, progress)), progress, self);
+        start(
+            withCodec(progress, bodyThread, () -> prepare(effect, progress)), progress, bodyThread);
       }
       TaskReport report = awaitReport(progress);
       return accept(
           report,
           effect,
-          withCodecOrMalformed(progress, self, Objects.requireNonNull(report.result())));
+          withCodecOrMalformed(progress, bodyThread, Objects.requireNonNull(report.result())));
     } finally {
-      transfers.end(progress, returned != null);
+      transfers.end(progress, resultJson != null);
 
       withdraw();
     }
   }
 
   private void start(
-      TaskExecution execution, ProgressReporter progress, EngineRuntime.EngineThread self)
+      TaskExecution execution, ProgressReporter progress, EngineRuntime.EngineThread bodyThread)
       throws InterruptedException {
     if (timeout.isPastFinalDeadline() || branch.effects().isStopping()) {
       timeOut(progress);
@@ -251,14 +255,14 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         execution,
         context.info().ownerSlot(),
         type.isAdoptable() ? recorder.epoch() : Epoch.NONE,
-        self::wake);
+        bodyThread::wake);
   }
 
   /** Rule <b>Sealed</b>: the input and the progress leave the node only through the value codec. */
   private TaskExecution prepare(EffectContext effect, ProgressReporter progress) {
     byte[] sealedInput = sealInput();
-    byte[] saved = effect.mayHaveBegun() ? progress.lastJson() : null;
-    byte[] sealedProgress = saved == null ? new byte[0] : envelopes.seal(saved);
+    byte[] savedProgress = effect.mayHaveBegun() ? progress.lastJson() : null;
+    byte[] sealedProgress = savedProgress == null ? new byte[0] : envelopes.seal(savedProgress);
     // Both may be as large as a payload. Progress is allowed to be lost.
     boolean fits = sealedInput.length + sealedProgress.length <= TaskProtocol.MAX_BATCH_BYTES;
     return new TaskExecution(
@@ -309,7 +313,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         return news.report();
       }
       if (news.lost() != null) {
-        lost = news.lost();
+        workerLossReason = news.lost();
         timeOut(progress);
         throw interrupted();
       }
@@ -338,11 +342,11 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   }
 
   /**
-   * Retries while the codec is failing, so that an outage of a key service neither uses attempts
-   * nor loses results.
+   * Retries while the codec is failing, so that an outage of a key service neither consumes the
+   * task's retry attempts nor loses results.
    */
   private <R> R withCodec(
-      ProgressReporter progress, EngineRuntime.EngineThread self, Supplier<R> call)
+      ProgressReporter progress, EngineRuntime.EngineThread bodyThread, Supplier<R> call)
       throws InterruptedException {
     while (true) {
       try {
@@ -351,16 +355,16 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         if (!Envelopes.isCodecOutage(failed) && !Envelopes.isEncryptionFailure(failed)) {
           throw failed;
         }
-        EngineRuntime.Cancellable alarm =
-            context.services().runtime().schedule(CODEC_RETRY_MS, self::wake);
+        EngineRuntime.Cancellable retryTimer =
+            context.services().runtime().schedule(CODEC_RETRY_MS, bodyThread::wake);
         park(progress);
-        alarm.cancel();
+        retryTimer.cancel();
       }
     }
   }
 
   private Result withCodecOrMalformed(
-      ProgressReporter progress, EngineRuntime.EngineThread self, Result sealed)
+      ProgressReporter progress, EngineRuntime.EngineThread bodyThread, Result sealed)
       throws WorkerFailure, InterruptedException {
     try {
       ValueReference reference =
@@ -373,9 +377,11 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
             TaskProtocol.oversized(type.toString(), reference.jsonBytes(), maxPayloadBytes()));
       }
       return reference != null
-          ? transfers.result("the result of " + type, reference, progress, self)
+          ? transfers.result("the result of " + type, reference, progress, bodyThread)
           : withCodec(
-              progress, self, () -> SealedResults.open(envelopes, "the result of " + type, sealed));
+              progress,
+              bodyThread,
+              () -> SealedResults.open(envelopes, "the result of " + type, sealed));
     } catch (PayloadException unreadable) {
       throw malformed(unreadable);
     }
@@ -398,7 +404,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         T decoded =
             (T) context.payloads().decode("the result of " + type, type.resultType(), value.json());
         TaskResults.check(context, type, input, value.json());
-        returned = value.json();
+        resultJson = value.json();
         return decoded;
       }
       checkFailure((Result.Failure) result);
@@ -435,15 +441,15 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     }
   }
 
-  private WorkerFailure malformed(Throwable why) {
-    return reject(Tasks.Verdict.MALFORMED, TaskProtocol.unrecordable(Result.Failure.of(why)));
+  private WorkerFailure malformed(Throwable cause) {
+    return reject(Tasks.Verdict.MALFORMED, TaskProtocol.unrecordable(Result.Failure.of(cause)));
   }
 
   private WorkerFailure reject(Tasks.Verdict verdict, Result.Failure failure) {
     // A decoding error may quote the value, and responses are not sealed.
-    boolean quotes = verdict == Tasks.Verdict.MALFORMED && envelopes.areSecret();
+    boolean mayRevealValue = verdict == Tasks.Verdict.MALFORMED && envelopes.areSecret();
     String message =
-        quotes
+        mayRevealValue
             ? "the result of " + type + " cannot be read: see the workflow's description"
             : failure.message();
     offer.rejectResult(new Tasks.Receipt(verdict, message));

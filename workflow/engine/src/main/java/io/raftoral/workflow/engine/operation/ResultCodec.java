@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encodes and decodes the result of one side effect, computation or child.
  *
- * <p>The writer decodes a value before it records it, and records a failure instead if it cannot. A
- * recorded value that a replica cannot decode was therefore written by different code, and blocks
- * the replica.
+ * <p>The run's owner decodes a value before it records it, and records a failure instead if it
+ * cannot. A recorded value that a replica cannot decode was therefore written by different code,
+ * and blocks the replica.
  */
 final class ResultCodec<T extends @Nullable Object> {
   private final RunContext context;
@@ -22,7 +22,7 @@ final class ResultCodec<T extends @Nullable Object> {
   private final boolean fromWorker;
 
   /** The result that {@link #encode} has verified, and its decoded value. */
-  private @Nullable Result verified;
+  private @Nullable Result verifiedResult;
 
   private @Nullable Object verifiedValue;
 
@@ -48,7 +48,7 @@ final class ResultCodec<T extends @Nullable Object> {
     if (result instanceof Result.Value encoded) {
       try {
         verifiedValue = read(encoded);
-        verified = result;
+        verifiedResult = result;
       } catch (Throwable unreadable) {
         // Includes errors from the value's own code.
         return context.toFailure(unreadable);
@@ -70,17 +70,18 @@ final class ResultCodec<T extends @Nullable Object> {
     return switch (result) {
       case Result.Value value -> {
         context.branch().incarnation().chargeJsonBytes(value.json().length);
-        Object decoded = result == verified ? verifiedValue : readOrBlock(value);
+        Object decoded = result == verifiedResult ? verifiedValue : readOrBlock(value);
         if (decoded == null && type != Void.class && kind.equals("effect")) {
           new StoredValues(context).checkNullResult(name);
         }
-        String loss =
-            result == verified && !fromWorker
+        String dataLoss =
+            result == verifiedResult && !fromWorker
                 ? null
                 : new StoredValues(context)
                     .findLossInResult(type, decoded, value.json(), fromWorker);
-        if (loss != null) {
-          throw new UnreadableHistory(context, "the result of " + kind + " " + name, loss).block();
+        if (dataLoss != null) {
+          throw new UnreadableHistory(context, "the result of " + kind + " " + name, dataLoss)
+              .block();
         }
         yield (T) decoded;
       }

@@ -110,9 +110,10 @@ record RetryRules(RunContext context, EffectOptions<?> options) {
    * proof that the effect did not happen, but a timeout or cancellation by the engine never counts
    * as proof.
    */
-  Result classifyFailure(Result.Failure failure, boolean timedOut, boolean cutShort) {
+  Result classifyFailure(
+      Result.Failure failure, boolean timedOut, boolean threwInterruptOrTimeout) {
     return options.delivery() == Delivery.AT_MOST_ONCE
-            && (timedOut || cutShort && !provesNotExecuted(failure))
+            && (timedOut || threwInterruptOrTimeout && !provesNotExecuted(failure))
         ? Result.UNKNOWN
         : failure;
   }

@@ -51,11 +51,15 @@ public final class RunCode implements RunProgram {
 
   private final Suspension suspension;
 
-  /** A large input, until the first incarnation takes it. Later ones read it from the store. */
+  /**
+   * A large input, kept until the run's first {@link Incarnation} on this node takes it. Later
+   * incarnations read it from the store.
+   */
   private volatile byte @Nullable [] firstInput;
 
   /**
-   * If false, {@code continueAsNew} does not read the input again, and so does not need its key.
+   * Whether the stored input has properties that this build's input type lacks. If false, {@code
+   * continueAsNew} does not read the input again, and so does not need the input's encryption key.
    */
   private volatile boolean inputHasUnknownProperties;
 
@@ -66,7 +70,10 @@ public final class RunCode implements RunProgram {
   }
 
   /**
-   * If {@code isCheck}, the code runs for the replay check, which examines more than an owner does.
+   * Looks up the code of a run.
+   *
+   * @param isCheck whether the code runs for the replay check, which tests a new build against
+   *     stored runs and validates their values more strictly than an owner does
    */
   public RunCode(RunServices services, RunInfo info, boolean isCheck) {
     this.isCheck = isCheck;
@@ -163,7 +170,7 @@ public final class RunCode implements RunProgram {
       }
       boolean continues =
           end.status() == RunStatus.CONTINUED_AS_NEW && end.result() instanceof Result.Value;
-      Outcome.Ended kept =
+      Outcome.Ended storedEnd =
           logAndConvertEnd(!continues && timedOut.getAsBoolean() ? timedOutEnd(end.result()) : end);
       int next = continues ? nextVersion((Result.Value) end.result()) : Outcome.Ended.SAME_VERSION;
       String release =
@@ -178,8 +185,8 @@ public final class RunCode implements RunProgram {
           .journal()
           .produce(
               new Outcome.Ended(
-                  kept.status(),
-                  kept.result(),
+                  storedEnd.status(),
+                  storedEnd.result(),
                   next,
                   release,
                   end.transfersChildren(),
@@ -188,7 +195,10 @@ public final class RunCode implements RunProgram {
     }
   }
 
-  /** Without this, a workflow that continues forever would need its first key forever. */
+  /**
+   * Encrypts the values that the next run inherits with the current key. Otherwise a workflow that
+   * keeps continuing as new would need its first encryption key forever.
+   */
   private Outcome.Reencrypted reencrypt(Branch branch, Result.Value nextInput) {
     if (services.capabilities().format() < Format.FOURTH) {
       return Outcome.Reencrypted.NONE;
@@ -205,16 +215,17 @@ public final class RunCode implements RunProgram {
     "NullAway"
   }) // decode returns what the class says, or null for a type without input
   private <I, O extends @Nullable Object> Operation.End run(
-      WorkflowType<I, O> known, RunContext context) {
+      WorkflowType<I, O> workflowType, RunContext context) {
     try {
       Payloads payloads = Payloads.of(info.format());
-      I input = (I) decodeInput(known.inputType(), context);
+      I input = (I) decodeInput(workflowType.inputType(), context);
       if (info.origin().delayMs() > 0) {
         context.sleep(Duration.ofMillis(info.origin().delayMs()));
       }
-      O result = context.handlers().<O>runAndFinishHandlers(() -> known.code().run(context, input));
+      O result =
+          context.handlers().<O>runAndFinishHandlers(() -> workflowType.code().run(context, input));
       byte[] json =
-          payloads.encode("the result of " + info.workflowId(), known.resultType(), result);
+          payloads.encode("the result of " + info.workflowId(), workflowType.resultType(), result);
       int max = services.maxValueBytes(info);
       if (json.length > max) {
         throw new LimitExceededException(
@@ -228,11 +239,11 @@ public final class RunCode implements RunProgram {
       }
       return new Operation.End(
           Outcome.Ended.of(new Result.Value(json)),
-          new TypedValue(payloads, known.resultType(), result));
+          new TypedValue(payloads, workflowType.resultType(), result));
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (ContinueAsNew next) {
-      byte[] input = withUnknownProperties(next, known.inputType(), context.branch());
+      byte[] input = withUnknownProperties(next, workflowType.inputType(), context.branch());
       return new Operation.End(
           Outcome.Ended.continued(input, next.transfersChildren()), next.value());
     } catch (WorkflowCancelledException cancelled) {
@@ -309,15 +320,15 @@ public final class RunCode implements RunProgram {
 
   /** Builds the end of a run that timed out before its code finished. */
   private static Outcome.Ended timedOutEnd(Result result) {
-    Result.Failure late = Result.Failure.of(new TimeoutException(Outcome.Ended.TIMEOUT_REASON));
+    Result.Failure timeout = Result.Failure.of(new TimeoutException(Outcome.Ended.TIMEOUT_REASON));
     // Keep what the code threw, including failed compensations, as the cause.
     Result.Failure cause = result instanceof Result.Failure failure ? failure : null;
     return new Outcome.Ended(
         RunStatus.TIMED_OUT,
         new Result.Failure(
-            late.type(),
-            late.message(),
-            late.supertypes(),
+            timeout.type(),
+            timeout.message(),
+            timeout.supertypes(),
             new Result.Origin(List.of(), cause, List.of())));
   }
 
@@ -355,7 +366,7 @@ public final class RunCode implements RunProgram {
                       .checkJson(newest.inputType(), input.json())
                   != null;
       return misread ? Outcome.Ended.SAME_VERSION : newest.version();
-    } catch (PayloadException older) {
+    } catch (PayloadException incompatibleInput) {
       return Outcome.Ended.SAME_VERSION;
     }
   }

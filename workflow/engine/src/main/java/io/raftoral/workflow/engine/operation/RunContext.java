@@ -60,8 +60,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Implements the durable operations for one incarnation of a run. Each operation applies to the
- * branch of the calling thread.
+ * Implements the durable operations for one {@link Incarnation} of a run. Each operation applies to
+ * the branch of the calling thread.
  */
 public final class RunContext implements RunOfFormat {
   private static final int MAX_NAME_CHARS = 128;
@@ -136,8 +136,8 @@ public final class RunContext implements RunOfFormat {
       String name, Type type, Class<?> raw, T initial, boolean refines) {
     Branch branch = branch();
     checkName("variable", name);
-    Variable<?> known = (Variable<?>) branch.scope().variable(name);
-    if (known == null) {
+    Variable<?> existing = (Variable<?>) branch.scope().variable(name);
+    if (existing == null) {
       Variable<T> variable = new Variable<>(this, branch, name, type, raw, initial);
       branch.scope().registerVariable(name, variable);
       if (branch.scope().belongsToMain()) {
@@ -145,23 +145,24 @@ public final class RunContext implements RunOfFormat {
       }
       return variable;
     }
-    boolean isKnown = refines ? known.rawClass().isAssignableFrom(raw) : known.rawClass() == raw;
-    if (!isKnown) {
+    boolean isCompatible =
+        refines ? existing.rawClass().isAssignableFrom(raw) : existing.rawClass() == raw;
+    if (!isCompatible) {
       throw new IllegalArgumentException(
           "variable "
               + name
               + " of "
               + info.workflowId()
               + " holds "
-              + known.type().getTypeName()
+              + existing.type().getTypeName()
               + ", not "
               + type.getTypeName());
     }
     if (refines) {
-      known.refineType(type);
+      existing.refineType(type);
     }
     @SuppressWarnings("unchecked") // the same type, as was just checked
-    Variable<T> variable = (Variable<T>) known;
+    Variable<T> variable = (Variable<T>) existing;
     return variable;
   }
 
@@ -448,10 +449,10 @@ public final class RunContext implements RunOfFormat {
 
   /** Generates a UUID of version 4, variant 2 (RFC 9562, section 5.4). */
   private UUID generateUuid() {
-    long most = services.runtime().randomLong();
-    long least = services.runtime().randomLong();
+    long highBits = services.runtime().randomLong();
+    long lowBits = services.runtime().randomLong();
     return new UUID(
-        most & ~0xF000L | 0x4000L, least & 0x3FFF_FFFF_FFFF_FFFFL | 0x8000_0000_0000_0000L);
+        highBits & ~0xF000L | 0x4000L, lowBits & 0x3FFF_FFFF_FFFF_FFFFL | 0x8000_0000_0000_0000L);
   }
 
   @Override
@@ -501,9 +502,9 @@ public final class RunContext implements RunOfFormat {
     }
     Branch branch = branch();
     branch.scope().checkNotNested();
-    Integer known = branch.scope().version(changeId);
-    if (known != null) {
-      return known;
+    Integer existing = branch.scope().version(changeId);
+    if (existing != null) {
+      return existing;
     }
     Operation.MarkVersion operation = new Operation.MarkVersion(changeId, newest);
     int version = branch.journal().replayVersion(operation);
@@ -532,12 +533,12 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public Logger logger() {
-    Logger present = logger;
-    if (present == null) {
-      present = WorkflowLog.logger(workflowType(), () -> branch().journal().isLive());
-      logger = present;
+    Logger currentLogger = logger;
+    if (currentLogger == null) {
+      currentLogger = WorkflowLog.logger(workflowType(), () -> branch().journal().isLive());
+      logger = currentLogger;
     }
-    return present;
+    return currentLogger;
   }
 
   @Override
@@ -558,7 +559,7 @@ public final class RunContext implements RunOfFormat {
 
   private Children children() {
     return Objects.requireNonNull(
-        children.updateAndGet(known -> known == null ? new Children(this) : known));
+        children.updateAndGet(existing -> existing == null ? new Children(this) : existing));
   }
 
   HandlerBranches handlers() {

@@ -10,11 +10,11 @@ import java.util.TreeMap;
  * initial values.
  */
 final class RunCounts {
-  /** Sorted by name. */
+  /** The total of each counter, sorted by name. */
   private volatile Map<String, Long> sums;
 
-  RunCounts(Map<String, Long> before) {
-    sums = before;
+  RunCounts(Map<String, Long> initialSums) {
+    sums = initialSums;
   }
 
   private static Map<String, Long> sum(Map<String, Long> one, Map<String, Long> other) {
@@ -24,9 +24,9 @@ final class RunCounts {
   }
 
   /** Adds the counts of a finished attempt. */
-  synchronized void add(Map<String, Long> counted) {
-    if (!counted.isEmpty()) {
-      sums = sum(sums, counted);
+  synchronized void add(Map<String, Long> attemptCounts) {
+    if (!attemptCounts.isEmpty()) {
+      sums = sum(sums, attemptCounts);
     }
   }
 
@@ -36,18 +36,18 @@ final class RunCounts {
 
   /** The counters of an attempt in flight, on the node that runs it. */
   final class AttemptCounts implements EffectCounts {
-    private volatile Map<String, Long> own = Map.of();
+    private volatile Map<String, Long> attemptAmounts = Map.of();
 
     /** The amounts that this attempt has added. */
     Map<String, Long> own() {
-      return own;
+      return attemptAmounts;
     }
 
     @Override
     public synchronized void add(String name, long amount) {
       RunContext.checkName("count", name);
-      Map<String, Long> all = sums();
-      if (!all.containsKey(name) && all.size() >= MAX_NAMES) {
+      Map<String, Long> totals = sums();
+      if (!totals.containsKey(name) && totals.size() >= MAX_NAMES) {
         throw new IllegalStateException(
             "a run can have at most "
                 + MAX_NAMES
@@ -55,12 +55,12 @@ final class RunCounts {
                 + name
                 + " cannot be added");
       }
-      own = sum(own, Map.of(name, amount));
+      attemptAmounts = sum(attemptAmounts, Map.of(name, amount));
     }
 
     @Override
     public Map<String, Long> sums() {
-      return sum(sums, own);
+      return sum(sums, attemptAmounts);
     }
   }
 }

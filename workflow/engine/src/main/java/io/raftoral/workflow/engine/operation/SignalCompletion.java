@@ -12,7 +12,10 @@ import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Implements a completion as a recorded UUID and a wait for the signal that is named after it. */
+/**
+ * Implements a {@link Completion}, through which an external system returns a result to a workflow,
+ * as a recorded UUID and a wait for the signal that is named after it.
+ */
 final class SignalCompletion<T> implements Completion<T> {
   /** The failure type that workflow code sees when the external system reports a failure. */
   private static final String FAILURE_TYPE = "io.raftoral.workflow.CompletionFailed";
@@ -22,8 +25,8 @@ final class SignalCompletion<T> implements Completion<T> {
   private final Type responseType;
 
   /**
-   * Unless branches take turns, only the receiving branch may use this: whether another branch sees
-   * it would depend on thread timing.
+   * The response, once a branch has received it. Unless the run is cooperative, only that branch
+   * may use it, because thread timing would determine whether another branch sees it.
    */
   private volatile @Nullable Delivered delivered;
 
@@ -60,9 +63,10 @@ final class SignalCompletion<T> implements Completion<T> {
 
   private Optional<T> awaitResponse(@Nullable Duration timeout) {
     BranchPath branch = context.branch().path();
-    Delivered known = delivered;
-    if (known != null && (context.info().cooperative() || known.branch().equals(branch))) {
-      return Optional.of(read(known.response()));
+    Delivered earlierDelivery = delivered;
+    if (earlierDelivery != null
+        && (context.info().cooperative() || earlierDelivery.branch().equals(branch))) {
+      return Optional.of(read(earlierDelivery.response()));
     }
     long deadlineMs =
         timeout == null
@@ -77,8 +81,8 @@ final class SignalCompletion<T> implements Completion<T> {
   }
 
   /**
-   * Throws if the response is unreadable. Skipping it like a signal would wait forever: there is no
-   * second one.
+   * Decodes the response, and throws if it is unreadable. An unreadable signal is normally skipped,
+   * but a completion gets only one response, so the workflow would wait forever.
    */
   @SuppressWarnings("unchecked") // the result was decoded as T
   private T read(Outcome.Received received) {

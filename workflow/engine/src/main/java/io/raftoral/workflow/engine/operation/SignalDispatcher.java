@@ -130,14 +130,21 @@ final class SignalDispatcher {
       if (rejection != null) {
         result = rejection;
       } else {
-        Object made = handler.code().apply(argument);
-        returned = new TypedValue(context.payloads(), handler.result(), made);
+        Object handlerResult = handler.code().apply(argument);
+        returned = new TypedValue(context.payloads(), handler.result(), handlerResult);
         result =
-            context.encodeResult("the answer to update " + entry.name(), handler.result(), made);
-        if (result instanceof Result.Failure lost && context.info().format() != Format.FIRST) {
+            context.encodeResult(
+                "the answer to update " + entry.name(), handler.result(), handlerResult);
+        if (result instanceof Result.Failure encodingFailure
+            && context.info().format() != Format.FIRST) {
           // Must not be mistaken for a rejection: the handler's changes remain.
-          String message = lost.message() + "; the update was carried out";
-          result = new Result.Failure(lost.type(), message, lost.supertypes(), lost.origin());
+          String message = encodingFailure.message() + "; the update was carried out";
+          result =
+              new Result.Failure(
+                  encodingFailure.type(),
+                  message,
+                  encodingFailure.supertypes(),
+                  encodingFailure.origin());
         }
       }
     } catch (Incarnation.ThreadDiscarded discarded) {
@@ -214,21 +221,22 @@ final class SignalDispatcher {
   }
 
   /**
-   * A signal that a workflow class declares has one type, so only another build can have validated
-   * an unreadable value. This holds even if the type is in a library that fingerprints omit.
+   * Whether the workflow class declares the signal. Such a signal has one type, so only another
+   * build can have validated an unreadable value. This holds even if the type is in a library that
+   * fingerprints omit.
    */
   private boolean isDeclared(String signal) {
     RunInfo run = context.info();
     WorkflowType<?, ?> type =
         context.services().capabilities().types().find(run.type(), run.version());
     return type != null
-        && type.code() instanceof SignalTypes known
-        && known.signalType(signal) != null;
+        && type.code() instanceof SignalTypes signalTypes
+        && signalTypes.signalType(signal) != null;
   }
 
   /**
-   * Without a deployment, a validated signal is unreadable only if the code receives its name with
-   * several types.
+   * Whether another build may have validated the run's signals. If not, a validated signal is
+   * unreadable only if the code receives its name with several types.
    */
   private boolean mayBeFromAnotherBuild() {
     RunInfo run = context.info();
@@ -281,7 +289,8 @@ final class SignalDispatcher {
 
   /**
    * Claims the oldest message with one of these names. Returns null if there is none or another
-   * branch was faster. A branch that takes turns holds the turn after a successful claim.
+   * branch was faster. In a cooperative run, the branch holds the {@linkplain BranchTurn turn}
+   * after a successful claim.
    */
   @Nullable InboxEntry claimNext(Set<String> signals) {
     InboxEntry entry = firstUnclaimed(each -> signals.contains(each.name()));
@@ -298,23 +307,23 @@ final class SignalDispatcher {
   }
 
   /** Returns the oldest matching message that no branch has claimed, or null. */
-  @Nullable InboxEntry firstUnclaimed(Predicate<InboxEntry> wanted) {
+  @Nullable InboxEntry firstUnclaimed(Predicate<InboxEntry> filter) {
     Incarnation incarnation = context.branch().incarnation();
     return incarnation
         .host()
-        .findSignal(entry -> wanted.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+        .findSignal(entry -> filter.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
   }
 
   /**
    * Like {@link #firstUnclaimed}, but includes stored messages of which the run has not been
    * notified yet.
    */
-  @Nullable InboxEntry firstUnclaimedInStore(Predicate<InboxEntry> wanted) {
+  @Nullable InboxEntry firstUnclaimedInStore(Predicate<InboxEntry> filter) {
     Incarnation incarnation = context.branch().incarnation();
     return incarnation
         .host()
         .findStoredSignal(
-            entry -> wanted.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+            entry -> filter.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
   }
 
   @SuppressWarnings({
@@ -328,8 +337,10 @@ final class SignalDispatcher {
 
   @SuppressWarnings("unchecked") // the value was read as this type
   <T> Optional<T> receive(String signal, Type type, long deadlineMs) {
-    Optional<Value> came = awaitValue(signal, type, deadlineMs);
-    return came.isEmpty() ? Optional.empty() : Optional.ofNullable((T) came.get().value());
+    Optional<Value> signalValue = awaitValue(signal, type, deadlineMs);
+    return signalValue.isEmpty()
+        ? Optional.empty()
+        : Optional.ofNullable((T) signalValue.get().value());
   }
 
   /** Wraps a signal value, which may be null. */

@@ -7,18 +7,25 @@ import io.raftoral.workflow.lint.scan.CodeAnalysis;
 import io.raftoral.workflow.lint.scan.Initialization;
 import org.jspecify.annotations.Nullable;
 
-/** Handles the messages with which a run started, at the end of its {@link Initialization}. */
+/**
+ * Handles the signals and updates that were sent together with a run's start. Their handlers run at
+ * the end of the workflow's {@link Initialization}, before the rest of its code, if that is safe.
+ */
 final class StartMessages {
   private final RunContext context;
   private volatile boolean undecided;
-  private volatile @Nullable Initialization awaited;
+  private volatile @Nullable Initialization pendingInitialization;
 
   StartMessages(RunContext context) {
     this.context = context;
     undecided = context.info().hasStartMessage();
   }
 
-  /** Records the choice, so that neither a failover nor a deployment changes an effect's key. */
+  /**
+   * Decides whether the messages are handled directly after the initialization. The decision is
+   * recorded in the journal, so that neither a failover nor a deployment changes the positions of
+   * later effects, and with them their idempotency keys.
+   */
   void decide() {
     if (!undecided) {
       return;
@@ -27,32 +34,37 @@ final class StartMessages {
     RunInfo run = context.info();
     WorkflowTypes types = context.services().capabilities().types();
     WorkflowType<?, ?> type = types.find(run.type(), run.version());
-    Initialization found = type == null ? null : CodeAnalysis.of(type).initialization();
+    Initialization initialization = type == null ? null : CodeAnalysis.of(type).initialization();
     if (context.<Boolean>compute(
-        "handle messages first", Boolean.class, () -> found != null && found.handlesMessages())) {
-      awaited = found;
-    } else if (found != null && found.earlyRead() != null) {
+        "handle messages first",
+        Boolean.class,
+        () -> initialization != null && initialization.handlesMessages())) {
+      pendingInitialization = initialization;
+    } else if (initialization != null && initialization.earlyRead() != null) {
       types.warnOnce(
           run,
           "started with a message, but reads "
-              + found.earlyRead()
+              + initialization.earlyRead()
               + " before its handlers can run. If that read must see the message, await it first");
     }
   }
 
   void onStep(Initialization.End kind, String name) {
-    Initialization last = awaited;
-    if (last != null && last.end() == kind && last.name().equals(name)) {
-      awaited = null;
+    Initialization pending = pendingInitialization;
+    if (pending != null && pending.end() == kind && pending.name().equals(name)) {
+      pendingInitialization = null;
       context.waits().handlePendingMessages();
     }
   }
 
-  /** Ends the initialization, even if the code has skipped its last step. */
+  /**
+   * Called when the code reaches a wait, side effect or fork. This ends the initialization, even if
+   * the code has skipped its last step.
+   */
   void onYield() {
-    if (undecided || awaited != null) {
+    if (undecided || pendingInitialization != null) {
       undecided = false;
-      awaited = null;
+      pendingInitialization = null;
     }
   }
 }

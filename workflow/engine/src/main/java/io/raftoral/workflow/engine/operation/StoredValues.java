@@ -20,9 +20,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Blocks the replica if a stored value decodes without an error but has changed its meaning,
  * because a property was renamed or parameters were reordered. Called on a branch's thread.
+ *
+ * <p>Some checks apply only in the <i>replay check</i>, in which a new build replays the stored
+ * runs before it takes work.
  */
 record StoredValues(RunContext context) {
-  /** Checks the run's input. The replay check also checks the inbox, which its code never reads. */
+  /**
+   * Checks the run's input. The replay check also checks the pending messages in the inbox, which a
+   * replay would otherwise never decode.
+   */
   void checkInput(Type type, @Nullable Object input, byte[] json) {
     SchemaChanges changes = changes();
     blockIfPresent(
@@ -45,8 +51,8 @@ record StoredValues(RunContext context) {
   }
 
   /**
-   * Returns what a recorded result has lost, or null. A worker may send properties that no build
-   * declares.
+   * Describes the data that was lost in decoding a recorded result, or returns null if none was. A
+   * worker may send properties that no build declares.
    */
   @Nullable String findLossInResult(
       Type type, @Nullable Object value, byte[] json, boolean fromWorker) {
@@ -145,7 +151,10 @@ record StoredValues(RunContext context) {
     return context.branch().incarnation().host().code() instanceof RunCode code && code.isCheck();
   }
 
-  /** The replay check changes nothing, so it also checks the runs of older formats. */
+  /**
+   * Returns the schema changes against which values are checked. The replay check does not affect
+   * runs, so it also checks the runs of older formats.
+   */
   private SchemaChanges changes() {
     SchemaRegistry schemas = context.services().capabilities().deployments().schemas();
     RunInfo run = context.info();

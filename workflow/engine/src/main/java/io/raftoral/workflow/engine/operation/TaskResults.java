@@ -20,7 +20,8 @@ final class TaskResults {
    * that may be correct.
    */
   static void check(RunContext context, TaskType<?, ?> type, byte[] input, byte[] result) {
-    // The result of another build is recorded instead, and blocks the run until the code is fixed.
+    // A result that uses another build's property names is not rejected. It is recorded, and blocks
+    // the run until the code is fixed.
     if (!isRenamed(context, type, result)
         && PropertyNames.check("the result of " + type, type.resultType(), result)) {
       LOG.warn(
@@ -49,7 +50,11 @@ final class TaskResults {
         != null;
   }
 
-  /** Before format 4 every replica computes the backoff, and older ones need the wrapper for it. */
+  /**
+   * Returns a worker's failure as the journal stores it, without the wrapper that {@link
+   * GatewayFailures} adds. Before format 4 the wrapper is kept: every replica computes the retry
+   * backoff, and older releases need the wrapper to do so.
+   */
   static Result.Failure toRecord(RunContext context, Result.Failure failure) {
     return context.services().capabilities().format() >= Format.FOURTH
         ? GatewayFailures.unwrap(failure)

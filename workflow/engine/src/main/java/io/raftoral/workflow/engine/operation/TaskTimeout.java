@@ -20,7 +20,7 @@ final class TaskTimeout {
 
   // Guarded by the lock.
   private @Nullable Runnable onTimeout;
-  private EngineRuntime.@Nullable Cancellable alarm;
+  private EngineRuntime.@Nullable Cancellable timer;
 
   private volatile long startedMs;
 
@@ -46,12 +46,12 @@ final class TaskTimeout {
   /** Pauses or restarts the attempt timeout. */
   void setPaused(boolean paused) {
     try (ShortLock _ = lock.hold()) {
-      if (alarm != null) {
-        alarm.cancel();
+      if (timer != null) {
+        timer.cancel();
       }
       startedMs = services.clock().nowMs();
       long dueMs = paused ? finalDeadlineMs : deadlineMs();
-      alarm =
+      timer =
           onTimeout == null || dueMs == RunHead.NEVER
               ? null
               : services.runtime().schedule(Math.max(1, dueMs - startedMs), onTimeout);

@@ -9,11 +9,15 @@ import io.raftoral.workflow.wire.Result;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Moves the large input and result of a task's attempt through the payload store. Created on the
- * branch's thread, and then used by the attempt's body.
+ * Exchanges a task's input and result with its worker through the payload store, if they are too
+ * large to send directly. Each attempt has one instance, which is created on the workflow branch's
+ * thread and then used by {@link RemoteBody}.
  */
 final class TaskTransfers {
-  /** Transfers are deleted after a day, and a task may wait longer than that for a worker. */
+  /**
+   * An input that is older than this is uploaded again. Temporary objects are deleted from the
+   * payload store after a day, and a task may wait longer than that for a worker.
+   */
   private static final long INPUT_LIFETIME_MS = TimeUnit.HOURS.toMillis(12);
 
   private static final long RESULT_GRACE_MS = TimeUnit.DAYS.toMillis(30);
@@ -22,30 +26,36 @@ final class TaskTransfers {
   private final Branch branch;
   private final BranchTransfers transfers;
   private final Envelopes envelopes;
-  private final byte[] json;
-  private final byte[] uploaded;
+  private final byte[] inputJson;
+  private final byte[] inputOrReference;
   private final long uploadedMs;
   private boolean handlerReturned;
 
-  /** Uploads a large input before the task is offered, so that an outage uses no attempts. */
-  TaskTransfers(RunContext context, byte[] json) {
+  /**
+   * Uploads a large input before the task is offered to workers, so that an outage of the payload
+   * store does not consume the task's retry attempts.
+   */
+  TaskTransfers(RunContext context, byte[] inputJson) {
     this.context = context;
-    this.json = json;
+    this.inputJson = inputJson;
     branch = context.branch();
     transfers = branch.transfers();
     envelopes = context.services().config().envelopes().forTransfer();
-    uploaded = transfers.upload(envelopes, json);
+    inputOrReference = transfers.upload(envelopes, inputJson);
     uploadedMs = context.services().clock().nowMs();
   }
 
-  /** Returns the input, or its reference. */
+  /** Returns the input, or a reference to it if it is in the payload store. */
   byte[] input() {
     return context.services().clock().nowMs() - uploadedMs < INPUT_LIFETIME_MS
-        ? uploaded
-        : envelopes.offload(json);
+        ? inputOrReference
+        : envelopes.offload(inputJson);
   }
 
-  /** Suspends the attempt's timeouts, which would repeat a task that has done its work. */
+  /**
+   * Suspends the attempt's timeouts while its result is transferred. The worker's handler has
+   * already returned, so a timeout would repeat finished work.
+   */
   void onHandlerReturned(ProgressReporter attempt) {
     handlerReturned = true;
     var _ = branch.effects().beginCommit(attempt, RESULT_GRACE_MS);
@@ -55,9 +65,9 @@ final class TaskTransfers {
       String what,
       ValueReference reference,
       ProgressReporter attempt,
-      EngineRuntime.EngineThread self) {
+      EngineRuntime.EngineThread bodyThread) {
     onHandlerReturned(attempt);
-    return new Result.Value(transfers.downloadInEffect(what, reference, self));
+    return new Result.Value(transfers.downloadInEffect(what, reference, bodyThread));
   }
 
   void end(ProgressReporter attempt, boolean accepted) {

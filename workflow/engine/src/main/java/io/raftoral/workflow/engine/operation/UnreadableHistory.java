@@ -8,8 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stored data that this node's code cannot read, although the code that wrote it could. It blocks
- * the replica: as an exception it would fail or compensate a healthy run.
+ * Stored data that this node's code cannot read, although the code that wrote it could. Such data
+ * blocks the replica, because throwing an exception to the workflow code would make a healthy run
+ * fail or compensate.
  *
  * @param what names the data, such as "the result of effect charge"
  * @param reason why it cannot be read; may contain values
@@ -21,8 +22,9 @@ record UnreadableHistory(RunContext context, String what, @Nullable String reaso
   }
 
   /**
-   * For entries that do not show whether their writer could read them: only the recorded steps may
-   * follow.
+   * Blocks the replica before it records a new step, unless the code first matches a step that the
+   * journal already has. Used for entries that do not show whether the node that wrote them could
+   * read them.
    */
   void blockUnlessRecorded() {
     context.branch().journal().blocker().blockUnlessRecorded(problem());

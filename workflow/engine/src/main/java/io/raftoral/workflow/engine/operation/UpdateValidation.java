@@ -9,12 +9,13 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies an update's validator. A recorded verdict stands, so a deployment may make a validator
- * stricter or more lenient.
+ * Applies an update's validator. During replay, the recorded decision to accept or reject the
+ * update takes precedence, so a deployment may make a validator stricter or more lenient.
  */
 final class UpdateValidation {
   /**
-   * Among the supertypes of a recorded failure, marks that the handler did not run. Since format 5.
+   * A marker in a recorded failure's list of supertypes, which means that the handler did not run.
+   * Since format 5.
    */
   private static final String REJECTED = "io.raftoral.workflow.Rejected";
 
@@ -23,23 +24,26 @@ final class UpdateValidation {
   /** Returns the failure with which the update is answered, or null if its handler must run. */
   static Result.@Nullable Failure rejection(
       RunContext context, String requestId, Runnable validator) {
-    Result.Failure own = null;
+    Result.Failure validatorFailure = null;
     try {
-      // It also runs during replay, because released workflows may change state in a validator.
+      // The validator also runs during replay, because existing workflows may change state in a
+      // validator.
       validator.run();
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
-      own = context.toFailure(thrown);
+      validatorFailure = context.toFailure(thrown);
     }
     Outcome next = context.branch().journal().peekNext();
     if (next == null || next instanceof Outcome.LimitReached) {
-      return own == null || context.format() < Format.FIFTH ? own : marked(own);
+      return validatorFailure == null || context.format() < Format.FIFTH
+          ? validatorFailure
+          : marked(validatorFailure);
     }
     if (next instanceof Outcome.Answered answer
         && answer.requestId().equals(requestId)
         && answer.result() instanceof Result.Failure recorded) {
-      return own != null || recorded.isA(REJECTED) ? recorded : null;
+      return validatorFailure != null || recorded.isA(REJECTED) ? recorded : null;
     }
     return null;
   }

@@ -15,7 +15,10 @@ import java.util.Arrays;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** One incarnation's copy of a replicated variable. */
+/**
+ * The in-memory copy of a replicated variable on one node. Each assignment is recorded in the
+ * journal, or checked against it during replay.
+ */
 public final class Variable<T extends @Nullable Object>
     implements ReplicatedVar<T>, RunProgram.DeclaredVariable {
   private final RunContext context;
@@ -74,9 +77,9 @@ public final class Variable<T extends @Nullable Object>
   }
 
   /** Replaces the type with one that includes its type arguments. */
-  void refineType(Type known) {
-    if (!known.equals(type)) {
-      type = known;
+  void refineType(Type refinedType) {
+    if (!refinedType.equals(type)) {
+      type = refinedType;
       watchedJson = encodeIfWatched();
     }
   }
@@ -100,7 +103,7 @@ public final class Variable<T extends @Nullable Object>
   }
 
   @Override
-  public void set(T changed) {
+  public void set(T newValue) {
     Branch writer = context.branch();
     if (writer != owner && !context.info().cooperative()) {
       throw wrongBranchException("assigned");
@@ -109,23 +112,24 @@ public final class Variable<T extends @Nullable Object>
     byte[] json =
         context
             .payloads()
-            .encodeStable(what + " of " + context.info().workflowId(), encodingType(), changed);
+            .encodeStable(what + " of " + context.info().workflowId(), encodingType(), newValue);
     Outcome outcome =
         writer.perform(
             new Operation.Assign(
-                name, json, new TypedValue(context.payloads(), encodingType(), changed)),
+                name, json, new TypedValue(context.payloads(), encodingType(), newValue)),
             () -> new Outcome.Assigned(name, context.checkPayloadSize(what, json)));
     if (outcome instanceof Outcome.Assigned assigned
         && assigned.result() instanceof Result.Failure refused) {
       throw RunContext.toException(what, refused);
     }
-    value = changed;
+    value = newValue;
     watchedJson = isWatched() ? json : null;
     if (json.length != valueBytes) {
       owner.incarnation().chargeJsonBytes(json.length - valueBytes);
       valueBytes = json.length;
     }
-    // A woven class reports the assignment itself, when it has also set the field.
+    // The instrumented code of an annotated workflow class reports the assignment itself, after it
+    // has also set the field.
     if (context.workflowObject() == null) {
       context.startMessages().onStep(Initialization.End.ASSIGNMENT, name);
     }
@@ -145,9 +149,9 @@ public final class Variable<T extends @Nullable Object>
 
   @Override
   public T update(UnaryOperator<T> change) {
-    T changed = change.apply(value);
-    set(changed);
-    return changed;
+    T newValue = change.apply(value);
+    set(newValue);
+    return newValue;
   }
 
   /** Whether the value differs from the one that was assigned or declared. */

@@ -28,7 +28,8 @@ record ApplyLag(
   }
 
   /**
-   * Returns the lag after another request. A lag of up to {@code closeNanos} counts as caught up.
+   * Returns the lag after another request. A lag of up to {@code caughtUpNanos} counts as caught
+   * up.
    */
   ApplyLag next(long appliedIndex, long leaderIndex, long nowNanos, long caughtUpNanos) {
     boolean withinThreshold = nowNanos - sinceNanos <= caughtUpNanos;

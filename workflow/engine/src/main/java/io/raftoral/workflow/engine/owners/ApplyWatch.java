@@ -81,7 +81,7 @@ final class ApplyWatch {
    * Records that another node is ahead. Returns whether the stall has timed out and that node is an
    * eligible successor.
    */
-  private synchronized boolean recordPeerAhead(long othersIndex, long appliedIndex) {
+  private synchronized boolean recordPeerAhead(long peerIndex, long appliedIndex) {
     long nowNanos = runtime.nanoTime();
     // After a gap in the requests, the whole process may have been paused. Restart the timeout so
     // that the apply
@@ -93,10 +93,10 @@ final class ApplyWatch {
     }
     lastRequestNanos = nowNanos;
     if (TimeUnit.NANOSECONDS.toMillis(nowNanos - stalledSinceNanos) <= times.maxApplyLagMs()) {
-      furthestIndex = Math.max(furthestIndex, othersIndex);
+      furthestIndex = Math.max(furthestIndex, peerIndex);
       return false;
     }
-    return othersIndex >= furthestIndex;
+    return peerIndex >= furthestIndex;
   }
 
   private void beginTransfer(Status raft, long successor, long appliedIndex) {

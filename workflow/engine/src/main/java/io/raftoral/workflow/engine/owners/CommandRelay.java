@@ -177,13 +177,12 @@ public final class CommandRelay {
       }
     }
 
-    /**
-     * Sets {@link #onApplied} if the given bytes are this command, or the no-op that replaced it.
-     */
-    void markIfApplied(byte[] entry, int from, int to, List<ProposalListener> lost) {
+    /** Sets {@link #applied} if the given bytes are this command, or the no-op that replaced it. */
+    void markIfApplied(
+        byte[] entry, int from, int to, List<ProposalListener> lostCommandListeners) {
       boolean replaced = expired && Arrays.equals(noOp, 0, noOp.length, entry, from, to);
       if (replaced) {
-        lost.add(listener);
+        lostCommandListeners.add(listener);
       }
       applied = replaced || Arrays.equals(command, 0, command.length, entry, from, to);
     }
@@ -195,8 +194,8 @@ public final class CommandRelay {
 
     boolean isWanted() {
       return outlastsTerms.getAsBoolean()
-          && listener instanceof RetryableListener lasting
-          && lasting.isWanted();
+          && listener instanceof RetryableListener retryable
+          && retryable.isWanted();
     }
   }
 
@@ -213,7 +212,7 @@ public final class CommandRelay {
     }
   }
 
-  /** Creates a relay. It sends nothing until {@link #role} reports a leader. */
+  /** Creates a relay. It sends nothing until {@link #onRoleChange} reports a leader. */
   public CommandRelay(
       EngineRuntime runtime,
       LeaseTimes times,
@@ -242,8 +241,8 @@ public final class CommandRelay {
    * @param command must not be modified afterwards
    */
   public void propose(byte[] command, ProposalListener listener) {
-    long before = waitingBytes.getAndAdd(command.length);
-    if (stopped || before > 0 && before + command.length > MAX_WAITING_BYTES) {
+    long previousBytes = waitingBytes.getAndAdd(command.length);
+    if (stopped || previousBytes > 0 && previousBytes + command.length > MAX_WAITING_BYTES) {
       waitingBytes.addAndGet(-command.length);
       refuse(List.of(listener), stopped ? Reason.STOPPED : Reason.OVERLOADED);
       return;
@@ -298,12 +297,12 @@ public final class CommandRelay {
     if (unsent.isEmpty() || role.leader() == Message.NOBODY || role.term() != appliedTerm) {
       return;
     }
-    List<ProposalListener> late = new ArrayList<>();
+    List<ProposalListener> expiredCommandListeners = new ArrayList<>();
     if (role.leads()) {
       while (!unsent.isEmpty()) {
         PendingCommand item = takeNext();
         if (item.isExpired()) {
-          late.add(item.listener);
+          expiredCommandListeners.add(item.listener);
           continue;
         }
         sent.addLast(item);
@@ -318,7 +317,7 @@ public final class CommandRelay {
                   && bytes + unsent.getFirst().command.length <= MAX_BUNDLE_BYTES)) {
         PendingCommand item = takeNext();
         if (item.isExpired()) {
-          late.add(item.listener);
+          expiredCommandListeners.add(item.listener);
           continue;
         }
         bytes += item.command.length;
@@ -330,7 +329,7 @@ public final class CommandRelay {
         sendBundle(bundle, role.leader());
       }
     }
-    refuse(late, Reason.NOT_LEADER);
+    refuse(expiredCommandListeners, Reason.NOT_LEADER);
   }
 
   private PendingCommand takeNext() {
@@ -368,24 +367,24 @@ public final class CommandRelay {
   }
 
   private void onResponse(Bundle bundle, @Nullable Answer answer) {
-    if (!(answer instanceof Answer.BundleReceipt taken)) {
+    if (!(answer instanceof Answer.BundleReceipt receipt)) {
       runtime.schedule(RESEND_DELAY_MS, () -> resendBundle(bundle));
       return;
     }
     List<Runnable> callbacks = new ArrayList<>();
-    withLock(() -> onResponse(bundle, taken, callbacks));
+    withLock(() -> onResponse(bundle, receipt, callbacks));
     callbacks.forEach(Runnable::run);
   }
 
-  private void onResponse(Bundle bundle, Answer.BundleReceipt taken, List<Runnable> callbacks) {
+  private void onResponse(Bundle bundle, Answer.BundleReceipt receipt, List<Runnable> callbacks) {
     if (inFlight != bundle) {
       return;
     }
     inFlight = null;
     for (int i = 0; i < bundle.items.size(); i++) {
       PendingCommand item = bundle.items.get(i);
-      if (i < taken.indexes().size()) {
-        long index = taken.indexes().get(i);
+      if (i < receipt.indexes().size()) {
+        long index = receipt.indexes().get(i);
         item.index = index;
         callbacks.add(() -> item.listener.appended(bundle.term, index));
         if (!item.applied && index <= appliedIndex) {
@@ -395,7 +394,7 @@ public final class CommandRelay {
           sent.addLast(item);
         }
       } else {
-        Reason reason = parseReason(taken.refusal());
+        Reason reason = parseReason(receipt.refusal());
         if (reason == Reason.NOT_LEADER && item.isWanted()) {
           item.awaitsNextTerm = true;
           sent.addLast(item);
@@ -432,32 +431,35 @@ public final class CommandRelay {
    * of the batch.
    */
   public void onApplied(List<Committed> batch) {
-    List<ProposalListener> lost = new ArrayList<>();
+    List<ProposalListener> lostCommandListeners = new ArrayList<>();
     withLock(
         () -> {
           for (Committed entry : batch) {
             if (entry.term() > appliedTerm) {
-              beginTerm(entry.term(), lost);
+              beginTerm(entry.term(), lostCommandListeners);
             }
             if (entry instanceof Committed.Commands commands
                 && !(sent.isEmpty() && inFlight == null)) {
-              commands.read((bytes, at, length) -> matchApplied(bytes, at, at + length, lost));
+              commands.read(
+                  (bytes, at, length) ->
+                      matchApplied(bytes, at, at + length, lostCommandListeners));
             }
             appliedIndex = entry.index();
           }
           send();
         });
-    refuse(lost, Reason.NOT_LEADER);
+    refuse(lostCommandListeners, Reason.NOT_LEADER);
   }
 
-  private void matchApplied(byte[] entry, int from, int to, List<ProposalListener> lost) {
-    Iterator<PendingCommand> order = sent.iterator();
-    while (order.hasNext()) {
-      PendingCommand first = order.next();
+  private void matchApplied(
+      byte[] entry, int from, int to, List<ProposalListener> lostCommandListeners) {
+    Iterator<PendingCommand> sentCommands = sent.iterator();
+    while (sentCommands.hasNext()) {
+      PendingCommand first = sentCommands.next();
       if (!first.awaitsNextTerm) {
-        first.markIfApplied(entry, from, to, lost);
+        first.markIfApplied(entry, from, to, lostCommandListeners);
         if (first.applied) {
-          order.remove();
+          sentCommands.remove();
         }
         return;
       }
@@ -465,7 +467,7 @@ public final class CommandRelay {
     if (inFlight != null) {
       for (PendingCommand first : inFlight.items) {
         if (!first.applied) {
-          first.markIfApplied(entry, from, to, lost);
+          first.markIfApplied(entry, from, to, lostCommandListeners);
           return;
         }
       }
@@ -476,7 +478,7 @@ public final class CommandRelay {
    * Starts a new term. Sent commands that have not been applied are lost; those still needed are
    * queued for the new leader.
    */
-  private void beginTerm(long term, List<ProposalListener> lost) {
+  private void beginTerm(long term, List<ProposalListener> lostCommandListeners) {
     appliedTerm = term;
     bundleNumber = 0;
     if (inFlight != null) {
@@ -491,7 +493,7 @@ public final class CommandRelay {
         unsent.addFirst(item);
         waitingBytes.addAndGet(item.command.length);
       } else {
-        lost.addFirst(item.listener);
+        lostCommandListeners.addFirst(item.listener);
       }
     }
   }
@@ -501,17 +503,17 @@ public final class CommandRelay {
    * commands in it are unknown, and their proposers have already restarted from the new state.
    */
   public void onRestored(long index, long term) {
-    List<ProposalListener> lost = new ArrayList<>();
+    List<ProposalListener> lostCommandListeners = new ArrayList<>();
     withLock(
         () -> {
           appliedIndex = index;
           if (term > appliedTerm) {
-            beginTerm(term, lost);
+            beginTerm(term, lostCommandListeners);
           }
-          sent.removeIf(item -> item.index <= index && lost.add(item.listener));
+          sent.removeIf(item -> item.index <= index && lostCommandListeners.add(item.listener));
           send();
         });
-    refuse(lost, Reason.NOT_LEADER);
+    refuse(lostCommandListeners, Reason.NOT_LEADER);
   }
 
   /** Stops sending and discards pending commands. */

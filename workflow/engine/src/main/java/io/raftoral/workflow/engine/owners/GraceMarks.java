@@ -36,7 +36,7 @@ final class GraceMarks {
   private final Map<Integer, Long> reportedNanos = new HashMap<>();
 
   /** The marks that are proposed and not applied yet; null if there is no such proposal. */
-  private @Nullable BitSet proposed;
+  private @Nullable BitSet proposedMarks;
 
   private long proposedIndex = NOT_APPENDED;
 
@@ -52,7 +52,7 @@ final class GraceMarks {
     recordReported(marked, lastGrantNanos);
   }
 
-  /** An owner has long-running effects in these slots. */
+  /** Records that an owner has long-running effects in these slots. */
   void recordReported(BitSet slots, long nowNanos) {
     slots.stream().forEach(slot -> reportedNanos.put(slot, nowNanos));
   }
@@ -62,30 +62,30 @@ final class GraceMarks {
    * nothing to propose now.
    */
   @Nullable BitSet beginProposal(BitSet marked, long nowNanos) {
-    if (proposed != null) {
+    if (proposedMarks != null) {
       return null;
     }
     reportedNanos.values().removeIf(nanos -> nowNanos - nanos >= expiryNanos);
-    BitSet needed = new BitSet();
-    reportedNanos.keySet().forEach(needed::set);
-    proposed = needed.equals(marked) ? null : needed;
+    BitSet neededMarks = new BitSet();
+    reportedNanos.keySet().forEach(neededMarks::set);
+    proposedMarks = neededMarks.equals(marked) ? null : neededMarks;
     proposedIndex = NOT_APPENDED;
-    return proposed;
+    return proposedMarks;
   }
 
-  /** The proposal is in the log at {@code index}. */
+  /** Records that the proposal is in the log at {@code index}. */
   void onAppended(long index) {
     proposedIndex = index;
   }
 
-  /** The proposal was not appended. */
+  /** Records that the proposal was not appended. */
   void onRefused() {
-    proposed = null;
+    proposedMarks = null;
   }
 
   void appliedUpTo(long index) {
     if (index >= proposedIndex) {
-      proposed = null;
+      proposedMarks = null;
     }
   }
 
@@ -93,8 +93,8 @@ final class GraceMarks {
   BitSet grantable(BitSet requested, BitSet marked) {
     BitSet slots = (BitSet) requested.clone();
     slots.and(marked);
-    if (proposed != null) {
-      slots.and(proposed);
+    if (proposedMarks != null) {
+      slots.and(proposedMarks);
     }
     return slots;
   }

@@ -8,6 +8,10 @@ import java.util.function.Consumer;
 /**
  * Execution without an owner table: the leader executes all workflows. Its Raft term is their
  * epoch, and side effects run under the leader lease.
+ *
+ * <p>A node is <i>gated</i> while the replay check, which tests its code against the open runs,
+ * keeps work away from it. If it becomes the leader while gated, it executes nothing until the gate
+ * is lifted.
  */
 final class LeaderExecution implements ExecutionStrategy {
   private final Group group;

@@ -257,12 +257,12 @@ final class LeaseGrantor {
         return CompletableFuture.completedFuture(
             refused("node " + holder.node() + " is not a member"));
       }
-      LastRenewal before = renewals.get(holder);
+      LastRenewal previousRenewal = renewals.get(holder);
       long nowNanos = runtime.nanoTime();
       ApplyLag lag =
-          before == null
+          previousRenewal == null
               ? ApplyLag.first(request.appliedIndex(), appliedIndex, nowNanos)
-              : before.lag.next(
+              : previousRenewal.lag.next(
                   request.appliedIndex(),
                   appliedIndex,
                   nowNanos,
@@ -285,8 +285,8 @@ final class LeaseGrantor {
               nowNanos,
               request,
               lag,
-              before == null ? 0 : before.grantCount,
-              before != null && before.typeHandoffRequested));
+              previousRenewal == null ? 0 : previousRenewal.grantCount,
+              previousRenewal != null && previousRenewal.typeHandoffRequested));
       requestTerm = term;
       longRunning = owners.slots(holder);
       longRunning.and(request.longRunning());
@@ -310,7 +310,10 @@ final class LeaseGrantor {
     return answer;
   }
 
-  /** Release 0.3.0 ignores marks, so none are set until no member can run it. */
+  /**
+   * Proposes new {@link GraceMarks} if they have changed. Release 0.3.0 ignores marks, so none are
+   * set until no member can run it.
+   */
   private void updateMarks(BitSet longRunning, long nowNanos) {
     if (policy.format() < Format.FOURTH) {
       return;
@@ -333,9 +336,9 @@ final class LeaseGrantor {
   }
 
   private synchronized List<PendingRenewal> takeBatchedRequests() {
-    List<PendingRenewal> taken = batchedRequests;
+    List<PendingRenewal> batch = batchedRequests;
     batchedRequests = new ArrayList<>();
-    return taken;
+    return batch;
   }
 
   /**
@@ -362,20 +365,20 @@ final class LeaseGrantor {
         });
   }
 
-  private static Answer refused(String why) {
-    return new Answer.Refused(Refusal.NO_LEADER, why);
+  private static Answer refused(String message) {
+    return new Answer.Refused(Refusal.NO_LEADER, message);
   }
 
   private synchronized Answer grant(Holder holder, BitSet longRunning, long requestTerm) {
-    LastRenewal known = renewals.get(holder);
-    if (term != requestTerm || known == null || revoking.containsKey(holder)) {
+    LastRenewal renewal = renewals.get(holder);
+    if (term != requestTerm || renewal == null || revoking.containsKey(holder)) {
       return refused("the workflows of " + holder + " are being reassigned");
     }
-    renewals.put(holder, known.withGrant(known.typeHandoffRequested));
-    Placement.Handoff handoff = owners.isInEffect() ? nextHandoff(holder, known) : null;
-    renewals.put(holder, known.withGrant(handoff != null && !handoff.candidates().isEmpty()));
+    renewals.put(holder, renewal.withGrant(renewal.typeHandoffRequested));
+    Placement.Handoff handoff = owners.isInEffect() ? nextHandoff(holder, renewal) : null;
+    renewals.put(holder, renewal.withGrant(handoff != null && !handoff.candidates().isEmpty()));
     boolean othersBusy =
-        known.request.closing()
+        renewal.request.closing()
             && liveProcesses(Request.AskPermit::busy).stream()
                 .anyMatch(other -> !other.equals(holder));
     BitSet grace = marks.grantable(longRunning, owners.marked());
@@ -395,7 +398,10 @@ final class LeaseGrantor {
             allowsExtensions());
   }
 
-  /** Release 0.4.0 revokes slots without a poll, so no lease is extended while it can lead. */
+  /**
+   * Whether owners may extend their leases. Release 0.4.0 revokes slots without polling the {@link
+   * LeaseWitnesses}, so no lease is extended while a node of that release can become leader.
+   */
   private boolean allowsExtensions() {
     return policy.format() >= Format.FIFTH;
   }
@@ -405,17 +411,17 @@ final class LeaseGrantor {
    * type-specific and workflow ID slots if both must move, because effects may keep all slots of a
    * type busy for hours.
    */
-  private Placement.@Nullable Handoff nextHandoff(Holder owner, LastRenewal known) {
+  private Placement.@Nullable Handoff nextHandoff(Holder owner, LastRenewal renewal) {
     // A closing process starts no effects, so rotate through the types: none must wait for another
     // to drain.
-    long firstType = known.request.closing() ? known.grantCount / 2 : 0;
-    Placement.Handoff ofType =
+    long firstType = renewal.request.closing() ? renewal.grantCount / 2 : 0;
+    Placement.Handoff typeHandoff =
         Placement.typeHandoff(owners, owner, typeCandidates(Holder.NOBODY), firstType);
-    Placement.Handoff ofIds =
-        ofType == null || known.typeHandoffRequested
+    Placement.Handoff idHandoff =
+        typeHandoff == null || renewal.typeHandoffRequested
             ? Placement.idHandoffs(owners, targets()).get(owner)
             : null;
-    return ofIds == null ? ofType : ofIds;
+    return idHandoff == null ? typeHandoff : idHandoff;
   }
 
   /**
@@ -424,19 +430,21 @@ final class LeaseGrantor {
    */
   private Placement.TypeCandidates typeCandidates(Holder gone) {
     return type -> {
-      Predicate<Request.AskPermit> can =
-          question ->
-              !question.holder().equals(gone) && policy.canRun(question.holder().node(), type);
-      Set<Holder> suited = liveProcesses(can.and(question -> !question.leaving()));
-      if (suited.isEmpty()) {
-        suited = liveProcesses(can.and(question -> !question.closing()));
+      Predicate<Request.AskPermit> canRunType =
+          renewalRequest ->
+              !renewalRequest.holder().equals(gone)
+                  && policy.canRun(renewalRequest.holder().node(), type);
+      Set<Holder> candidates =
+          liveProcesses(canRunType.and(renewalRequest -> !renewalRequest.leaving()));
+      if (candidates.isEmpty()) {
+        candidates = liveProcesses(canRunType.and(renewalRequest -> !renewalRequest.closing()));
       }
-      return suited.isEmpty() ? List.of(Holder.NOBODY) : suited;
+      return candidates.isEmpty() ? List.of(Holder.NOBODY) : candidates;
     };
   }
 
   private void checkOwners(long inTerm) {
-    long untilNext;
+    long delayMs;
     synchronized (this) {
       if (term != inTerm) {
         return;
@@ -452,9 +460,9 @@ final class LeaseGrantor {
       } else {
         bootstrapTable();
       }
-      untilNext = nextCheckDelayMs();
+      delayMs = nextCheckDelayMs();
     }
-    runtime.schedulePoll(untilNext, () -> checkOwners(inTerm));
+    runtime.schedulePoll(delayMs, () -> checkOwners(inTerm));
   }
 
   /**
@@ -462,12 +470,13 @@ final class LeaseGrantor {
    * sooner.
    */
   private long nextCheckDelayMs() {
-    long silence = times.ownerTimeoutMs() * NANOS_PER_MS;
+    long ownerTimeoutNanos = times.ownerTimeoutMs() * NANOS_PER_MS;
     return owners.owners().stream()
         .filter(holder -> !revoking.containsKey(holder))
         .mapToLong(
-            holder -> (silence - nanosSinceRenewal(holder) + NANOS_PER_MS - 1) / NANOS_PER_MS)
-        .filter(left -> left > 0)
+            holder ->
+                (ownerTimeoutNanos - nanosSinceRenewal(holder) + NANOS_PER_MS - 1) / NANOS_PER_MS)
+        .filter(remainingMs -> remainingMs > 0)
         .reduce(times.checkIntervalMs(), Math::min);
   }
 
@@ -477,11 +486,11 @@ final class LeaseGrantor {
    * the lease from then on.
    */
   private void bootstrapTable() {
-    LastRenewal own = renewals.get(self);
+    LastRenewal ownRenewal = renewals.get(self);
     if (!bootstrapping
-        && own != null
-        && own.grantCount > 0
-        && !own.request.leaving()
+        && ownRenewal != null
+        && ownRenewal.grantCount > 0
+        && !ownRenewal.request.leaving()
         && policy.isEveryNodeEnabled()) {
       bootstrapping = true;
       propose(
@@ -497,13 +506,13 @@ final class LeaseGrantor {
    * changed without them.
    */
   private void addTypes() {
-    List<TypeVersion> more = new ArrayList<>(policy.limitedTypes());
-    more.removeAll(owners.types());
-    if (!more.isEmpty()
+    List<TypeVersion> newTypes = new ArrayList<>(policy.limitedTypes());
+    newTypes.removeAll(owners.types());
+    if (!newTypes.isEmpty()
         && typesProposedAtVersion != owners.version()
         && owners.types().size() < OwnerTable.MAX_TYPES) {
       typesProposedAtVersion = owners.version();
-      propose(List.of(), more, index -> {}, () -> typesProposedAtVersion = 0);
+      propose(List.of(), newTypes, index -> {}, () -> typesProposedAtVersion = 0);
     }
   }
 
@@ -513,39 +522,40 @@ final class LeaseGrantor {
    * @param polled whether a majority has confirmed that its latest lease is not extended
    */
   private void revokeIfUnresponsive(Holder holder, boolean polled) {
-    boolean nobody = holder.equals(Holder.NOBODY);
+    boolean isUnowned = holder.equals(Holder.NOBODY);
     if (revoking.containsKey(holder)
-        || !nobody && nanosSinceRenewal(holder) < times.ownerTimeoutMs() * NANOS_PER_MS) {
+        || !isUnowned && nanosSinceRenewal(holder) < times.ownerTimeoutMs() * NANOS_PER_MS) {
       return;
     }
-    if (!nobody
+    if (!isUnowned
         && !renewals.containsKey(holder)
         && runtime.nanoTime() - leaderSinceNanos < times.newLeaderWaitMs() * NANOS_PER_MS) {
       return; // After a long election, every owner appears unresponsive.
     }
     Set<Holder> recipients = targets();
     recipients.remove(holder);
-    List<Assignment> parts = Placement.reassign(owners, holder, recipients, typeCandidates(holder));
+    List<Assignment> assignments =
+        Placement.reassign(owners, holder, recipients, typeCandidates(holder));
     if (runtime.nanoTime() - leaderSinceNanos < times.livenessWindowMs() * NANOS_PER_MS) {
       // No node appears able to run the type, but one that can may not have contacted this leader
       // yet.
-      parts.removeIf(part -> part.to().equals(Holder.NOBODY));
+      assignments.removeIf(assignment -> assignment.to().equals(Holder.NOBODY));
     }
-    if (!nobody && mayRelyOnGrace(holder)) {
+    if (!isUnowned && mayRelyOnGrace(holder)) {
       BitSet marked = owners.marked();
-      parts.forEach(part -> part.slots().andNot(marked));
-      parts.removeIf(part -> part.slots().isEmpty());
+      assignments.forEach(assignment -> assignment.slots().andNot(marked));
+      assignments.removeIf(assignment -> assignment.slots().isEmpty());
     }
-    if (!parts.isEmpty() && !nobody && !polled && mayBeExtended(holder)) {
+    if (!assignments.isEmpty() && !isUnowned && !polled && mayBeExtended(holder)) {
       pollWitnesses(holder);
-    } else if (!parts.isEmpty()) {
+    } else if (!assignments.isEmpty()) {
       LOG.info(
           "{}: its workflows go to {}",
-          nobody ? "Nobody acted" : holder + " is silent",
-          parts.stream().map(Assignment::to).toList());
+          isUnowned ? "Nobody acted" : holder + " is silent",
+          assignments.stream().map(Assignment::to).toList());
       revoking.put(holder, NOT_APPENDED);
       propose(
-          parts,
+          assignments,
           List.of(),
           index -> {
             if (index > appliedIndex) {
@@ -584,10 +594,10 @@ final class LeaseGrantor {
   private void watchForGoneOwners() {
     long now = runtime.nanoTime();
     long recentNanos = now - times.livenessWindowMs() * NANOS_PER_MS;
-    List<Holder> witnessed =
+    List<Holder> goneOwners =
         owners.owners().stream().filter(holder -> isWitnessedGone(holder, recentNanos)).toList();
-    goneSinceNanos.keySet().retainAll(witnessed);
-    witnessed.forEach(holder -> goneSinceNanos.putIfAbsent(holder, now));
+    goneSinceNanos.keySet().retainAll(goneOwners);
+    goneOwners.forEach(holder -> goneSinceNanos.putIfAbsent(holder, now));
   }
 
   /**
@@ -632,7 +642,7 @@ final class LeaseGrantor {
    * one unless every member enables ownership.
    */
   private Set<Holder> targets() {
-    Set<Holder> live = liveProcesses(question -> !question.leaving());
+    Set<Holder> live = liveProcesses(renewalRequest -> !renewalRequest.leaving());
     if (!policy.isEveryNodeEnabled()) {
       live.removeIf(holder -> !holder.equals(self));
     }
@@ -640,21 +650,21 @@ final class LeaseGrantor {
   }
 
   /**
-   * Returns the live processes that can take slots and whose latest request matches {@code which}.
+   * Returns the live processes that can take slots and whose latest request matches {@code filter}.
    * Also evicts stale entries.
    */
-  private Set<Holder> liveProcesses(Predicate<Request.AskPermit> which) {
+  private Set<Holder> liveProcesses(Predicate<Request.AskPermit> filter) {
     long now = runtime.nanoTime();
     Set<Holder> live = new TreeSet<>(Placement.BY_NODE);
-    List<Holder> forgotten = new ArrayList<>();
+    List<Holder> staleHolders = new ArrayList<>();
     renewals.forEach(
         (holder, last) -> {
           // Do not evict earlier: without an entry, a process's timeout counts from the election.
           if (now - last.receivedNanos
               > Math.max(2 * times.ownerTimeoutMs(), times.graceTimeoutMs()) * NANOS_PER_MS) {
-            forgotten.add(holder);
+            staleHolders.add(holder);
           } else if (last.grantCount > 0
-              && which.test(last.request)
+              && filter.test(last.request)
               && now - last.receivedNanos <= times.livenessWindowMs() * NANOS_PER_MS
               && (last.lag.isCaughtUp() || owners.owners().contains(holder))
               && policy.isMember(holder.node())
@@ -662,7 +672,7 @@ final class LeaseGrantor {
             live.add(holder);
           }
         });
-    forgotten.forEach(renewals::remove);
+    staleHolders.forEach(renewals::remove);
     return live;
   }
 
@@ -671,9 +681,12 @@ final class LeaseGrantor {
    * the term has not changed.
    */
   private void propose(
-      List<Assignment> parts, List<TypeVersion> types, LongConsumer appended, Runnable refused) {
+      List<Assignment> assignments,
+      List<TypeVersion> types,
+      LongConsumer appended,
+      Runnable refused) {
     propose(
-        new Command.AssignSlots(clockMs.getAsLong(), owners.version(), parts, types),
+        new Command.AssignSlots(clockMs.getAsLong(), owners.version(), assignments, types),
         appended,
         refused);
   }
@@ -686,7 +699,7 @@ final class LeaseGrantor {
         new ProposalListener() {
           @Override
           public void appended(long appendedIn, long index) {
-            told(() -> appended.accept(index));
+            runIfSameTerm(() -> appended.accept(index));
           }
 
           @Override
@@ -694,13 +707,13 @@ final class LeaseGrantor {
             // A stalled apply thread never reports the end of the term. All owners would then
             // appear unresponsive, and
             // every check would propose again.
-            told(reason == Reason.NOT_LEADER ? () -> setLeaderTerm(NO_TERM) : refused);
+            runIfSameTerm(reason == Reason.NOT_LEADER ? () -> setLeaderTerm(NO_TERM) : refused);
           }
 
-          private void told(Runnable what) {
+          private void runIfSameTerm(Runnable action) {
             synchronized (LeaseGrantor.this) {
               if (term == inTerm) {
-                what.run();
+                action.run();
               }
             }
           }

@@ -24,13 +24,13 @@ import java.util.function.Predicate;
 
 /**
  * Lets a majority of the voters extend an {@link OwnerLease} while the leader does not respond.
- * That distinguishes a paused leader from a partitioned owner. The leader polls a majority before
- * it revokes slots, and so finds a witness of any extension. The rules, checked in {@code
- * docs/spec/Extension.tla}:
+ * That distinguishes a paused leader from a partitioned owner. A voter that accepts an extension is
+ * its <i>witness</i>. The leader polls a majority before it revokes slots, and so finds a witness
+ * of any extension. The rules, checked in {@code docs/spec/Extension.tla}:
  *
  * <ul>
  *   <li><b>Instant</b>: a poll must show that no extension was valid when the poll began. An owner
- *       cannot get one after that, because it extends only an unbroken lease.
+ *       cannot get one after that, because it extends only a lease that has not lapsed.
  *   <li><b>Restart</b>: a process assumes that it witnessed an extension just before it started.
  * </ul>
  *
@@ -47,7 +47,7 @@ final class LeaseWitnesses {
   private final PeerChannel channel;
   private final Holder self;
   private final LongPredicate isMember;
-  private final BooleanSupplier believesToLead;
+  private final BooleanSupplier engineAssumesLeadership;
 
   /** When this process last witnessed an extension, by owner. */
   @GuardedBy("this")
@@ -55,11 +55,11 @@ final class LeaseWitnesses {
 
   /** Extensions before this time may be missing from {@link #witnessedNanos}. */
   @GuardedBy("this")
-  private long forgottenNanos;
+  private long recordsCompleteSinceNanos;
 
   // The Raft core's state as last observed. Extensions must not wait for a busy Raft thread.
   private volatile Voters lastVoters;
-  private volatile boolean leads;
+  private volatile boolean isRaftLeader;
 
   /**
    * The voters according to the Raft core.
@@ -76,16 +76,16 @@ final class LeaseWitnesses {
       PeerChannel channel,
       Holder self,
       LongPredicate isMember,
-      BooleanSupplier believesToLead) {
+      BooleanSupplier engineAssumesLeadership) {
     this.runtime = runtime;
     this.times = times;
     this.group = group;
     this.channel = channel;
     this.self = self;
     this.isMember = isMember;
-    this.believesToLead = believesToLead;
-    forgottenNanos = runtime.nanoTime();
-    lastVoters = new Voters(List.of(), forgottenNanos);
+    this.engineAssumesLeadership = engineAssumesLeadership;
+    recordsCompleteSinceNanos = runtime.nanoTime();
+    lastVoters = new Voters(List.of(), recordsCompleteSinceNanos);
   }
 
   /** Notes the current voters. Call this with every periodic renewal. */
@@ -93,11 +93,11 @@ final class LeaseWitnesses {
     withVoters(_ -> {});
   }
 
-  /** Requests an extension for this process, and runs {@code granted} if a majority accepts. */
-  void requestExtension(Runnable granted) {
-    // A deposed leader whose apply thread is stalled renews with itself in vain. Its slots should
-    // move.
-    if (believesToLead.getAsBoolean() && !leads) {
+  /** Requests an extension for this process, and runs {@code onGranted} if a majority accepts. */
+  void requestExtension(Runnable onGranted) {
+    // A deposed leader whose apply thread is stalled keeps sending its renewals to itself. It gets
+    // no extension, so that its slots move to other nodes.
+    if (engineAssumesLeadership.getAsBoolean() && !isRaftLeader) {
       return;
     }
     Voters voters = lastVoters;
@@ -105,11 +105,11 @@ final class LeaseWitnesses {
         voters,
         new Request.ExtendLease(self, voters.nodes),
         Answer.Accepted.class::isInstance,
-        granted);
+        onGranted);
   }
 
-  /** Runs {@code confirmed} if a majority shows that {@code owner} has no valid extension now. */
-  void confirmNotExtended(Holder owner, Runnable confirmed) {
+  /** Runs {@code onConfirmed} if a majority shows that {@code owner} has no valid extension now. */
+  void confirmNotExtended(Holder owner, Runnable onConfirmed) {
     long beganNanos = runtime.nanoTime();
     long beganMs = runtime.nowMs();
     Predicate<Answer> expired =
@@ -122,7 +122,7 @@ final class LeaseWitnesses {
     withVoters(
         voters -> {
           if (beganNanos - voters.sinceNanos >= MILLISECONDS.toNanos(times.ownerTimeoutMs())) {
-            askMajority(voters, new Request.AskExtensionAge(self, owner), expired, confirmed);
+            askMajority(voters, new Request.AskExtensionAge(self, owner), expired, onConfirmed);
           }
         });
   }
@@ -148,29 +148,29 @@ final class LeaseWitnesses {
     long nowNanos = runtime.nanoTime();
     long horizonNanos = nowNanos - MILLISECONDS.toNanos(times.graceTimeoutMs());
     if (witnessedNanos.values().removeIf(nanos -> nanos - horizonNanos < 0)) {
-      forgottenNanos = horizonNanos;
+      recordsCompleteSinceNanos = horizonNanos;
     }
     witnessedNanos.put(owner, nowNanos);
   }
 
   private synchronized long extensionAgeMs(Holder owner) {
-    return msSince(witnessedNanos.getOrDefault(owner, forgottenNanos));
+    return msSince(witnessedNanos.getOrDefault(owner, recordsCompleteSinceNanos));
   }
 
   private long msSince(long nanos) {
     return NANOSECONDS.toMillis(runtime.nanoTime() - nanos);
   }
 
-  /** Sends a request to all voters, and runs {@code agreed} once if a majority agrees. */
+  /** Sends a request to all voters, and runs {@code onMajority} once if a majority agrees. */
   private void askMajority(
-      Voters voters, Request.ToWitness request, Predicate<Answer> agrees, Runnable agreed) {
-    AtomicInteger missing = new AtomicInteger(majorityOf(voters.nodes.size()));
+      Voters voters, Request.ToWitness request, Predicate<Answer> agrees, Runnable onMajority) {
+    AtomicInteger missingVotes = new AtomicInteger(majorityOf(voters.nodes.size()));
     for (long voter : voters.nodes) {
       Futures.whenDone(
           voter == self.node() ? serve(request) : channel.send(voter, request),
           answer -> {
-            if (agrees.test(answer) && missing.decrementAndGet() == 0) {
-              agreed.run();
+            if (agrees.test(answer) && missingVotes.decrementAndGet() == 0) {
+              onMajority.run();
             }
           },
           // The caller repeats its request periodically.
@@ -187,7 +187,7 @@ final class LeaseWitnesses {
   }
 
   private synchronized Voters observe(Status status) {
-    leads = status.leader() == self.node();
+    isRaftLeader = status.leader() == self.node();
     ConfState members = status.confState();
     List<Long> nodes = members.votersOutgoing().isEmpty() ? members.voters() : List.of();
     if (!nodes.equals(lastVoters.nodes)) {

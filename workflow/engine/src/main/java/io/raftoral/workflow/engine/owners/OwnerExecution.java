@@ -45,8 +45,9 @@ final class OwnerExecution implements ExecutionStrategy {
   }
 
   /**
-   * A node that restarted without a label, or with an older release, may be assigned slots before
-   * the leader learns of that.
+   * Whether this process can run the type to which a slot is dedicated, if any. A node that
+   * restarted without a label, or with an older release, may be assigned slots before the leader
+   * learns of that.
    */
   private boolean canRun(@Nullable TypeVersion type) {
     return type == null || policy.canRunHere(type);

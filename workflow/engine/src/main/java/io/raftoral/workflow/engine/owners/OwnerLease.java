@@ -95,7 +95,7 @@ public final class OwnerLease {
   /** Hands off slots of this process to other processes. */
   public interface HandoffHandler {
     /**
-     * Hands off up to {@code most} slots that have no work in flight.
+     * Hands off up to {@code maxSlots} slots that have no work in flight.
      *
      * @param candidates the slots to choose from; if empty, any workflow ID slots
      */
@@ -186,7 +186,7 @@ public final class OwnerLease {
     }
     witnesses.observeVoters();
     extendIfOverdue();
-    renew(false, answered -> {});
+    renew(false, renewed -> {});
     runtime.schedulePoll(
         closing ? times.fastRenewIntervalMs() : times.renewIntervalMs(), this::renewPeriodically);
   }
@@ -203,8 +203,8 @@ public final class OwnerLease {
     if (renewing && !stopped && tries > 0) {
       renew(
           true,
-          answered -> {
-            if (!answered) {
+          renewed -> {
+            if (!renewed) {
               runtime.schedule(times.fastRenewIntervalMs(), () -> renewWithNewLeader(tries - 1));
             }
           });
@@ -212,26 +212,27 @@ public final class OwnerLease {
   }
 
   /**
-   * Renews immediately. {@code told} is called on any thread with whether a lease was granted and
-   * is in effect.
+   * Renews immediately. {@code callback} is called on any thread with whether a lease was granted
+   * and is in effect.
    */
   public void renewNow(Consumer<Boolean> callback) {
     renew(true, callback);
   }
 
   private void renew(boolean urgent, Consumer<Boolean> callback) {
-    long askedMs = runtime.nowMs();
-    long askedNanos = runtime.nanoTime();
-    boolean closes = closing;
+    long sentMs = runtime.nowMs();
+    long sentNanos = runtime.nanoTime();
+    boolean wasClosing = closing;
     Futures.whenDone(
-        leader.requestRenewal(closes || !drainReasons.isEmpty(), closes, busy, urgent || closes),
+        leader.requestRenewal(
+            wasClosing || !drainReasons.isEmpty(), wasClosing, busy, urgent || wasClosing),
         answer -> {
           boolean inEffect =
               answer instanceof Answer.Permit permit
                   && recordGrant(
                       new Grant(
-                          askedNanos,
-                          askedMs,
+                          sentNanos,
+                          sentMs,
                           permit.version(),
                           permit.grace(),
                           permit.extendable()));
@@ -239,7 +240,7 @@ public final class OwnerLease {
               answer instanceof Answer.Refused refused
                   && refused.refusal() == Answer.Refusal.OVERLOADED;
           callback.accept(inEffect);
-          if (closes && answer instanceof Answer.Permit permit) {
+          if (wasClosing && answer instanceof Answer.Permit permit) {
             othersBusy = permit.othersBusy();
             if (permit.give() > 0 || permit.othersBusy()) {
               lastNeededNanos = runtime.nanoTime();
@@ -253,16 +254,16 @@ public final class OwnerLease {
   }
 
   /** Records a grant, and returns whether it is already in effect. */
-  private synchronized boolean recordGrant(Grant now) {
-    latest = newer(latest, now);
-    boolean inEffect = now.version <= appliedVersion.getAsLong();
+  private synchronized boolean recordGrant(Grant grant) {
+    latest = newer(latest, grant);
+    boolean inEffect = grant.version <= appliedVersion.getAsLong();
     // Promote the pending grant if it has taken effect; otherwise the next pending one would
     // overwrite it.
     granted = newestInEffect();
     if (inEffect) {
-      granted = newer(granted, now);
+      granted = newer(granted, grant);
     } else {
-      pending = newer(pending, now);
+      pending = newer(pending, grant);
     }
     return inEffect;
   }
@@ -284,27 +285,27 @@ public final class OwnerLease {
    * it has expired on the wall clock.
    */
   public long expiryNanos() {
-    Grant now = newestInEffect();
-    return now == null || runtime.nowMs() >= now.requestedMs + times.leaseMs()
+    Grant grant = newestInEffect();
+    return grant == null || runtime.nowMs() >= grant.requestedMs + times.leaseMs()
         ? NONE
-        : now.requestedNanos + times.leaseMs() * NANOS_PER_MS;
+        : grant.requestedNanos + times.leaseMs() * NANOS_PER_MS;
   }
 
   private void extendIfOverdue() {
     Grant base = newestInEffect();
-    long askedMs = runtime.nowMs();
-    long askedNanos = runtime.nanoTime();
+    long sentMs = runtime.nowMs();
+    long sentNanos = runtime.nanoTime();
     if (base == null || !base.extendable || lagging || !isUnbroken()) {
       return;
     }
-    long ageNanos = askedNanos - base.requestedNanos;
+    long ageNanos = sentNanos - base.requestedNanos;
     if (ageNanos >= times.overdueMs() * NANOS_PER_MS) {
       Extension requested =
           new Extension(
-              askedNanos
+              sentNanos
                   + Math.min(
                       times.leaseMs() * NANOS_PER_MS, times.graceMs() * NANOS_PER_MS - ageNanos),
-              Math.min(askedMs + times.leaseMs(), base.requestedMs + times.graceMs()));
+              Math.min(sentMs + times.leaseMs(), base.requestedMs + times.graceMs()));
       witnesses.requestExtension(() -> recordExtension(requested));
     }
   }
@@ -329,8 +330,8 @@ public final class OwnerLease {
    * #NONE} if there is none or it has expired on the wall clock.
    */
   public long extensionExpiryNanos() {
-    Extension now = extension;
-    return now == null || runtime.nowMs() >= now.untilMs ? NONE : now.untilNanos;
+    Extension current = extension;
+    return current == null || runtime.nowMs() >= current.untilMs ? NONE : current.untilNanos;
   }
 
   /**
@@ -338,19 +339,19 @@ public final class OwnerLease {
    * enough to notice isolation.
    */
   public Grace grace() {
-    Grant now = latest;
+    Grant grant = latest;
     if (isIsolated()) {
       isolatedNanos = runtime.nanoTime();
     }
     Long isolated = isolatedNanos;
-    if (now == null || isolated != null && isolated - now.requestedNanos >= 0) {
+    if (grant == null || isolated != null && isolated - grant.requestedNanos >= 0) {
       return Grace.EMPTY;
     }
     return new Grace(
-        now.grace,
-        runtime.nowMs() >= now.requestedMs + times.graceMs()
+        grant.grace,
+        runtime.nowMs() >= grant.requestedMs + times.graceMs()
             ? NONE
-            : now.requestedNanos + times.graceMs() * NANOS_PER_MS);
+            : grant.requestedNanos + times.graceMs() * NANOS_PER_MS);
   }
 
   private boolean isIsolated() {

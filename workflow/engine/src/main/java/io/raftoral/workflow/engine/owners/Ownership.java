@@ -63,7 +63,7 @@ public final class Ownership {
    */
   private volatile boolean electionGrace;
 
-  /** Includes the owner table, so that readers see both change at once. */
+  /** The current strategy. It includes the owner table, so that readers see both change at once. */
   private volatile ExecutionStrategy execution;
 
   /** How many slots this process has received from other owners. */
@@ -296,9 +296,9 @@ public final class Ownership {
    * become long-running. Any thread; does not block.
    */
   public void reportPermitUse() {
-    boolean before = needsGraceInAllSlots();
+    boolean alreadyNeededGrace = needsGraceInAllSlots();
     permitUseEndNanos = timers.nanoTime() + TimeUnit.MILLISECONDS.toNanos(times.permitUseMs());
-    if (!before) {
+    if (!alreadyNeededGrace) {
       requestGraceIfNeeded();
     }
   }
@@ -339,11 +339,11 @@ public final class Ownership {
   /** Handles a request from another process. */
   public CompletableFuture<Answer> serve(Request.OfOwner request) {
     return switch (request) {
-      case Request.AskPermit question -> {
+      case Request.AskPermit renewal -> {
         if (!execution.followsLeadership()) {
-          applyWatch.onRenewalRequest(question, appliedIndex);
+          applyWatch.onRenewalRequest(renewal, appliedIndex);
         }
-        yield grantor.handleRenewal(question);
+        yield grantor.handleRenewal(renewal);
       }
       case Request.ToWitness toWitness -> witnesses.serve(toWitness);
       case Request.ReplayRuns _ ->
@@ -400,16 +400,16 @@ public final class Ownership {
 
   /** Handles a change of the owner table. */
   public void onTableChanged(OwnerTable changed) {
-    BitSet own = changed.slots(self);
+    BitSet currentSlots = changed.slots(self);
     if (execution.followsLeadership()) {
       waiveLeaderLease(changed);
     } else {
-      BitSet received = (BitSet) own.clone();
+      BitSet received = (BitSet) currentSlots.clone();
       received.andNot(owners().slots(self));
       receivedSlots.addAndGet(received.cardinality());
     }
     boolean marksChanged = !changed.marked().equals(owners().marked());
-    execution = strategyFor(changed, own);
+    execution = strategyFor(changed, currentSlots);
     grantor.onTableChanged(changed);
     if (marksChanged) {
       requestGraceIfNeeded();

@@ -1,8 +1,8 @@
 package io.raftoral.workflow.engine.owners;
 
 /**
- * The state of this process's connections to the other members. A seam, like {@link PeerChannel}.
- * Thread-safe; never blocks.
+ * The state of this process's connections to the other members. Like {@link PeerChannel}, this is
+ * an interface so that tests can replace the network. Thread-safe; never blocks.
  */
 public interface PeerConnections {
   /** Never reports a closed connection. */
@@ -26,8 +26,8 @@ public interface PeerConnections {
   boolean isGone(long node);
 
   /**
-   * How many members this process has lost its connection to. A member that wrongly takes this
-   * process for {@linkplain #isGone gone} must be among them.
+   * How many members this process has lost its connection to. A member that wrongly considers this
+   * process {@linkplain #isGone gone} must be among them.
    */
   int disconnectedPeers();
 }

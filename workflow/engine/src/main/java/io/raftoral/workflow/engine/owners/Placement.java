@@ -44,36 +44,40 @@ final class Placement {
   private Placement() {}
 
   /**
-   * Distributes the slots of {@code gone} so that the recipients end up with roughly equal shares.
-   * The slots of a type that none of them can run become unowned.
+   * Distributes the slots of {@code formerOwner} so that the recipients end up with roughly equal
+   * shares. The slots of a type that none of them can run become unowned.
    *
    * @param recipients the candidates for the workflow ID slots; if empty, those slots do not move
    */
   static List<Assignment> reassign(
-      OwnerTable owners, Holder gone, Collection<Holder> recipients, TypeCandidates candidates) {
-    Map<Holder, BitSet> parts = new LinkedHashMap<>();
-    BitSet slots = owners.slots(gone);
+      OwnerTable owners,
+      Holder formerOwner,
+      Collection<Holder> recipients,
+      TypeCandidates candidates) {
+    Map<Holder, BitSet> slotsByRecipient = new LinkedHashMap<>();
+    BitSet slots = owners.slots(formerOwner);
     if (!recipients.isEmpty()) {
-      spread(slots.get(0, OwnerTable.SLOTS), shares(owners, recipients), parts);
+      spread(slots.get(0, OwnerTable.SLOTS), shares(owners, recipients), slotsByRecipient);
     }
     for (TypeVersion type : owners.types()) {
-      BitSet own = owners.slots(type);
-      own.and(slots);
-      if (!own.isEmpty()) {
-        spread(own, shares(owners, type, candidates.forType(type)), parts);
+      BitSet ownedTypeSlots = owners.slots(type);
+      ownedTypeSlots.and(slots);
+      if (!ownedTypeSlots.isEmpty()) {
+        spread(ownedTypeSlots, shares(owners, type, candidates.forType(type)), slotsByRecipient);
       }
     }
-    parts.remove(gone);
+    slotsByRecipient.remove(formerOwner);
     List<Assignment> all = new ArrayList<>();
-    parts.forEach((heir, share) -> all.add(new Assignment(share, heir)));
+    slotsByRecipient.forEach((recipient, share) -> all.add(new Assignment(share, recipient)));
     return all;
   }
 
-  private static void spread(BitSet slots, Map<Holder, Integer> shares, Map<Holder, BitSet> parts) {
+  private static void spread(
+      BitSet slots, Map<Holder, Integer> shares, Map<Holder, BitSet> slotsByRecipient) {
     for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
       Holder leastLoaded = leastLoaded(shares);
       shares.merge(leastLoaded, 1, Integer::sum);
-      parts.computeIfAbsent(leastLoaded, any -> new BitSet()).set(slot);
+      slotsByRecipient.computeIfAbsent(leastLoaded, any -> new BitSet()).set(slot);
     }
   }
 
@@ -87,15 +91,16 @@ final class Placement {
     if (targets.isEmpty()) {
       return handoffs;
     }
-    int fair = (OwnerTable.SLOTS + targets.size() - 1) / targets.size();
+    int fairShare = (OwnerTable.SLOTS + targets.size() - 1) / targets.size();
     Map<Holder, Integer> shares = shares(owners, targets);
     for (Map.Entry<Holder, Integer> owner : owners.shares().entrySet()) {
-      boolean stays = shares.containsKey(owner.getKey());
-      int surplus = stays ? owner.getValue() - fair : owner.getValue();
+      boolean isTarget = shares.containsKey(owner.getKey());
+      int surplus = isTarget ? owner.getValue() - fairShare : owner.getValue();
       Holder leastLoaded = leastLoaded(shares);
-      int missing = fair - shares.getOrDefault(leastLoaded, 0);
-      int slots = Math.min(surplus, Math.max(missing, stays ? 0 : 1));
-      if (slots > (stays ? fair / TOLERANCE_DIVISOR : 0) && !leastLoaded.equals(owner.getKey())) {
+      int deficit = fairShare - shares.getOrDefault(leastLoaded, 0);
+      int slots = Math.min(surplus, Math.max(deficit, isTarget ? 0 : 1));
+      if (slots > (isTarget ? fairShare / TOLERANCE_DIVISOR : 0)
+          && !leastLoaded.equals(owner.getKey())) {
         handoffs.put(owner.getKey(), new Handoff(leastLoaded, slots, new BitSet()));
         shares.merge(leastLoaded, slots, Integer::sum);
       }
@@ -118,36 +123,36 @@ final class Placement {
     List<TypeVersion> types = owners.types();
     for (int i = 0; i < types.size(); i++) {
       TypeVersion type = types.get(Math.floorMod(firstType + i, types.size()));
-      BitSet own = owners.slots(type);
-      own.and(all);
-      if (own.isEmpty()) {
+      BitSet ownedTypeSlots = owners.slots(type);
+      ownedTypeSlots.and(all);
+      if (ownedTypeSlots.isEmpty()) {
         continue;
       }
       Map<Holder, Integer> shares = shares(owners, type, candidates.forType(type));
-      int fair = (OwnerTable.SLOTS_PER_TYPE + shares.size() - 1) / shares.size();
-      int surplus = own.cardinality() - (shares.containsKey(owner) ? fair : 0);
+      int fairShare = (OwnerTable.SLOTS_PER_TYPE + shares.size() - 1) / shares.size();
+      int surplus = ownedTypeSlots.cardinality() - (shares.containsKey(owner) ? fairShare : 0);
       if (surplus > 0) {
         Holder leastLoaded = leastLoaded(shares);
         return new Handoff(
             leastLoaded,
-            Math.min(surplus, Math.max(1, fair - shares.getOrDefault(leastLoaded, 0))),
-            own);
+            Math.min(surplus, Math.max(1, fairShare - shares.getOrDefault(leastLoaded, 0))),
+            ownedTypeSlots);
       }
     }
     return null;
   }
 
   private static Map<Holder, Integer> shares(
-      OwnerTable owners, TypeVersion type, Collection<Holder> of) {
+      OwnerTable owners, TypeVersion type, Collection<Holder> holders) {
     Map<Holder, Integer> shares = new TreeMap<>(BY_NODE);
-    of.forEach(holder -> shares.put(holder, owners.share(type, holder)));
+    holders.forEach(holder -> shares.put(holder, owners.share(type, holder)));
     return shares;
   }
 
-  private static Map<Holder, Integer> shares(OwnerTable owners, Collection<Holder> of) {
-    Map<Holder, Integer> present = owners.shares();
+  private static Map<Holder, Integer> shares(OwnerTable owners, Collection<Holder> holders) {
+    Map<Holder, Integer> currentShares = owners.shares();
     Map<Holder, Integer> shares = new TreeMap<>(BY_NODE);
-    of.forEach(holder -> shares.put(holder, present.getOrDefault(holder, 0)));
+    holders.forEach(holder -> shares.put(holder, currentShares.getOrDefault(holder, 0)));
     return shares;
   }
 

@@ -31,7 +31,7 @@ final class RelayReceiver {
   private long term = NO_TERM;
 
   @GuardedBy("this")
-  private final Map<Holder, LastBundle> latest = new HashMap<>();
+  private final Map<Holder, LastBundle> lastBundles = new HashMap<>();
 
   private static final long NO_TERM = 0;
 
@@ -49,7 +49,7 @@ final class RelayReceiver {
   synchronized void setLeaderTerm(long leaderTerm) {
     if (term != leaderTerm) {
       term = leaderTerm;
-      latest.clear();
+      lastBundles.clear();
     }
   }
 
@@ -63,7 +63,7 @@ final class RelayReceiver {
       if (isSuperseded(holder)) {
         return refused("a newer process of node " + holder.node() + " has taken over");
       }
-      LastBundle last = latest.get(holder);
+      LastBundle last = lastBundles.get(holder);
       if (last != null && last.number == bundle.number()) {
         return last.answer.copy();
       }
@@ -86,7 +86,7 @@ final class RelayReceiver {
    */
   @GuardedBy("this")
   private boolean isSuperseded(Holder holder) {
-    for (Holder other : latest.keySet()) {
+    for (Holder other : lastBundles.keySet()) {
       if (other.node() == holder.node() && other.life() > holder.life()) {
         return !isOwner.test(holder);
       }
@@ -96,8 +96,8 @@ final class RelayReceiver {
 
   @GuardedBy("this")
   private void remember(Holder holder, LastBundle bundle) {
-    if (latest.put(holder, bundle) == null) {
-      latest
+    if (lastBundles.put(holder, bundle) == null) {
+      lastBundles
           .keySet()
           .removeIf(
               other ->
@@ -107,8 +107,8 @@ final class RelayReceiver {
     }
   }
 
-  private static CompletableFuture<Answer> refused(String why) {
-    return CompletableFuture.completedFuture(new Answer.Refused(Refusal.NO_LEADER, why));
+  private static CompletableFuture<Answer> refused(String message) {
+    return CompletableFuture.completedFuture(new Answer.Refused(Refusal.NO_LEADER, message));
   }
 
   /**
@@ -121,13 +121,13 @@ final class RelayReceiver {
     // Guarded by this.
     private final List<Long> indexes = new ArrayList<>();
     private final long origin;
-    private final int commands;
+    private final int commandCount;
     private @Nullable Reason refusal;
 
-    BundleResults(long origin, int commands) {
+    BundleResults(long origin, int commandCount) {
       this.origin = origin;
-      this.commands = commands;
-      if (commands == 0) {
+      this.commandCount = commandCount;
+      if (commandCount == 0) {
         answer.complete(new Answer.BundleReceipt(List.of(), ""));
       }
     }
@@ -157,7 +157,7 @@ final class RelayReceiver {
         } else {
           refusal = reason;
         }
-        if (reason == null && indexes.size() < commands) {
+        if (reason == null && indexes.size() < commandCount) {
           return;
         }
       }

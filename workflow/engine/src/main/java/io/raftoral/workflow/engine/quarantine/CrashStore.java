@@ -3,7 +3,8 @@ package io.raftoral.workflow.engine.quarantine;
 import java.nio.LongBuffer;
 
 /**
- * Where a node keeps what its next process needs to know after a crash. Production uses files, and
+ * Stores the data from which {@link CrashGuard} finds the runs that crashed the node's previous
+ * process: the {@link ExecutionTable} and the list of {@link Suspect}s. Production uses files, and
  * the simulator uses memory.
  */
 public interface CrashStore {
@@ -14,14 +15,14 @@ public interface CrashStore {
   long[] previousTable();
 
   /**
-   * Replaces that table with a zeroed one. Writes to it cost no system call and survive the
-   * process, but not a power failure.
+   * Replaces the execution table with a zeroed one. Writes to it cost no system call and survive
+   * the process, but not a power failure.
    */
   LongBuffer newTable();
 
-  /** Returns the string that was saved last; empty if there is none. */
+  /** Returns the encoded list of suspects that was saved last; empty if there is none. */
   String loadSuspects();
 
-  /** Replaces that string atomically. May block on the disk. */
+  /** Replaces the encoded list of suspects atomically. May block on the disk. */
   void saveSuspects(String suspects);
 }

@@ -9,9 +9,10 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
- * The threads that execute workflow code or side effects now, in memory that outlives the process.
- * A thread claims a row with one compare-and-set and is its only writer until it leaves. A thread
- * that finds no free row is not recorded.
+ * Records which runs are executing workflow code or side effects, with one row per thread. The
+ * table's memory outlives the process, so that after a crash {@link CrashGuard} can tell which runs
+ * may have caused it. A thread claims a row with one compare-and-set and is its only writer until
+ * it leaves. A thread that finds no free row is not recorded.
  */
 final class ExecutionTable {
   static final int NO_ROW = -1;
@@ -52,17 +53,17 @@ final class ExecutionTable {
   /** Returns where the threads of a table were executing, the most recently resumed one first. */
   static List<Location> read(long[] table) {
     List<Row> rows = new ArrayList<>();
-    for (int at = 0; at + WORDS <= table.length; at += WORDS) {
-      if (table[at + RUN] != 0) {
-        long both = table[at + SLOT_AND_BRANCH];
+    for (int offset = 0; offset + WORDS <= table.length; offset += WORDS) {
+      if (table[offset + RUN] != 0) {
+        long slotAndBranch = table[offset + SLOT_AND_BRANCH];
         rows.add(
             new Row(
                 new Location(
-                    table[at + RUN],
-                    (int) (both >> Integer.SIZE),
-                    (int) both,
-                    table[at + POSITION]),
-                table[at + SINCE_NANOS]));
+                    table[offset + RUN],
+                    (int) (slotAndBranch >> Integer.SIZE),
+                    (int) slotAndBranch,
+                    table[offset + POSITION]),
+                table[offset + SINCE_NANOS]));
       }
     }
     rows.sort(

@@ -13,6 +13,9 @@ public interface GuardedRun {
   /** Reports the replica as blocked. */
   void block(RunProblem problem);
 
-  /** Called without the run's lock when the run's trial starts, so that it loads its threads. */
+  /**
+   * Called without the run's lock when {@link Probation} allows the run to execute, so that the
+   * replica creates its threads.
+   */
   void onAdmitted();
 }

@@ -10,7 +10,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Starts runs on probation in separate trials, so that the next crash identifies its cause.
+ * Resumes the runs that are suspected of crashing the process a few at a time, so that the next
+ * crash identifies its cause. A {@link Suspect} is <i>on probation</i> once it was executing during
+ * two crashes. Each group of suspects that is resumed together is a <i>trial</i>.
  *
  * <p>The first trial starts after one interval in which only other runs execute; a crash in that
  * time is not blamed on a suspect. The most likely suspect is tried first and alone. Each further
@@ -28,15 +30,15 @@ final class Probation {
 
   // The monitor is taken with a run's lock held.
 
-  /** By rank. */
+  /** The suspects whose trial has not started. */
   @GuardedBy("this")
   private final TreeMap<Integer, Candidate> waiting = new TreeMap<>();
 
   @GuardedBy("this")
-  private final Set<Long> admitted = new HashSet<>();
+  private final Set<Long> admittedRuns = new HashSet<>();
 
   @GuardedBy("this")
-  private final Set<Long> onTrial = new HashSet<>();
+  private final Set<Long> runsInTrial = new HashSet<>();
 
   @GuardedBy("this")
   private int startedRuns;
@@ -56,12 +58,13 @@ final class Probation {
   }
 
   /**
-   * Returns whether a run's trial has started. If not, the run is loaded when it does.
+   * Returns whether a run's trial has started. If not, the run is queued, and {@link
+   * GuardedRun#onAdmitted} is called when its trial starts.
    *
-   * @param rank unique; the lowest is tried first
+   * @param rank the suspect's unique position in the queue; the lowest is tried first
    */
   synchronized boolean tryAdmit(Suspect suspect, int rank, GuardedRun host) {
-    if (admitted.contains(suspect.run())) {
+    if (admittedRuns.contains(suspect.run())) {
       return true;
     }
     waiting.put(rank, new Candidate(suspect, host));
@@ -69,9 +72,12 @@ final class Probation {
     return false;
   }
 
-  /** The run needs a new trial if it is to execute here again. */
+  /**
+   * Removes a run from the waiting and admitted runs. It needs a new trial if it is to execute here
+   * again.
+   */
   synchronized void withdraw(long run, int rank) {
-    admitted.remove(run);
+    admittedRuns.remove(run);
     waiting.remove(rank);
   }
 
@@ -85,24 +91,24 @@ final class Probation {
 
   private synchronized List<GuardedRun> nextTrial() {
     scheduled = false;
-    if (--intervalsLeft > 0 && table.containsAny(onTrial)) {
+    if (--intervalsLeft > 0 && table.containsAny(runsInTrial)) {
       schedule();
       return List.of();
     }
-    onTrial.clear();
+    runsInTrial.clear();
     intervalsLeft = 0;
     List<GuardedRun> hosts = new ArrayList<>();
     while (hosts.size() < Math.max(1, startedRuns) && !waiting.isEmpty()) {
       Map.Entry<Integer, Candidate> next = waiting.pollFirstEntry();
       Suspect suspect = next.getValue().suspect;
-      onTrial.add(suspect.run());
+      runsInTrial.add(suspect.run());
       intervalsLeft =
           Math.max(
               intervalsLeft,
               1 << Math.min(suspect.crashes() - Suspect.PROBATION_CRASHES, MAX_DOUBLINGS));
       hosts.add(next.getValue().host);
     }
-    admitted.addAll(onTrial);
+    admittedRuns.addAll(runsInTrial);
     startedRuns = hosts.isEmpty() ? 0 : startedRuns + hosts.size();
     if (!hosts.isEmpty()) {
       schedule();

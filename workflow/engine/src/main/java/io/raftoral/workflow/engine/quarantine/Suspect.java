@@ -9,18 +9,24 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run that was executing when this node's process died, and has not got further since.
+ * A run that was executing when this node's process died, and has made no progress since. After
+ * repeated crashes it is resumed under {@link Probation}. With enough evidence it is
+ * <i>quarantined</i>: this node no longer executes it.
  *
  * @param crashes how often the process died while the run was executing
- * @param evidence grows only with crashes during which no other run on probation was executing
+ * @param evidence a score that grows only with crashes during which no other run on probation was
+ *     executing
  */
 record Suspect(Location location, int crashes, int evidence) {
-  /** One crash has no consequences, so that recovery from an ordinary failure is not delayed. */
+  /**
+   * The number of crashes that puts a run on probation. One crash has no consequences, so that
+   * recovery from an ordinary failure is not delayed.
+   */
   static final int PROBATION_CRASHES = 2;
 
   /**
-   * A crash counts twice if the suspect was the last run to resume. Otherwise a newer run may have
-   * caused it.
+   * The evidence at which a run is quarantined. A crash adds 2 if the suspect was the last run to
+   * resume. Otherwise it adds 1, because a run that resumed later may have caused it.
    */
   private static final int QUARANTINE_EVIDENCE = 2;
 
@@ -48,19 +54,22 @@ record Suspect(Location location, int crashes, int evidence) {
    *
    * @param executing where threads were executing, the most recently resumed one first
    */
-  static List<Suspect> afterCrash(List<Suspect> before, List<Location> executing) {
+  static List<Suspect> afterCrash(List<Suspect> previousSuspects, List<Location> executing) {
     Map<Long, Suspect> earlier = new LinkedHashMap<>();
-    before.forEach(suspect -> earlier.put(suspect.run(), suspect));
+    previousSuspects.forEach(suspect -> earlier.put(suspect.run(), suspect));
     Map<Long, Suspect> involved = new LinkedHashMap<>();
     for (Location location : executing) {
       involved.computeIfAbsent(location.run(), run -> crashedAt(location, earlier.get(run)));
     }
-    List<Suspect> tried =
+    List<Suspect> suspectsInTrial =
         involved.values().stream().filter(suspect -> suspect.crashes > PROBATION_CRASHES).toList();
-    if (tried.size() == 1) {
-      Suspect only = tried.getFirst();
-      int added = executing.getFirst().run() == only.run() ? QUARANTINE_EVIDENCE : 1;
-      involved.put(only.run(), new Suspect(only.location, only.crashes, only.evidence + added));
+    if (suspectsInTrial.size() == 1) {
+      Suspect soleSuspect = suspectsInTrial.getFirst();
+      int addedEvidence = executing.getFirst().run() == soleSuspect.run() ? QUARANTINE_EVIDENCE : 1;
+      involved.put(
+          soleSuspect.run(),
+          new Suspect(
+              soleSuspect.location, soleSuspect.crashes, soleSuspect.evidence + addedEvidence));
     }
     earlier.forEach(involved::putIfAbsent);
     return List.copyOf(involved.values());
@@ -70,7 +79,8 @@ record Suspect(Location location, int crashes, int evidence) {
     if (earlier == null || location.isBeyond(earlier.location)) {
       return new Suspect(location, 1, 0);
     }
-    // A replay that dies earlier each time must not lower the mark for progress.
+    // Keep the furthest location. Otherwise, after a crash early in a replay, reaching the old
+    // location again would count as progress.
     return new Suspect(
         earlier.location.isBeyond(location) ? earlier.location : location,
         earlier.crashes + 1,

@@ -20,8 +20,8 @@ final class ChangeIdFilter {
   /** The maximum number of runs that are evaluated for one page. */
   private static final int MAX_EVALUATED_RUNS = 500;
 
-  private final @Nullable String changed;
-  private final @Nullable String unchanged;
+  private final @Nullable String newPathChangeId;
+  private final @Nullable String oldPathChangeId;
   private final @Nullable Runs runs;
   private final List<Long> evaluatedRuns = new ArrayList<>();
 
@@ -35,33 +35,34 @@ final class ChangeIdFilter {
   private boolean needsChangeIdCheck;
 
   ChangeIdFilter(RunFilter filter, @Nullable Runs runs) {
-    changed = filter.changed();
-    unchanged = filter.unchanged();
+    newPathChangeId = filter.changed();
+    oldPathChangeId = filter.unchanged();
     this.runs = SearchConditions.asksForChange(filter) ? runs : null;
   }
 
   /** Whether an open run matches the filter. A run whose path cannot be determined also matches. */
   boolean evaluate(RunInfo info) {
-    if (changed == null && unchanged == null) {
+    if (newPathChangeId == null && oldPathChangeId == null) {
       return true;
     }
     if (runs != null && runs.isCodeOnlyElsewhere(info)) {
       return false;
     }
     evaluatedRuns.add(info.run());
-    ChangePath isNew = resolvePath(info, changed);
-    ChangePath isOld = resolvePath(info, unchanged);
-    if (isOld != null && isOld.known() && !isOld.unchanged()) {
+    ChangePath newPathResult = resolvePath(info, newPathChangeId);
+    ChangePath oldPathResult = resolvePath(info, oldPathChangeId);
+    if (oldPathResult != null && oldPathResult.known() && !oldPathResult.unchanged()) {
       needsChangeIdCheck = true;
     }
-    return (isNew == null || isNew.changed() || !isNew.known())
-        && (isOld == null || isOld.unchanged() || !isOld.known());
+    return (newPathResult == null || newPathResult.changed() || !newPathResult.known())
+        && (oldPathResult == null || oldPathResult.unchanged() || !oldPathResult.known());
   }
 
   private @Nullable ChangePath resolvePath(RunInfo info, @Nullable String changeId) {
-    ChangePath way = changeId == null || runs == null ? null : runs.probeChangePath(info, changeId);
-    hasPendingResults |= changeId != null && way == null;
-    return way;
+    ChangePath path =
+        changeId == null || runs == null ? null : runs.probeChangePath(info, changeId);
+    hasPendingResults |= changeId != null && path == null;
+    return path;
   }
 
   /** Whether the page has reached its limit of evaluated runs. */
@@ -85,11 +86,11 @@ final class ChangeIdFilter {
       return;
     }
     for (long run : evaluatedRuns) {
-      discardCachedPath(runs, run, changed);
-      discardCachedPath(runs, run, unchanged);
+      discardCachedPath(runs, run, newPathChangeId);
+      discardCachedPath(runs, run, oldPathChangeId);
     }
-    if (needsChangeIdCheck && unchanged != null) {
-      runs.requireKnownChangeId(unchanged);
+    if (needsChangeIdCheck && oldPathChangeId != null) {
+      runs.requireKnownChangeId(oldPathChangeId);
     }
   }
 

@@ -219,16 +219,16 @@ public final class EngineViews {
     }
     Result result = head.status().ended() ? reader.result(info, head) : Result.UNKNOWN;
     Map<String, byte[]> values = reader.variables(info);
-    List<byte[]> shown = new ArrayList<>(values.values());
-    shown.add(info.input());
+    List<byte[]> displayedValues = new ArrayList<>(values.values());
+    displayedValues.add(info.input());
     if (result instanceof Result.Value value) {
-      shown.add(value.json());
+      displayedValues.add(value.json());
     }
-    int maxBytes = maxBytesPerValue(shown);
+    int maxBytes = maxBytesPerValue(displayedValues);
     Map<String, String> variables = new LinkedHashMap<>();
     values.forEach((name, json) -> variables.put(name, truncateForDisplay(maxBytes, json)));
-    Runs open = runs.get();
-    RunProblem problem = open == null ? null : open.problem(info.run());
+    Runs localRuns = runs.get();
+    RunProblem problem = localRuns == null ? null : localRuns.problem(info.run());
     List<RunActivity> activities = finder.activities(info, head);
     return new RunDescription(
         finder.summary(info, head, activities),
@@ -250,14 +250,14 @@ public final class EngineViews {
         reader.actions(info, RunDescription.MAX_ACTIONS));
   }
 
-  private RunActivity withReportedProgress(RunInfo info, RunActivity doing) {
+  private RunActivity withReportedProgress(RunInfo info, RunActivity activity) {
     byte[] json =
-        doing.reportedAt() == null
+        activity.reportedAt() == null
             ? null
-            : reader.progress(info, BranchPath.ofLabel(doing.branch()));
+            : reader.progress(info, BranchPath.ofLabel(activity.branch()));
     return json == null
-        ? doing
-        : doing.withReported(truncateForDisplay(RunActivity.MAX_REPORTED, json));
+        ? activity
+        : activity.withReported(truncateForDisplay(RunActivity.MAX_REPORTED, json));
   }
 
   /**
@@ -296,8 +296,8 @@ public final class EngineViews {
   }
 
   /**
-   * The token pins the run, so that all pages come from one run even if a newer run takes over the
-   * workflow ID.
+   * Returns a page of a run's journal. The page token contains the run number, so that all pages
+   * come from one run even if a newer run takes over the workflow ID.
    */
   private Answer.@Nullable History history(String id, String pageToken, int limit) {
     Matcher token = TOKEN.matcher(pageToken);
@@ -315,23 +315,24 @@ public final class EngineViews {
     StateReader.JournalPage page = reader.journalPage(info, from, limit);
     List<HistoryEntry> entries = new ArrayList<>();
     Map<String, String> workers = new TreeMap<>();
-    for (StateReader.JournalPage.BranchEntry filled : page.entries()) {
+    for (StateReader.JournalPage.BranchEntry branchEntry : page.entries()) {
       entries.add(
           new HistoryEntry(
-              branchOf(info, filled).label(),
-              filled.entry().position(),
-              Instant.ofEpochMilli(filled.entry().timeMs()),
-              filled.entry().outcome().kind(),
-              filled.entry().outcome().name(),
-              displayValue(filled.entry().outcome()),
-              filled.entry().author().epoch().value(),
-              filled.entry().outcome() instanceof Outcome.EffectDone
-                  ? idempotencyKey(info, filled)
+              branchOf(info, branchEntry).label(),
+              branchEntry.entry().position(),
+              Instant.ofEpochMilli(branchEntry.entry().timeMs()),
+              branchEntry.entry().outcome().kind(),
+              branchEntry.entry().outcome().name(),
+              displayValue(branchEntry.entry().outcome()),
+              branchEntry.entry().author().epoch().value(),
+              branchEntry.entry().outcome() instanceof Outcome.EffectDone
+                  ? idempotencyKey(info, branchEntry)
                   : "",
-              filled.entry().outcome() instanceof Outcome.EffectDone effect
+              branchEntry.entry().outcome() instanceof Outcome.EffectDone effect
                   ? Payloads.text(effect.input())
                   : ""));
-      if (filled.entry().outcome() instanceof Outcome.EffectDone task && !task.worker().isEmpty()) {
+      if (branchEntry.entry().outcome() instanceof Outcome.EffectDone task
+          && !task.worker().isEmpty()) {
         workers.put(Answer.History.key(entries.getLast()), task.worker());
       }
     }
@@ -350,38 +351,39 @@ public final class EngineViews {
         workers);
   }
 
-  private static BranchPath branchOf(RunInfo info, StateReader.JournalPage.BranchEntry filled) {
-    return info.cooperative() ? filled.entry().tag().branch() : filled.branch();
+  private static BranchPath branchOf(
+      RunInfo info, StateReader.JournalPage.BranchEntry branchEntry) {
+    return info.cooperative() ? branchEntry.entry().tag().branch() : branchEntry.branch();
   }
 
   /**
    * Returns the idempotency key of a side effect; empty if the run that executed the effect is
    * unknown.
    */
-  private String idempotencyKey(RunInfo info, StateReader.JournalPage.BranchEntry filled) {
+  private String idempotencyKey(RunInfo info, StateReader.JournalPage.BranchEntry branchEntry) {
     RunInfo executingRun = info;
-    boolean copiedByRestart = filled.entry().author().incarnation() == 0;
-    if (copiedByRestart && filled.entry().timeMs() >= info.startedMs()) {
+    boolean copiedByRestart = branchEntry.entry().author().incarnation() == 0;
+    if (copiedByRestart && branchEntry.entry().timeMs() >= info.startedMs()) {
       // The run was restarted in an older format, which does not record the entry's original time.
       return "";
     }
     // An entry that a restart copied keeps the key of the run that executed it.
     while (copiedByRestart
         && executingRun != null
-        && filled.entry().timeMs() < executingRun.startedMs()) {
+        && branchEntry.entry().timeMs() < executingRun.startedMs()) {
       executingRun =
           executingRun.origin().restartOf() == RunInfo.Origin.NO_RUN
               ? null
               : reader.info(info.workflowId(), executingRun.origin().restartOf());
     }
-    Runs open = runs.get();
-    long keyPosition = filled.entry().tag().keyPosition();
-    return executingRun == null || open == null
+    Runs localRuns = runs.get();
+    long keyPosition = branchEntry.entry().tag().keyPosition();
+    return executingRun == null || localRuns == null
         ? ""
-        : open.operationKey(
+        : localRuns.operationKey(
             executingRun,
-            branchOf(info, filled),
-            keyPosition == 0 ? filled.entry().position() : keyPosition);
+            branchOf(info, branchEntry),
+            keyPosition == 0 ? branchEntry.entry().position() : keyPosition);
   }
 
   /** Formats an outcome's value for display. */
@@ -418,7 +420,8 @@ public final class EngineViews {
 
   private static String displayValue(Result result) {
     return switch (result) {
-      // Clients take an outcome that is not JSON for a failure, and would restart a run there.
+      // Quote the reference: clients treat an outcome that is not JSON as a failure, and would
+      // restart a run there.
       case Result.Value v when ValueReference.is(v.json()) -> "\"" + Payloads.text(v.json()) + "\"";
       case Result.Value v -> Payloads.text(v.json());
       case Result.Failure f -> f.trace();
@@ -486,21 +489,21 @@ public final class EngineViews {
 
   /** Returns the state of this node's replica of a run, including the reason if it is blocked. */
   public RunReplica replica(String id) {
-    Runs bound = boundRuns();
+    Runs runManager = boundRuns();
     RunInfo info = reader.info(id);
     if (info == null) {
       return new RunReplica(config.node(), RunReplica.State.UNKNOWN, null);
     }
     RunHead head = reader.head(info);
     long position = head.main().next() - 1;
-    RunReplica.State open = bound.state(info.run());
-    if (open != null) {
-      RunProblem problem = bound.problem(info.run());
-      long reached =
+    RunReplica.State state = runManager.state(info.run());
+    if (state != null) {
+      RunProblem problem = runManager.problem(info.run());
+      long reachedPosition =
           problem != null && problem.kind() == RunProblem.Kind.DIVERGED && problem.position() > 0
               ? problem.position() - 1
               : position;
-      return new RunReplica(config.node(), open, problem, List.of(), reached);
+      return new RunReplica(config.node(), state, problem, List.of(), reachedPosition);
     }
     return new RunReplica(
         config.node(),
@@ -556,18 +559,22 @@ public final class EngineViews {
     if (config.format() == Format.FIRST) {
       return types.all();
     }
-    Stream<TypeVersion> own =
+    Stream<TypeVersion> announcements =
         Stream.concat(
             Stream.of(Format.announced(config.format())), capabilities.announced(config.sharing()));
     if (config.format() >= Format.FOURTH) {
-      own = Stream.concat(own, deployments().announcement().stream());
+      announcements = Stream.concat(announcements, deployments().announcement().stream());
     }
     if (config.format() >= Format.FIFTH) {
-      own = Stream.concat(own, types.cooperative().stream().map(CooperativeTypes::announcement));
-      own = Stream.concat(own, deployments().schemas().announcement().stream());
-      own = Stream.concat(own, capabilities.exporterAnnouncements());
+      announcements =
+          Stream.concat(
+              announcements, types.cooperative().stream().map(CooperativeTypes::announcement));
+      announcements = Stream.concat(announcements, deployments().schemas().announcement().stream());
+      announcements = Stream.concat(announcements, capabilities.exporterAnnouncements());
     }
-    return Stream.concat(config.format() < Format.THIRD ? own.limit(1) : own, types.all().stream())
+    return Stream.concat(
+            config.format() < Format.THIRD ? announcements.limit(1) : announcements,
+            types.all().stream())
         .toList();
   }
 
@@ -615,12 +622,12 @@ public final class EngineViews {
   }
 
   private Runs boundRuns() {
-    Runs bound = runs.get();
-    if (bound == null) {
+    Runs runManager = runs.get();
+    if (runManager == null) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           "node " + config.node() + " is not running yet; try again");
     }
-    return bound;
+    return runManager;
   }
 }

@@ -66,12 +66,12 @@ final class Queries {
 
   /** Starts a query that has passed its read barrier. */
   QueryTask begin(Request.Query query) {
-    Runs open = runs.get();
-    if (open == null) {
+    Runs localRuns = runs.get();
+    if (localRuns == null) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE, "the node is starting; try again");
     }
-    return new QueryTask(query, this, reader, open);
+    return new QueryTask(query, this, reader, localRuns);
   }
 
   /** Executes a query on whatever this node has applied; null if no run has this workflow ID. */
@@ -106,11 +106,11 @@ final class Queries {
    * @param replica has replayed the run up to that position; null to read the stored variables
    */
   byte[] execute(Request.Query request, long run, long position, @Nullable QueryReplica replica) {
-    Runs open = runs.get();
-    if (open == null) {
+    Runs localRuns = runs.get();
+    if (localRuns == null) {
       return evaluate(request, run, position, replica);
     }
-    try (RunMemory.Transfer memory = open.memory().new Transfer();
+    try (RunMemory.Transfer memory = localRuns.memory().new Transfer();
         TransferScope _ = TransferScope.open(bytes -> reserve(memory, bytes))) {
       return evaluate(request, run, position, replica);
     }
@@ -138,8 +138,8 @@ final class Queries {
     Map<String, byte[]> variables = reader.variablesAt(info, position);
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
     WorkflowQuery<?, ?> query = type == null ? null : type.queries().get(name);
-    Runs open = runs.get();
-    if (query != null && open != null && open.isSafeMode()) {
+    Runs localRuns = runs.get();
+    if (query != null && localRuns != null && localRuns.isSafeMode()) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           "the node is in safe mode and executes no queries; try another node");
@@ -162,8 +162,8 @@ final class Queries {
           statusAt(newest, run, position), info, query, request.argumentJson(), variables);
     }
     byte[] variable = variables.get(name);
-    if (variable == null && open != null) {
-      variable = open.initialValue(info.run(), name);
+    if (variable == null && localRuns != null) {
+      variable = localRuns.initialValue(info.run(), name);
     }
     if (variable != null
         && ValueReference.sizeOf(variable) > NodeSettings.MAX_PAYLOAD_BYTES
@@ -192,14 +192,18 @@ final class Queries {
                 .toList());
   }
 
-  /** A run that has ended since it settled was still running in the state that the query sees. */
+  /**
+   * Returns the status that a query sees at a position. A run that ended after that position is
+   * reported as running.
+   */
   private RunStatus statusAt(RunInfo newest, long run, long position) {
     RunStatus status = reader.status(newest);
     if (!status.ended()) {
       return status;
     }
-    long seen = newest.run() == run ? Math.max(0, position) : 0;
-    boolean isFinal = seen >= reader.head(newest).main().next() - 2 && reader.isNewest(newest);
+    long visiblePosition = newest.run() == run ? Math.max(0, position) : 0;
+    boolean isFinal =
+        visiblePosition >= reader.head(newest).main().next() - 2 && reader.isNewest(newest);
     return isFinal ? status : RunStatus.RUNNING;
   }
 

@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One query on its way from the read barrier to its result. The run's owner names the position at
- * which the run has {@linkplain Settlement settled}, and this node evaluates the query on the state
- * at that position.
+ * Executes one linearizable query, after its read barrier has completed. The run's owner reports
+ * the journal position at which the run has processed all earlier requests, or {@linkplain
+ * Settlement settled}, and this node evaluates the query on the state at that position.
  *
  * <p>The caller supplies threads, timers and the network: it calls {@link #advance} until the task
  * is ready, and then {@link #execute}. Both read the store. Calls must not overlap.
@@ -52,13 +52,13 @@ public final class QueryTask implements AutoCloseable {
   private @Nullable Settlement settlement;
   private @Nullable Point point;
   private boolean ownerIsOlderRelease;
-  private boolean replays;
+  private boolean needsReplay;
   private volatile boolean closed;
 
   /** The thread that takes the replica out of this reference must release it. */
   private final AtomicReference<@Nullable QueryReplica> replica = new AtomicReference<>();
 
-  private volatile String waitsFor = "";
+  private volatile String waitReason = "";
 
   /** A position in a run's main journal, or {@link Settlement#NOT_STARTED}. */
   private record Point(long run, long position) {}
@@ -83,40 +83,41 @@ public final class QueryTask implements AutoCloseable {
         return step;
       }
     }
-    Point settled = Objects.requireNonNull(point);
-    RunHead head = reader.headOrNull(newest.slot(), settled.run);
-    if (head == null && settled.run < newest.run()) {
+    Point settledPoint = Objects.requireNonNull(point);
+    RunHead head = reader.headOrNull(newest.slot(), settledPoint.run);
+    if (head == null && settledPoint.run < newest.run()) {
       // The run was deleted in the meantime.
       releaseReplica(false);
       point = null;
     }
-    if (head == null || head.main().next() <= settled.position) {
+    if (head == null || head.main().next() <= settledPoint.position) {
       return waitFor(Step.WAIT, "this node has not applied the run's latest steps");
     }
-    RunInfo info = settled.run == newest.run() ? newest : reader.info(newest.slot(), settled.run);
-    replays =
+    RunInfo info =
+        settledPoint.run == newest.run() ? newest : reader.info(newest.slot(), settledPoint.run);
+    needsReplay =
         info != null
             && !query.isSettle()
-            && settled.position != Settlement.NOT_STARTED
+            && settledPoint.position != Settlement.NOT_STARTED
             && queries.needsReplay(info, query.name());
-    return info != null && replays ? replay(info, settled.position) : Step.READY;
+    return info != null && needsReplay ? replay(info, settledPoint.position) : Step.READY;
   }
 
   private Step replay(RunInfo info, long position) {
-    QueryReplica acquired = replica.get();
-    if (acquired == null) {
-      acquired = runs.queryReplicas().tryAcquire(info, position);
-      replica.set(acquired);
+    QueryReplica acquiredReplica = replica.get();
+    if (acquiredReplica == null) {
+      acquiredReplica = runs.queryReplicas().tryAcquire(info, position);
+      replica.set(acquiredReplica);
       if (closed) {
         releaseReplica(true);
       }
     }
-    if (acquired == null || acquired.isReplaying()) {
+    if (acquiredReplica == null || acquiredReplica.isReplaying()) {
       return waitFor(
           Step.WAIT,
           "the query reads fields that are not replicated, and the run is still being replayed");
     }
-    String failure = acquired.failure();
+    String failure = acquiredReplica.failure();
     if (failure != null) {
       releaseReplica(false);
       // The owner can replay an open run, so a retry on another node may succeed.
@@ -135,13 +136,14 @@ public final class QueryTask implements AutoCloseable {
   }
 
   private Step findPoint(RunInfo newest) {
-    RunHead passed =
+    RunHead earlierHead =
         followsEarlierMessages && run != newest.run()
             ? reader.headOrNull(newest.slot(), run)
             : null;
-    if (passed != null && passed.status() == RunStatus.CONTINUED_AS_NEW) {
-      // The runs are too short to be observed at a yield point.
-      point = new Point(run, positionBeforeEnd(passed));
+    if (earlierHead != null && earlierHead.status() == RunStatus.CONTINUED_AS_NEW) {
+      // The workflow continues as new too quickly to be observed while it waits, so query the final
+      // state of the earlier run.
+      point = new Point(run, positionBeforeEnd(earlierHead));
       return Step.READY;
     }
     // Read before the head: a queued run looks like a sleeping one.
@@ -177,7 +179,10 @@ public final class QueryTask implements AutoCloseable {
     return Step.READY;
   }
 
-  /** The end is left out, because code cannot replay an end that was imposed on it. */
+  /**
+   * Returns the position before a finished run's last entry. That entry is left out because
+   * workflow code cannot replay an end that came from outside, such as a termination.
+   */
   private static long positionBeforeEnd(RunHead ended) {
     long position = ended.main().next() - 2;
     boolean imposed =
@@ -188,7 +193,11 @@ public final class QueryTask implements AutoCloseable {
     return position == 0 && imposed ? Settlement.NOT_STARTED : position;
   }
 
-  /** A continuation that has not started shows its predecessor, so that results never go back. */
+  /**
+   * Returns the point to query for a run whose code has not started. After {@code continueAsNew},
+   * that is the final state of the previous run, so that query results do not revert to initial
+   * values.
+   */
   private Point beforeStart(RunInfo info) {
     RunInfo.Origin origin = info.origin();
     boolean continues =
@@ -221,14 +230,14 @@ public final class QueryTask implements AutoCloseable {
    * query under load.
    */
   private long carriedMessages(RunInfo newest) {
-    RunInfo before = run == RunInfo.Origin.NO_RUN ? null : reader.info(newest.slot(), run);
-    if (before == null) {
+    RunInfo earlierRun = run == RunInfo.Origin.NO_RUN ? null : reader.info(newest.slot(), run);
+    if (earlierRun == null) {
       return Long.MAX_VALUE;
     }
     long[] count = {0};
     var _ =
         reader.findSignal(
-            before,
+            earlierRun,
             1,
             lastMessage,
             _ -> {
@@ -239,7 +248,7 @@ public final class QueryTask implements AutoCloseable {
   }
 
   private Step waitFor(Step step, String reason) {
-    waitsFor = reason;
+    waitReason = reason;
     return step;
   }
 
@@ -249,39 +258,40 @@ public final class QueryTask implements AutoCloseable {
       ByteBuffer encoded = ByteBuffer.wrap(answered.json());
       point = new Point(encoded.getLong(), encoded.getLong());
     } else if (response instanceof Answer.Refused refused) {
-      // Release 0.4.0 takes the request for an unknown query.
+      // Release 0.4.0 rejects the request as an unknown query.
       ownerIsOlderRelease = refused.refusal() == Answer.Refusal.BAD_REQUEST;
     }
   }
 
   /** Returns the response. Runs application code, unless the request only asks for the position. */
   public Answer execute() {
-    Point settled = point;
-    if (settled == null) {
+    Point settledPoint = point;
+    if (settledPoint == null) {
       return Answer.unknown(query.workflowId());
     }
     byte[] result =
         query.isSettle()
             ? ByteBuffer.allocate(2 * Long.BYTES)
-                .putLong(settled.run)
-                .putLong(settled.position)
+                .putLong(settledPoint.run)
+                .putLong(settledPoint.position)
                 .array()
-            : evaluate(settled);
+            : evaluate(settledPoint);
     return new Answer.Answered(result);
   }
 
-  private byte[] evaluate(Point settled) {
-    if (!replays) {
-      return queries.execute(query, settled.run, settled.position, null);
+  private byte[] evaluate(Point settledPoint) {
+    if (!needsReplay) {
+      return queries.execute(query, settledPoint.run, settledPoint.position, null);
     }
-    QueryReplica acquired = replica.getAndSet(null);
-    if (acquired == null) {
+    QueryReplica acquiredReplica = replica.getAndSet(null);
+    if (acquiredReplica == null) {
       throw new RefusedException(RefusedException.Code.UNAVAILABLE, "the query was cancelled");
     }
     try {
-      return queries.execute(query, settled.run, settled.position, acquired);
+      return queries.execute(query, settledPoint.run, settledPoint.position, acquiredReplica);
     } finally {
-      runs.queryReplicas().release(acquired, !queries.mutates(acquired.info(), query.name()));
+      runs.queryReplicas()
+          .release(acquiredReplica, !queries.mutates(acquiredReplica.info(), query.name()));
     }
   }
 
@@ -293,9 +303,9 @@ public final class QueryTask implements AutoCloseable {
   }
 
   private void releaseReplica(boolean reusable) {
-    QueryReplica acquired = replica.getAndSet(null);
-    if (acquired != null) {
-      runs.queryReplicas().release(acquired, reusable);
+    QueryReplica acquiredReplica = replica.getAndSet(null);
+    if (acquiredReplica != null) {
+      runs.queryReplicas().release(acquiredReplica, reusable);
     }
   }
 
@@ -306,7 +316,7 @@ public final class QueryTask implements AutoCloseable {
         "the current state of workflow \""
             + query.workflowId()
             + "\" is not available yet: "
-            + waitsFor
+            + waitReason
             + ". Try again; describe shows what the run is doing, and its last committed variables");
   }
 }

@@ -239,9 +239,9 @@ final class QueueDiagnosis {
   private Wait permitWait(QueueEntry entry) {
     QueueLimitsInUse inUse = queues.computeIfAbsent(entry.queue(), this::readLimitsInUse);
     List<Obstacle> obstacles = new ArrayList<>();
-    Obstacle ofKey = inUse.byKey().get(entry.key());
-    if (ofKey != null) {
-      obstacles.add(ofKey);
+    Obstacle keyLimit = inUse.byKey().get(entry.key());
+    if (keyLimit != null) {
+      obstacles.add(keyLimit);
     }
     if (inUse.total() != null) {
       obstacles.add(inUse.total());
@@ -254,10 +254,10 @@ final class QueueDiagnosis {
     if (limits == null || limits.running() == 0 && limits.runningPerKey() == 0) {
       return new QueueLimitsInUse(null, Map.of());
     }
-    List<RunPermit> held = permits.runPermits(queue, MAX_RUNS);
+    List<RunPermit> heldPermits = permits.runPermits(queue, MAX_RUNS);
     String name = "queue \"" + queue + "\"";
     Map<String, Obstacle> byKey = new HashMap<>();
-    held.stream()
+    heldPermits.stream()
         .filter(permit -> limits.runningPerKey() > 0 && !permit.key().isEmpty())
         .collect(
             Collectors.groupingBy(
@@ -272,10 +272,11 @@ final class QueueDiagnosis {
                     new Obstacle(runs, limits.runningPerKey(), "key \"" + key + "\" in " + name));
               }
             });
-    boolean full = limits.running() > 0 && held.size() >= limits.running();
+    boolean full = limits.running() > 0 && heldPermits.size() >= limits.running();
     return new QueueLimitsInUse(
         full
-            ? new Obstacle(held.stream().map(RunPermit::run).toList(), limits.running(), name)
+            ? new Obstacle(
+                heldPermits.stream().map(RunPermit::run).toList(), limits.running(), name)
             : null,
         byKey);
   }

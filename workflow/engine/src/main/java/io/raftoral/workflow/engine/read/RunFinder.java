@@ -86,7 +86,7 @@ public final class RunFinder {
     List<VariableMatcher> matchers =
         filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
     List<RunSummary> found = new ArrayList<>();
-    ChangeIdFilter change = new ChangeIdFilter(filter, runs.get());
+    ChangeIdFilter changeFilter = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
     QueueDiagnosis diagnosis = newDiagnosis();
     int[] examined = {0};
@@ -96,12 +96,14 @@ public final class RunFinder {
           if (id != null && info.slot() != from.slot()) {
             return false;
           }
-          if (found.size() == filter.pageSize() || examined[0] == MAX_EXAMINED || change.isFull()) {
+          if (found.size() == filter.pageSize()
+              || examined[0] == MAX_EXAMINED
+              || changeFilter.isFull()) {
             next[0] = new Cursor(info.slot(), info.run()).token();
             return false;
           }
           examined[0]++;
-          if (matchesFilter(filter, matchers, info, head) && change.evaluate(info)) {
+          if (matchesFilter(filter, matchers, info, head) && changeFilter.evaluate(info)) {
             RunSummary run = summary(info, head, activities(info, head, diagnosis));
             if (filter.stuckFor() == null
                 || run.activity() != null && run.activity().isStuckFor(filter.stuckFor(), now)) {
@@ -115,7 +117,7 @@ public final class RunFinder {
     } else {
       reader.scanRuns(from.slot(), from.run(), visitor);
     }
-    change.finishPage();
+    changeFilter.finishPage();
     return new RunPage(found, next[0]);
   }
 
@@ -124,12 +126,12 @@ public final class RunFinder {
     RunFilter filter = search.filter();
     List<VariableMatcher> matchers =
         filter.variables().stream().map(each -> VariableMatcher.of(each, searchable)).toList();
-    ChangeIdFilter change = new ChangeIdFilter(filter, runs.get());
+    ChangeIdFilter changeFilter = new ChangeIdFilter(filter, runs.get());
     Instant now = Instant.ofEpochMilli(clock.nowMs());
     Instant dueBefore = search.dueBefore();
     if (dueBefore != null) {
-      RunMatches due = findDueBefore(dueBefore, search, matchers, change);
-      change.finishPage();
+      RunMatches due = findDueBefore(dueBefore, search, matchers, changeFilter);
+      changeFilter.finishPage();
       return due;
     }
     QueueDiagnosis diagnosis = newDiagnosis();
@@ -146,7 +148,7 @@ public final class RunFinder {
               if (info == null
                   || head == null
                   || !matchesFilter(filter, matchers, info, head)
-                  || !change.evaluate(info)) {
+                  || !changeFilter.evaluate(info)) {
                 return null;
               }
               return new RunMatches.Match(
@@ -160,8 +162,8 @@ public final class RunFinder {
                 || filter.diverged()
                 || filter.workflowId() != null
                 || SearchConditions.asksForChange(filter),
-            change::isFull);
-    change.finishPage();
+            changeFilter::isFull);
+    changeFilter.finishPage();
     if (SearchConditions.asksForChange(filter) && !found.index().complete()) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
@@ -175,27 +177,30 @@ public final class RunFinder {
    * by deadline within each slot.
    */
   private RunMatches findDueBefore(
-      Instant before, RunSearch search, List<VariableMatcher> matchers, ChangeIdFilter change) {
+      Instant before,
+      RunSearch search,
+      List<VariableMatcher> matchers,
+      ChangeIdFilter changeFilter) {
     RunFilter filter = search.filter();
-    List<RunInfo> waiting = new ArrayList<>();
-    List<DueIndex.SleepingRun> asleep =
+    List<RunInfo> candidates = new ArrayList<>();
+    List<DueIndex.SleepingRun> sleepingRuns =
         reader.dueIndex().runsToWake(before.toEpochMilli(), MAX_EXAMINED);
-    for (DueIndex.SleepingRun sleeping : asleep) {
+    for (DueIndex.SleepingRun sleeping : sleepingRuns) {
       RunInfo info = reader.info(sleeping.slot(), sleeping.run());
       if (info != null) {
-        waiting.add(info.withoutLargeInput());
+        candidates.add(info.withoutLargeInput());
       }
     }
     Set<RunInfo> awake = reader.awakeRuns().keySet();
-    awake.stream().limit(MAX_EXAMINED).forEach(waiting::add);
+    awake.stream().limit(MAX_EXAMINED).forEach(candidates::add);
     List<RunMatches.Match> due = new ArrayList<>();
-    for (RunInfo info : waiting) {
+    for (RunInfo info : candidates) {
       RunHead head = reader.headOrNull(info.slot(), info.run());
       if (head == null
           || head.status().ended()
           || !matchesOpenRun(search, info, head)
           || !matchesFilter(filter, matchers, info, head)
-          || !change.evaluate(info)) {
+          || !changeFilter.evaluate(info)) {
         continue;
       }
       rawActivities(info, head).stream()
@@ -218,13 +223,15 @@ public final class RunFinder {
         Comparator.comparing(
             match ->
                 Objects.requireNonNull(Objects.requireNonNull(match.run().activity()).until())));
-    boolean counted =
-        asleep.size() < MAX_EXAMINED && awake.size() <= MAX_EXAMINED && search.groupBy().isEmpty();
+    boolean hasExactTotal =
+        sleepingRuns.size() < MAX_EXAMINED
+            && awake.size() <= MAX_EXAMINED
+            && search.groupBy().isEmpty();
     return new RunMatches(
         due.subList(0, Math.min(filter.pageSize(), due.size())),
         "",
-        counted ? due.size() : RunMatches.UNKNOWN,
-        waiting.size(),
+        hasExactTotal ? due.size() : RunMatches.UNKNOWN,
+        candidates.size(),
         index.state());
   }
 
@@ -288,14 +295,14 @@ public final class RunFinder {
    */
   private boolean isStuck(
       int slot, long run, Duration time, Instant now, QueueDiagnosis diagnosis) {
-    Runs open = runs.get();
-    RunReplica.State state = open == null ? null : open.state(run);
+    Runs localRuns = runs.get();
+    RunReplica.State state = localRuns == null ? null : localRuns.state(run);
     // A replica can be blocked on this node while the run is sleeping on all others.
     RunHead head =
         state == null || state == RunReplica.State.BLOCKED ? reader.headOrNull(slot, run) : null;
     List<RunActivity> activities =
-        open != null && state != null && (head == null || !head.isAsleep())
-            ? open.activities(run, RunDescription.MAX_ACTIVITIES)
+        localRuns != null && state != null && (head == null || !head.isAsleep())
+            ? localRuns.activities(run, RunDescription.MAX_ACTIVITIES)
             : head == null ? List.of() : head.activities();
     if (QueueDiagnosis.applies(head, activities)) {
       RunInfo info = reader.info(slot, run);
@@ -345,8 +352,10 @@ public final class RunFinder {
       return List.of();
     }
     if (!head.isAsleep()) {
-      Runs open = runs.get();
-      return open == null ? List.of() : open.activities(info.run(), RunDescription.MAX_ACTIVITIES);
+      Runs localRuns = runs.get();
+      return localRuns == null
+          ? List.of()
+          : localRuns.activities(info.run(), RunDescription.MAX_ACTIVITIES);
     }
     if (!head.activities().isEmpty()) {
       return head.activities();

@@ -131,9 +131,9 @@ public final class Waits {
 
   private <T extends @Nullable Object> CompletableFuture<T> failIfStopped(
       Waiters<?, T> waiters, CompletableFuture<T> future) {
-    RaftoralException why = stopCause;
-    if (why != null) {
-      waiters.fail(why);
+    RaftoralException cause = stopCause;
+    if (cause != null) {
+      waiters.fail(cause);
     }
     return future;
   }
@@ -212,11 +212,11 @@ public final class Waits {
   }
 
   /** Fails all current and future waiters, because the node is stopping. */
-  public void stop(RaftoralException why) {
-    stopCause = why;
-    ends.fail(why);
-    updates.fail(why);
-    indexes.fail(why);
+  public void stop(RaftoralException cause) {
+    stopCause = cause;
+    ends.fail(cause);
+    updates.fail(cause);
+    indexes.fail(cause);
   }
 
   /**
@@ -273,10 +273,10 @@ public final class Waits {
     }
 
     private synchronized void deregister(Waiter waiter) {
-      Set<Waiter> same = byKey.get(waiter.key);
-      if (same != null && same.remove(waiter)) {
+      Set<Waiter> waitersForKey = byKey.get(waiter.key);
+      if (waitersForKey != null && waitersForKey.remove(waiter)) {
         waiting--;
-        if (same.isEmpty()) {
+        if (waitersForKey.isEmpty()) {
           byKey.remove(waiter.key);
         }
       }
@@ -293,19 +293,19 @@ public final class Waits {
     }
 
     /** Fails the waiters with keys from {@code from} (inclusive) to {@code to} (exclusive). */
-    void fail(K from, K to, Supplier<RaftoralException> why) {
-      removeRange(from, to).forEach(waiter -> waiter.completeExceptionally(why.get()));
+    void fail(K from, K to, Supplier<RaftoralException> cause) {
+      removeRange(from, to).forEach(waiter -> waiter.completeExceptionally(cause.get()));
     }
 
     /** Fails all waiters. */
-    void fail(RaftoralException why) {
+    void fail(RaftoralException cause) {
       List<Waiter> all;
       synchronized (this) {
         all = flatten(byKey.values());
         byKey.clear();
         waiting = 0;
       }
-      all.forEach(waiter -> waiter.completeExceptionally(why));
+      all.forEach(waiter -> waiter.completeExceptionally(cause));
     }
 
     private synchronized List<Waiter> removeRange(K from, K to) {
@@ -313,10 +313,10 @@ public final class Waits {
         return List.of();
       }
       var range = byKey.subMap(from, to);
-      List<Waiter> taken = flatten(range.values());
+      List<Waiter> removedWaiters = flatten(range.values());
       range.clear();
-      waiting -= taken.size();
-      return taken;
+      waiting -= removedWaiters.size();
+      return removedWaiters;
     }
 
     private List<Waiter> flatten(Collection<Set<Waiter>> sets) {

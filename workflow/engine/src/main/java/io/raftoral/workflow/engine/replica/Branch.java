@@ -21,9 +21,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One branch of an incarnation, with the thread that executes its operations. Its {@link
- * BranchJournal} decides whether an outcome is read from the journal or produced here. Its {@link
- * BranchScope} holds the variables, handlers and cancellation state.
+ * A sequential part of a run, with the thread that executes its operations. An {@link Incarnation}
+ * has a main branch, which forks the others. Its {@link BranchJournal} decides whether an outcome
+ * is read from the journal or produced here. Its {@link BranchScope} holds the variables, handlers
+ * and cancellation state.
  *
  * <p>The thread always waits in the same way: it evaluates a condition under the run's lock, and
  * again whenever it is woken. Code that changes anything a condition depends on marks the thread as
@@ -39,7 +40,10 @@ public final class Branch implements LingerBuffer.Sender {
    */
   private static final int MAX_OPERATIONS_AFTER_DISCARD = 100_000;
 
-  /** A retry may transfer the whole value again. */
+  /**
+   * Lengthens the backoff after a payload store failure, because a retry may transfer the whole
+   * value again.
+   */
   private static final int STORE_BACKOFF_FACTOR = 5;
 
   /** The branch of the current thread. */
@@ -99,7 +103,7 @@ public final class Branch implements LingerBuffer.Sender {
   /** When the branch's effect last reported progress, on the group's clock; 0 if it never has. */
   @GuardedByRun private long progressReportedMs;
 
-  /** Written under the lock; variables read it without. */
+  /** Written under the run's lock. Replicated variables read it without the lock. */
   private volatile boolean finished;
 
   @GuardedByRun private boolean abandoned;
@@ -258,8 +262,8 @@ public final class Branch implements LingerBuffer.Sender {
    * Requires the lock.
    */
   Branch journalFollower() {
-    BranchTurn own = turn;
-    BranchTurn holder = own == null ? null : own.turns().holder();
+    BranchTurn current = turn;
+    BranchTurn holder = current == null ? null : current.turns().holder();
     return holder == null ? this : holder.branch();
   }
 
@@ -292,12 +296,12 @@ public final class Branch implements LingerBuffer.Sender {
    * context bound.
    */
   void runInContext(Runnable body) {
-    CrashGuard.Tracker lent = newTracker();
-    lent.enter(operationPosition);
+    CrashGuard.Tracker threadTracker = newTracker();
+    threadTracker.enter(operationPosition);
     try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(host.info())) {
       scopedBindings().run(body);
     } finally {
-      lent.leave();
+      threadTracker.leave();
     }
   }
 
@@ -328,9 +332,9 @@ public final class Branch implements LingerBuffer.Sender {
       Supplier<Outcome> action,
       @Nullable Consumer<Outcome.Received> signalHandler) {
     parkIfIgnoringDiscard();
-    BranchTransfers earlier = transfers;
-    if (earlier != null) {
-      earlier.onNextOperation();
+    BranchTransfers existingTransfers = transfers;
+    if (existingTransfers != null) {
+      existingTransfers.onNextOperation();
     }
     scope.checkAllowed(operation);
     if (effectDepth == 0) {
@@ -340,7 +344,7 @@ public final class Branch implements LingerBuffer.Sender {
       return replayOrExecute(operation, action, signalHandler);
     }
     // A handler may perform other operations while an effect runs.
-    Operation before = currentOperation;
+    Operation outerOperation = currentOperation;
     currentOperation = operation;
     markYield();
     BranchTurn yielding = yieldingTurn(operation);
@@ -354,13 +358,13 @@ public final class Branch implements LingerBuffer.Sender {
         effects.onAttemptEnded();
         yielding.resume();
       }
-      currentOperation = before;
+      currentOperation = outerOperation;
     }
   }
 
   /**
-   * A retry loop that catches {@link Throwable} would spin forever once it is discarded. Parked, it
-   * at least uses no CPU.
+   * Parks a discarded thread forever if it keeps starting operations. A retry loop in workflow code
+   * that catches {@link Throwable} would otherwise spin and waste CPU time.
    */
   private void parkIfIgnoringDiscard() {
     if (!incarnation.isAlive() && ++operationsAfterDiscard > MAX_OPERATIONS_AFTER_DISCARD) {
@@ -429,12 +433,12 @@ public final class Branch implements LingerBuffer.Sender {
     scope.checkAllowed(operation);
     currentOperation = operation;
     markYield();
-    BranchTurn own = turn;
-    Outcome arrived =
-        own == null ? journal.await(operation, waiting) : own.await(operation, waiting);
+    BranchTurn current = turn;
+    Outcome eventOutcome =
+        current == null ? journal.await(operation, waiting) : current.await(operation, waiting);
     currentOperation = null;
     tracker.advance(progressPosition());
-    return arrived == null ? null : scope.deliver(arrived);
+    return eventOutcome == null ? null : scope.deliver(eventOutcome);
   }
 
   /**
@@ -450,23 +454,23 @@ public final class Branch implements LingerBuffer.Sender {
     return withCodec(work, 0);
   }
 
-  /** Like {@link #withCodec(Supplier)}, for work that downloads so many bytes. */
+  /** Like {@link #withCodec(Supplier)}, for work that downloads {@code downloadBytes} bytes. */
   <T> T withCodec(Supplier<T> work, int downloadBytes) {
     try {
       return work.get();
     } catch (PayloadException codecFailure) {
-      boolean hasActed;
+      boolean hasBeenActive;
       try (ShortLock _ = host.hold()) {
         incarnation.checkAlive();
-        hasActed = incarnation.hasBeenActive();
-        if (hasActed) {
+        hasBeenActive = incarnation.hasBeenActive();
+        if (hasBeenActive) {
           host.blockage().beginKeyWait(codecFailure);
         } else {
           // Under the same lock, so that no other branch becomes active in between.
           incarnation.blockOnMissingKey(codecFailure, work, downloadBytes);
         }
       }
-      if (!hasActed) {
+      if (!hasBeenActive) {
         throw new Incarnation.ThreadDiscarded(String.valueOf(codecFailure.getMessage()));
       }
       return retryUntilCodecWorks(work);
@@ -483,25 +487,25 @@ public final class Branch implements LingerBuffer.Sender {
 
   /** Returns the branch's access to the payload store. */
   public BranchTransfers transfers() {
-    BranchTransfers own = transfers;
-    if (own == null) {
-      own = new BranchTransfers(this);
-      transfers = own;
+    BranchTransfers current = transfers;
+    if (current == null) {
+      current = new BranchTransfers(this);
+      transfers = current;
     }
-    return own;
+    return current;
   }
 
   private void releaseTransfers() {
-    BranchTransfers own = transfers;
-    if (own != null) {
-      own.release();
+    BranchTransfers current = transfers;
+    if (current != null) {
+      current.release();
     }
   }
 
   /** Whether the thread is transferring a large value. Any thread. */
   boolean isTransferring() {
-    BranchTransfers own = transfers;
-    return own != null && own.isBusy();
+    BranchTransfers current = transfers;
+    return current != null && current.isBusy();
   }
 
   private <T> T retryUntilCodecWorks(Supplier<T> work) {
@@ -569,13 +573,13 @@ public final class Branch implements LingerBuffer.Sender {
       EngineRuntime.@Nullable Cancellable alarm = null;
       try (ShortLock _ = host.hold()) {
         incarnation.checkAlive();
-        boolean holds = ready.getAsBoolean();
+        boolean conditionMet = ready.getAsBoolean();
         // The condition may have had a proposal refused, which discards the incarnation. Nothing
         // would wake us then.
         incarnation.checkAlive();
-        long leftMs =
+        long remainingMs =
             untilMs == RunHead.NEVER ? Long.MAX_VALUE : untilMs - services.clock().nowMs();
-        if (holds || leftMs <= 0) {
+        if (conditionMet || remainingMs <= 0) {
           return;
         }
         markParked(idle, untilMs);
@@ -586,7 +590,8 @@ public final class Branch implements LingerBuffer.Sender {
           alarm =
               services
                   .runtime()
-                  .schedule(Math.min(leftMs, services.runtime().longestWaitMs()), this::wakeUp);
+                  .schedule(
+                      Math.min(remainingMs, services.runtime().longestWaitMs()), this::wakeUp);
         }
       }
       tracker.leave();
@@ -815,8 +820,8 @@ public final class Branch implements LingerBuffer.Sender {
    * parked, else null.
    */
   public EngineRuntime.@Nullable EngineThread workingThread() {
-    EngineRuntime.EngineThread beside = effects.effectThread();
-    return beside == null && !parked ? thread : beside;
+    EngineRuntime.EngineThread effectThread = effects.effectThread();
+    return effectThread == null && !parked ? thread : effectThread;
   }
 
   /**

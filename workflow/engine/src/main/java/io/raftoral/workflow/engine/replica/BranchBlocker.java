@@ -22,11 +22,11 @@ public final class BranchBlocker {
    * A problem that blocks the replica unless the journal shows that its writer continued in the
    * same way.
    */
-  private @Nullable RunProblem deferred;
+  private @Nullable RunProblem deferredProblem;
 
   /**
-   * In a probe, describes an exception that the code has thrown since its last recorded step. Read
-   * by any thread.
+   * In a probe (a replica that replays a run only to inspect it), describes an exception that the
+   * code has thrown since its last recorded step. Read by any thread.
    */
   private volatile @Nullable String unrecordedFailure;
 
@@ -42,13 +42,13 @@ public final class BranchBlocker {
   public Incarnation.ThreadDiscarded block(RunProblem problem) {
     Incarnation incarnation = branch.incarnation();
     BranchTurn turn = branch.turn();
-    Turns halted = turn != null && turn.haltIfHolder() ? turn.turns() : null;
+    Turns haltedTurns = turn != null && turn.haltIfHolder() ? turn.turns() : null;
     while (true) {
       branch.journal().awaitOutputCommit();
       try (ShortLock _ = incarnation.host().hold()) {
         incarnation.checkAlive();
         boolean recording =
-            halted != null && (halted.holder() != null || !incarnation.allConfirmed());
+            haltedTurns != null && (haltedTurns.holder() != null || !incarnation.allConfirmed());
         if (!recording && !incarnation.hasAtMostOnceInFlight()) {
           incarnation.host().block(problem);
           return new Incarnation.ThreadDiscarded(problem.message());
@@ -72,8 +72,8 @@ public final class BranchBlocker {
 
   /** Like {@link #blockUnlessRecorded}, but never throws. */
   void blockAtNextNewStep(RunProblem problem) {
-    if (deferred == null) {
-      deferred = problem;
+    if (deferredProblem == null) {
+      deferredProblem = problem;
     }
   }
 
@@ -82,7 +82,7 @@ public final class BranchBlocker {
    * parked, under the run's lock.
    */
   @Nullable RunProblem deferred() {
-    return deferred;
+    return deferredProblem;
   }
 
   void onUnrecordedFailure(String description) {
@@ -95,7 +95,7 @@ public final class BranchBlocker {
 
   /** Called when a recorded step other than signal handling has matched. */
   void onStepMatched() {
-    deferred = null;
+    deferredProblem = null;
     if (unrecordedFailure != null) {
       unrecordedFailure = null;
     }
@@ -103,7 +103,7 @@ public final class BranchBlocker {
 
   /** Called when the branch is at the end of its journal on the owner. */
   void checkMayContinue() {
-    RunProblem problem = deferred;
+    RunProblem problem = deferredProblem;
     if (problem != null) {
       throw block(problem);
     }
@@ -113,10 +113,10 @@ public final class BranchBlocker {
    * Returns the deferred problem, which is what led to a divergence, or else the divergence itself.
    */
   RunProblem rootCause(RunProblem divergence) {
-    return deferred == null ? divergence : deferred;
+    return deferredProblem == null ? divergence : deferredProblem;
   }
 
   boolean hasDeferredProblem() {
-    return deferred != null;
+    return deferredProblem != null;
   }
 }

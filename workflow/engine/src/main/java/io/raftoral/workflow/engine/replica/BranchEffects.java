@@ -194,7 +194,10 @@ public final class BranchEffects {
     }
   }
 
-  /** Other branches may take the next position of a shared journal, so the intent is an entry. */
+  /**
+   * Records the intent of an at-most-once effect in a cooperative run. The intent is a journal
+   * entry of its own, because other branches may take the next position of the shared journal.
+   */
   private boolean appendIntent(BranchTurn turn, String effect) {
     if (branch.journal().hasIntent()) {
       return false;
@@ -350,9 +353,8 @@ public final class BranchEffects {
   }
 
   private boolean tryBegin(RunningEffect effect) {
-    // Read on every try, because other tokens grow during the wait. Read before the lease check,
-    // because a token read
-    // afterwards could be the next owner's.
+    // Read the fencing token on every try, because it may increase during the wait. Read it before
+    // the lease check, because a token read afterwards could be the next owner's.
     long token = services.ownership().fencingToken(epoch());
     if (effect.permit != null && !effect.permit.isSafeToStart()
         || !isInFlight()
@@ -419,9 +421,9 @@ public final class BranchEffects {
    *     processing the call
    */
   public void onBodyReturned(RunningEffect effect, boolean failed) {
-    boolean cutShort;
+    boolean failedAfterInterrupt;
     try (ShortLock _ = host.hold()) {
-      cutShort = failed && (effect.timedOut || effect.cancelled || effect.abandoned);
+      failedAfterInterrupt = failed && (effect.timedOut || effect.cancelled || effect.abandoned);
       effect.returned = true;
       if (effect.stopTimer != null) {
         effect.stopTimer.cancel();
@@ -430,7 +432,7 @@ public final class BranchEffects {
         services.abandonedEffects().onReturned();
       }
     }
-    if (effect.permit != null && cutShort && effect.span != null) {
+    if (effect.permit != null && failedAfterInterrupt && effect.span != null) {
       effect.permit.releaseAfterInterrupt(effect.span.sinceMs());
     } else if (effect.permit != null) {
       effect.permit.passOnOrRelease();
@@ -461,7 +463,10 @@ public final class BranchEffects {
     }
   }
 
-  /** An interrupt was meant for the effect, not for the workflow. */
+  /**
+   * Clears the thread's interrupt flag, because the interrupt was meant for the effect, not for the
+   * workflow.
+   */
   private static void clearInterrupt() {
     boolean ignored = Thread.interrupted();
   }
@@ -687,9 +692,9 @@ public final class BranchEffects {
     }
   }
 
-  private void recordTimeoutOutcome(Outcome late) {
+  private void recordTimeoutOutcome(Outcome outcome) {
     try {
-      branch.journal().writer().addToBatch(OutcomeCodec.encode(services.seal(late)));
+      branch.journal().writer().addToBatch(OutcomeCodec.encode(services.seal(outcome)));
       branch.journal().writer().flush();
     } catch (PayloadException withoutKey) {
       LOG.warn(

@@ -22,12 +22,15 @@ import org.jspecify.annotations.Nullable;
  * Replays one branch's journal for its thread, and appends to it once the thread reaches the end.
  *
  * <p>At the end of the journal, the thread waits until there are more entries or this node is
- * active. In the latter case the branch <em>becomes active</em>: its base is fixed, and it stops
- * reading the journal. Every entry that is applied from then on either confirms one of its outcomes
- * or discards the incarnation.
+ * active. In the latter case the branch <em>becomes active</em>: it stops reading the journal, and
+ * appends its own outcomes after the last position that it read. Every entry that is applied from
+ * then on either confirms one of its outcomes or discards the incarnation.
  *
  * <p>The branches of a cooperative run share one {@link JournalReader} and one {@link
  * JournalWriter}, and become active together.
+ *
+ * <p>A <em>probe</em> is a separate replica that replays a run only to inspect it, and never
+ * becomes active.
  */
 public final class BranchJournal {
   /** Indicates that no version marker is recorded. */
@@ -49,7 +52,7 @@ public final class BranchJournal {
   private long replayedEntryMs;
 
   /** The event that the thread waits for at the end of the journal, or null. Read by any thread. */
-  private volatile Branch.@Nullable AwaitedEvent awaited;
+  private volatile Branch.@Nullable AwaitedEvent awaitedEvent;
 
   BranchJournal(
       Branch branch,
@@ -184,17 +187,17 @@ public final class BranchJournal {
    * branch does not become active while it waits, so a waiting run need not be rebuilt when its
    * owner changes.
    */
-  Outcome await(Operation operation, Branch.AwaitedEvent waiting) {
+  Outcome await(Operation operation, Branch.AwaitedEvent event) {
     while (true) {
-      long seen = host.changeCount();
+      long lastChangeCount = host.changeCount();
       if (awaitEntryOrActive(false)) {
         return replayEntry(operation);
       }
-      Outcome arrived = poll(operation, waiting, () -> false);
-      if (arrived == null) {
-        parkForEvent(waiting, seen, waiting.deadlineMs(), () -> false);
-      } else if (lockAndTryActivate() && tryClaim(arrived)) {
-        return produceEvent(arrived);
+      Outcome eventOutcome = poll(operation, event, () -> false);
+      if (eventOutcome == null) {
+        parkForEvent(event, lastChangeCount, event.deadlineMs(), () -> false);
+      } else if (lockAndTryActivate() && tryClaim(eventOutcome)) {
+        return produceEvent(eventOutcome);
       }
     }
   }
@@ -204,52 +207,51 @@ public final class BranchJournal {
    * interrupted}.
    */
   @Nullable Outcome poll(
-      Operation operation, Branch.AwaitedEvent waiting, BooleanSupplier interrupted) {
+      Operation operation, Branch.AwaitedEvent event, BooleanSupplier interrupted) {
     branch.incarnation().guard().beforeNewStep(branch, operation);
-    Outcome arrived = branch.scope().pendingCancel() == null ? waiting.pollBeforeCommit() : null;
-    if (arrived != null || !awaitOutputCommitUnless(interrupted)) {
-      return arrived;
+    Outcome eventOutcome = branch.scope().pendingCancel() == null ? event.pollBeforeCommit() : null;
+    if (eventOutcome != null || !awaitOutputCommitUnless(interrupted)) {
+      return eventOutcome;
     }
     String cancel = operation.isCancellable() ? branch.scope().pendingCancel() : null;
-    return cancel == null || waiting.defersCancel()
-        ? waiting.poll()
-        : new Outcome.Cancelled(cancel);
+    return cancel == null || event.defersCancel() ? event.poll() : new Outcome.Cancelled(cancel);
   }
 
   /** Appends an event, and returns it as replay would. */
-  Outcome produceEvent(Outcome arrived) {
-    produce(arrived);
+  Outcome produceEvent(Outcome eventOutcome) {
+    produce(eventOutcome);
     // A child's result is read from the state, where it is sealed.
-    return unseal(arrived);
+    return unseal(eventOutcome);
   }
 
   /**
    * Claims a signal for this branch, since only one branch may receive it. Returns true for any
    * other outcome.
    */
-  boolean tryClaim(Outcome arrived) {
-    return !(arrived instanceof Outcome.Received received)
+  boolean tryClaim(Outcome eventOutcome) {
+    return !(eventOutcome instanceof Outcome.Received received)
         || branch.incarnation().tryClaimSignal(received.entry().sequence());
   }
 
   void parkForEvent(
-      Branch.AwaitedEvent waiting, long seen, long untilMs, BooleanSupplier interrupted) {
-    if (!waiting.awaitedChildId().isEmpty()) {
+      Branch.AwaitedEvent event, long lastChangeCount, long untilMs, BooleanSupplier interrupted) {
+    if (!event.awaitedChildId().isEmpty()) {
       try (ShortLock _ = host.hold()) {
-        branch.incarnation().registerChildWaiter(waiting.awaitedChildId(), branch);
+        branch.incarnation().registerChildWaiter(event.awaitedChildId(), branch);
       }
     }
-    awaited = waiting;
-    branch.parkUntil(() -> shouldPollAgain(seen) || interrupted.getAsBoolean(), untilMs, true);
-    awaited = null;
+    awaitedEvent = event;
+    branch.parkUntil(
+        () -> shouldPollAgain(lastChangeCount) || interrupted.getAsBoolean(), untilMs, true);
+    awaitedEvent = null;
   }
 
   /**
-   * Whether the run has changed since {@code seen}, or the branch may no longer produce outcomes.
-   * Requires the lock.
+   * Whether the run has changed since {@code lastChangeCount}, or the branch may no longer produce
+   * outcomes. Requires the lock.
    */
-  private boolean shouldPollAgain(long seen) {
-    return host.changeCount() != seen || !canProduce();
+  private boolean shouldPollAgain(long lastChangeCount) {
+    return host.changeCount() != lastChangeCount || !canProduce();
   }
 
   /** Whether the code is executing for the first time, rather than replaying the journal. */
@@ -305,7 +307,8 @@ public final class BranchJournal {
   }
 
   /**
-   * A branch that must block does so before it yields, so that fixed code can continue its turn.
+   * Blocks the replica before the branch yields its turn, if it has a deferred problem at the end
+   * of the journal. Corrected code can then continue the same turn after a deployment.
    */
   void checkMayYield() {
     if (blocker.hasDeferredProblem()) {
@@ -380,7 +383,8 @@ public final class BranchJournal {
     reader.onReplayed();
     branch.markProgress();
     count(entry.outcome());
-    // An intent that a restart has copied belongs to the source run, and to another key.
+    // An intent that a restart has copied belongs to the source run, whose effect had a different
+    // idempotency key.
     hasIntentEntry &= entry.author().incarnation() != 0;
     if (branch.turn() != null && reader.peek() == null) {
       wakeAllIfLive();
@@ -400,8 +404,8 @@ public final class BranchJournal {
   }
 
   /**
-   * Blocks the replica if the operation is incompatible with the entry, and reports a difference
-   * that is not.
+   * Blocks the replica if the operation is incompatible with the entry. A compatible difference is
+   * only reported.
    */
   private void compare(Operation operation, JournalEntry entry) {
     if (!isOwn(entry)) {
@@ -439,7 +443,10 @@ public final class BranchJournal {
     }
   }
 
-  /** Older formats do not record deployments, so every difference is reported. */
+  /**
+   * Whether this build may have written the last replayed entry. Older formats do not record
+   * deployments, so every difference is reported.
+   */
   private boolean mayBeWrittenByThisCode() {
     return services.capabilities().format() < Format.FOURTH
         || services.capabilities().deployments().wasWrittenByThisCode(host.info(), replayedEntryMs);
@@ -474,9 +481,10 @@ public final class BranchJournal {
             ? Outcome.EntryTag.NONE
             : new Outcome.EntryTag(
                 turn.entryPath(), keyPosition == next ? 0 : keyPosition, turn.turns().isHalted());
-    Outcome small = offload(outcome);
-    byte[] encoded = OutcomeCodec.encode(branch.withCodec(() -> services.seal(small)), tag);
-    boolean full;
+    Outcome outcomeWithReferences = offload(outcome);
+    byte[] encoded =
+        OutcomeCodec.encode(branch.withCodec(() -> services.seal(outcomeWithReferences)), tag);
+    boolean windowFull;
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
       // The outcome of an at-most-once effect must not linger: if it is lost, the effect's result
@@ -489,9 +497,9 @@ public final class BranchJournal {
       reader.onProduced(next);
       count(outcome);
       writer.send(mayLinger);
-      full = writer.isWindowFull();
+      windowFull = writer.isWindowFull();
     }
-    if (full) {
+    if (windowFull) {
       branch.parkUntil(writer::flushUnlessWindowOpen);
     }
     branch.markProgress();
@@ -555,8 +563,8 @@ public final class BranchJournal {
    * that signal.
    */
   public @Nullable Type awaitedSignalType(String signal) {
-    Branch.AwaitedEvent present = awaited;
-    return present == null ? null : present.signalType(signal);
+    Branch.AwaitedEvent currentEvent = awaitedEvent;
+    return currentEvent == null ? null : currentEvent.signalType(signal);
   }
 
   /**
@@ -568,11 +576,11 @@ public final class BranchJournal {
   }
 
   boolean tryActivate() {
-    boolean may = canProduce();
-    if (may && !hasBeenActive()) {
+    boolean mayProduce = canProduce();
+    if (mayProduce && !hasBeenActive()) {
       writer.activate(position());
     }
-    return may;
+    return mayProduce;
   }
 
   boolean lockAndTryActivate() {

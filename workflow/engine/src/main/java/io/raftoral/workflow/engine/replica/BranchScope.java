@@ -32,6 +32,9 @@ import org.jspecify.annotations.Nullable;
  * <p>It also decides which operations are allowed: none inside another operation, none that waits
  * inside a handler, and none beyond the journal limit. Confined to the branch's thread unless noted
  * otherwise.
+ *
+ * <p>A <i>bounded</i> {@code all} has more branches than its concurrency limit. Those branches are
+ * its <i>items</i>, and get extra journal capacity.
  */
 public final class BranchScope {
   /**
@@ -53,15 +56,17 @@ public final class BranchScope {
   private final @Nullable BranchScope parent;
 
   /**
-   * The scope with this one's variables, handlers and versions: itself, or the one that registered
-   * its handler.
+   * The scope that stores this branch's variables, handlers and versions. For a handler's branch,
+   * that is the scope that registered the handler; otherwise it is this scope.
    */
   private final BranchScope home;
 
   /** Whether the branch is, or descends from, an item of a bounded {@code all}. */
   private final boolean item;
 
-  /** An exception that has left a signal handler and has yet to be thrown in this branch. */
+  /**
+   * An exception that a signal handler has thrown, and that has yet to be rethrown in this branch.
+   */
   private volatile @Nullable Throwable handlerFailure;
 
   /**
@@ -175,9 +180,10 @@ public final class BranchScope {
       // This wait records nothing, and must not be skipped: no branch outlives its parent.
       return;
     }
-    String full = hasCompensationCapacity() ? home.compensationLimitReached : home.limitReached;
-    if (full != null) {
-      throw new LimitExceededException(full);
+    String limitMessage =
+        hasCompensationCapacity() ? home.compensationLimitReached : home.limitReached;
+    if (limitMessage != null) {
+      throw new LimitExceededException(limitMessage);
     }
     if (turn != null && (operation.isCancellable() || operation instanceof Operation.SetTimer)) {
       turn.beforeWait();
@@ -195,11 +201,11 @@ public final class BranchScope {
 
   /** Throws if called inside an effect, a computation or an interceptor. */
   public void checkNotNested() {
-    String inside = describeEnclosingCall();
-    if (inside != null) {
+    String enclosingCall = describeEnclosingCall();
+    if (enclosingCall != null) {
       throw new IllegalStateException(
           "a durable operation was called inside \""
-              + inside
+              + enclosingCall
               + "\" of "
               + host.info().workflowId()
               + "; effects, computations and interceptors may not use the workflow's context");
@@ -241,7 +247,7 @@ public final class BranchScope {
 
   /** Runs a handler while an effect is in flight. The handler may perform operations. */
   public void runHandlerDuringEffect(Runnable handler) {
-    Operation before = executingOperation;
+    Operation outerOperation = executingOperation;
     executingOperation = null;
     try {
       handler.run();
@@ -251,7 +257,7 @@ public final class BranchScope {
       branch.markYield(YieldPoint.Kind.EFFECT, Set.of());
       throw failed;
     } finally {
-      executingOperation = before;
+      executingOperation = outerOperation;
     }
   }
 
@@ -260,9 +266,9 @@ public final class BranchScope {
     // Two positions are reserved, for LimitReached and the run's end. A timer that fires may use
     // one more.
     Incarnation incarnation = branch.incarnation();
-    long exempt =
+    long exemptPositions =
         item ? itemAllowance() : Math.min(itemAllowance(), incarnation.itemPositionCount());
-    return incarnation.positionCount() - exempt + 2 >= maxJournal();
+    return incarnation.positionCount() - exemptPositions + 2 >= maxJournal();
   }
 
   private long itemAllowance() {
@@ -394,7 +400,7 @@ public final class BranchScope {
   }
 
   @SuppressWarnings("ReferenceEquality") // an exception cannot suppress itself
-  private void compensate(ArrayDeque<Saga.Compensation> compensations, Throwable why) {
+  private void compensate(ArrayDeque<Saga.Compensation> compensations, Throwable originalFailure) {
     while (!compensations.isEmpty()) {
       try {
         compensations.pop().run();
@@ -403,8 +409,8 @@ public final class BranchScope {
       } catch (Throwable failed) {
         suspendIfListed(failed);
         // Continue with the remaining compensations, and report the original failure.
-        if (failed != why) {
-          why.addSuppressed(failed);
+        if (failed != originalFailure) {
+          originalFailure.addSuppressed(failed);
         }
         if (branch.journal().isLive()) {
           // Code that catches the original failure may never inspect its suppressed exceptions.
@@ -455,9 +461,9 @@ public final class BranchScope {
   }
 
   public void registerHandler(String name, Handler handler) {
-    Map<String, Handler> more = new TreeMap<>(home.handlers);
-    more.put(name, handler);
-    home.handlers = more;
+    Map<String, Handler> updatedHandlers = new TreeMap<>(home.handlers);
+    updatedHandlers.put(name, handler);
+    home.handlers = updatedHandlers;
     if (isHandler()) {
       home.branch.requireTurn().interruptWait();
     }
@@ -478,11 +484,11 @@ public final class BranchScope {
 
   /** Returns and clears the exception of a signal handler; null if there is none. */
   public @Nullable Throwable takeHandlerFailure() {
-    Throwable taken = handlerFailure;
-    if (taken != null) {
+    Throwable failure = handlerFailure;
+    if (failure != null) {
       handlerFailure = null;
     }
-    return taken;
+    return failure;
   }
 
   /** This branch's handler for a signal or update, or null. Any thread. */
@@ -508,9 +514,9 @@ public final class BranchScope {
    * Called on the branch's thread.
    */
   public InheritedVariables captureInheritedVariables() {
-    InheritedVariables above = InheritedVariables.current();
+    InheritedVariables ancestorValues = InheritedVariables.current();
     if (handlers.isEmpty() && branch.turn() == null) {
-      return above;
+      return ancestorValues;
     }
     Map<String, InheritedVariables.Inherited> own = new TreeMap<>();
     // A branch that takes turns has inherited no snapshot of its ancestors' variables.
@@ -519,7 +525,7 @@ public final class BranchScope {
           (name, variable) ->
               own.putIfAbsent(name, new InheritedVariables.Inherited(variable, variable.get())));
     }
-    return above.with(own);
+    return ancestorValues.with(own);
   }
 
   public void putVersion(String change, int version) {

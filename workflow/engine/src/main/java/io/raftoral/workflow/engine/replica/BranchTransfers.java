@@ -23,9 +23,12 @@ public final class BranchTransfers {
   private final RunServices services;
 
   /** The latest download. One operation may read a value several times, to check and deliver it. */
-  private @Nullable Downloaded latest;
+  private @Nullable Downloaded latestDownload;
 
-  /** Covers the latest download until the run is charged for it, or all downloads of a probe. */
+  /**
+   * Reserves memory for the latest download until the value counts towards the run's own size. In a
+   * probe, which replays a run only to inspect it, the reservation covers all downloads.
+   */
   private final RunMemory.Transfer memory;
 
   private volatile boolean busy;
@@ -44,26 +47,33 @@ public final class BranchTransfers {
     return services.memory().new Transfer();
   }
 
-  /** Returns the reference to a value that is durable in the store, or a small value itself. */
+  /**
+   * Uploads a large value, and returns a reference to it once it is durable. A small value is
+   * returned unchanged.
+   */
   public byte[] upload(Envelopes envelopes, byte[] json) {
     if (!envelopes.isLarge(json)) {
       return json;
     }
     busy = true;
-    // The value is in memory already. Counting it keeps further runs from loading in an outage.
-    try (RunMemory.Transfer held = newTransfer()) {
-      held.add(json.length);
+    // The value is in memory already. Counting it keeps further runs from loading during an outage
+    // of the payload store.
+    try (RunMemory.Transfer reservation = newTransfer()) {
+      reservation.add(json.length);
       return branch.withCodec(() -> envelopes.offload(json));
     } finally {
       endTransfer();
     }
   }
 
-  /** Returns the JSON of a value. A shadow ends here instead, and the run is on cold standby. */
+  /**
+   * Downloads a value and returns its JSON. Shadows do not download values: this node stops
+   * shadowing the run instead, and replays it if it becomes the owner.
+   */
   byte[] download(String what, ValueReference reference) {
-    Downloaded known = latest;
-    if (known != null && known.reference.equals(reference)) {
-      return known.json;
+    Downloaded cachedDownload = latestDownload;
+    if (cachedDownload != null && cachedDownload.reference.equals(reference)) {
+      return cachedDownload.json;
     }
     onNextOperation();
     Envelopes envelopes = services.config().envelopes();
@@ -72,7 +82,7 @@ public final class BranchTransfers {
       awaitMemory(reference.jsonBytes());
       byte[] json =
           branch.withCodec(() -> envelopes.open(what, reference.encode()), reference.jsonBytes());
-      latest = new Downloaded(reference, json);
+      latestDownload = new Downloaded(reference, json);
       return json;
     } finally {
       endTransfer();
@@ -84,10 +94,13 @@ public final class BranchTransfers {
     busy = false;
   }
 
-  /** The branch is not marked as parked, because that would mean that its replay has caught up. */
+  /**
+   * Waits until the memory budget has capacity for a download. The branch is not marked as parked,
+   * because that would mean that its replay has caught up.
+   */
   private void awaitMemory(int jsonBytes) {
     while (true) {
-      EngineRuntime.EngineThread self;
+      EngineRuntime.EngineThread currentThread;
       try (ShortLock _ = host.hold()) {
         branch.incarnation().checkAlive();
         if (!host.isActive() && !host.isProbe()) {
@@ -97,9 +110,9 @@ public final class BranchTransfers {
         if (host.residency().tryReserveDownload(memory, jsonBytes)) {
           return;
         }
-        self = branch.ownThread();
+        currentThread = branch.ownThread();
       }
-      sleep(Objects.requireNonNull(self), MEMORY_POLL_MS);
+      sleep(Objects.requireNonNull(currentThread), MEMORY_POLL_MS);
     }
   }
 
@@ -110,13 +123,13 @@ public final class BranchTransfers {
    * @throws PayloadException if the value cannot be decrypted
    */
   public byte[] downloadInEffect(
-      String what, ValueReference reference, EngineRuntime.EngineThread self) {
+      String what, ValueReference reference, EngineRuntime.EngineThread currentThread) {
     boolean blocked = false;
     try {
       while (true) {
-        try (RunMemory.Transfer held = newTransfer()) {
-          while (!tryReserve(held, reference.jsonBytes())) {
-            sleep(self, MEMORY_POLL_MS);
+        try (RunMemory.Transfer reservation = newTransfer()) {
+          while (!tryReserve(reservation, reference.jsonBytes())) {
+            sleep(currentThread, MEMORY_POLL_MS);
           }
           return services.config().envelopes().open(what, reference.encode());
         } catch (PayloadException failed) {
@@ -130,7 +143,7 @@ public final class BranchTransfers {
             }
           }
         }
-        sleep(self, RETRY_MS);
+        sleep(currentThread, RETRY_MS);
       }
     } finally {
       if (blocked) {
@@ -148,10 +161,10 @@ public final class BranchTransfers {
     }
   }
 
-  private void sleep(EngineRuntime.EngineThread self, long ms) {
-    EngineRuntime.Cancellable alarm = services.runtime().schedule(ms, self::wake);
+  private void sleep(EngineRuntime.EngineThread currentThread, long ms) {
+    EngineRuntime.Cancellable timer = services.runtime().schedule(ms, currentThread::wake);
     services.runtime().park();
-    alarm.cancel();
+    timer.cancel();
   }
 
   /** Whether the thread waits for the store or for memory, and so is not stuck. Any thread. */
@@ -160,7 +173,7 @@ public final class BranchTransfers {
   }
 
   void onNextOperation() {
-    latest = null;
+    latestDownload = null;
     if (!host.isProbe()) {
       memory.close();
     }
@@ -169,7 +182,7 @@ public final class BranchTransfers {
   /** Called when the thread parks or ends. A download that will be retried keeps its memory. */
   void release() {
     if (!busy) {
-      latest = null;
+      latestDownload = null;
       memory.close();
     }
   }

@@ -18,8 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One branch's side of the cooperative scheduler: how it yields the turn, and gets it back from
- * {@link Turns}. A waiting branch polls for its event and runs its side effect without the turn. It
- * takes the turn to record the event, and then calls {@link #resume} before its code continues.
+ * {@link Turns}. The <i>turn</i> is the right to execute workflow code, which only one branch of a
+ * run holds at a time. A waiting branch polls for its event and runs its side effect without the
+ * turn. It takes the turn to record the event, and then calls {@link #resume} before its code
+ * continues.
  */
 public final class BranchTurn {
   /** The maximum number of handlers of a run that wait at the same time. */
@@ -193,7 +195,10 @@ public final class BranchTurn {
     entryPath = branch.path();
   }
 
-  /** Runs a side effect call with all its attempts. A handler stays exclusive meanwhile. */
+  /**
+   * Runs a side effect call with all its attempts. If a handler makes the call, it stays exclusive,
+   * so no other handler starts meanwhile.
+   */
   public <T extends @Nullable Object> T callEffect(Supplier<T> attempts) {
     branch.scope().checkNotNested();
     if (handler == null) {
@@ -214,8 +219,8 @@ public final class BranchTurn {
   // Conditions.
 
   /** Has the scheduler evaluate a condition, which is false now, while the branch waits. */
-  public void watch(BooleanSupplier watched) {
-    condition = watched;
+  public void watch(BooleanSupplier watchedCondition) {
+    condition = watchedCondition;
     evaluatedAt = turns.addCondition(this);
   }
 
@@ -236,14 +241,14 @@ public final class BranchTurn {
    * Evaluates the condition on the evaluator's thread. Returns null if the branch keeps waiting.
    */
   @Nullable Grant evaluateCondition(BranchTurn evaluator, long resumptions) {
-    BooleanSupplier watched = condition;
-    if (watched == null || evaluatedAt == resumptions || !isInWait() || isLosing()) {
+    BooleanSupplier watchedCondition = condition;
+    if (watchedCondition == null || evaluatedAt == resumptions || !isInWait() || isLosing()) {
       return null;
     }
     evaluatedAt = resumptions;
     evaluator.evaluating = true;
     try {
-      return watched.getAsBoolean() ? Grant.CONDITION : null;
+      return watchedCondition.getAsBoolean() ? Grant.CONDITION : null;
     } catch (Throwable _) {
       // The branch evaluates it again, so that operations and exceptions belong to that branch.
       return Grant.READY;
@@ -260,7 +265,8 @@ public final class BranchTurn {
   }
 
   /**
-   * Called before code uses the branch of the current thread, which a condition may not belong to.
+   * Aborts a condition that uses the workflow context while the scheduler evaluates it, because it
+   * may be running on another branch's thread. The condition's own branch then evaluates it again.
    */
   public void checkOwnCode() {
     if (evaluating && !Current.EFFECT.isBound()) {
@@ -371,7 +377,7 @@ public final class BranchTurn {
     journal.checkMayYield();
     yieldTurn();
     while (true) {
-      long seen = host.changeCount();
+      long lastChangeCount = host.changeCount();
       Grant granted = awaitGrantOr(journal::canProduce, true);
       if (granted != null) {
         stopWaiting();
@@ -384,12 +390,17 @@ public final class BranchTurn {
       }
       journal.blocker().checkMayContinue();
       boolean cancelled = branch.scope().isOwnCancelPending();
-      Outcome arrived = journal.poll(operation, event, this::isGranted);
-      if (arrived != null && journal.lockAndTryActivate() && tryAcquireFor(arrived, cancelled)) {
-        return journal.produceEvent(arrived);
+      Outcome eventOutcome = journal.poll(operation, event, this::isGranted);
+      if (eventOutcome != null
+          && journal.lockAndTryActivate()
+          && tryAcquireFor(eventOutcome, cancelled)) {
+        return journal.produceEvent(eventOutcome);
       }
       journal.parkForEvent(
-          event, seen, arrived == null ? event.deadlineMs() : RunHead.NEVER, this::isGranted);
+          event,
+          lastChangeCount,
+          eventOutcome == null ? event.deadlineMs() : RunHead.NEVER,
+          this::isGranted);
     }
   }
 
@@ -411,16 +422,16 @@ public final class BranchTurn {
       grant = null;
     }
     // The loser of a race must not consume a message.
-    BranchTurn first =
+    BranchTurn predecessor =
         wasCancelled != branch.scope().isOwnCancelPending()
             ? this
             : turns
                 .eventOrder()
                 .predecessor(Objects.requireNonNull(waiter), event, turns.exclusive());
-    if (first != null && first != this) {
-      first.followers.add(this);
+    if (predecessor != null && predecessor != this) {
+      predecessor.followers.add(this);
     } else if (!turns.isHalted()) {
-      if (first == null && branch.journal().tryClaim(event)) {
+      if (predecessor == null && branch.journal().tryClaim(event)) {
         stopWaiting();
         return true;
       }
@@ -456,16 +467,16 @@ public final class BranchTurn {
    */
   private @Nullable Grant awaitGrantOr(BooleanSupplier other, boolean idle) {
     JournalReader reader = branch.journal().reader();
-    boolean[] loads = {false};
+    boolean[] mustLoadEntries = {false};
     while (true) {
       branch.parkUntil(
           () -> {
-            loads[0] = !reader.isAtEnd() && turns.tryTake(this) && reader.takeTail();
-            return loads[0] || isGranted() || other.getAsBoolean();
+            mustLoadEntries[0] = !reader.isAtEnd() && turns.tryTake(this) && reader.takeTail();
+            return mustLoadEntries[0] || isGranted() || other.getAsBoolean();
           },
           RunHead.NEVER,
           idle);
-      if (!loads[0]) {
+      if (!mustLoadEntries[0]) {
         return takeGrant();
       }
       reader.readFromStore();

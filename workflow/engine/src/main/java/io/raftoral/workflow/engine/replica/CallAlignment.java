@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class CallAlignment {
   /**
-   * Argument hashes have 24 bits, so comparing thousands of calls would find matches by chance. A
-   * shift shows in the first two.
+   * The maximum number of mismatched calls that are compared per effect. Argument hashes have 24
+   * bits, so comparing thousands of calls would find matches by chance. An inserted or removed call
+   * is already detected in the first two mismatches.
    */
   private static final int MAX_COMPARED_CALLS = 32;
 
@@ -35,7 +36,7 @@ final class CallAlignment {
 
   /** Adds a call whose arguments differ from the recorded ones. Returns the problem, if any. */
   @Nullable RunProblem onMismatch(
-      String effect, ArgumentFingerprints passed, byte[] recorded, long position) {
+      String effect, ArgumentFingerprints actualArguments, byte[] recorded, long position) {
     Mismatches calls =
         byEffect.computeIfAbsent(
             effect,
@@ -44,16 +45,17 @@ final class CallAlignment {
       return null;
     }
     calls.displaced.add(ArgumentFingerprints.key(recorded));
-    return onUnrecordedCall(effect, passed, position);
+    return onUnrecordedCall(effect, actualArguments, position);
   }
 
   /** Adds a call that the journal does not contain at its position. Returns the problem, if any. */
-  @Nullable RunProblem onUnrecordedCall(String effect, ArgumentFingerprints passed, long position) {
+  @Nullable RunProblem onUnrecordedCall(
+      String effect, ArgumentFingerprints actualArguments, long position) {
     Mismatches calls = byEffect.get(effect);
     if (calls == null || calls.unrecorded.size() >= 2 * MAX_COMPARED_CALLS) {
       return null;
     }
-    calls.unrecorded.add(ArgumentFingerprints.key(passed.prints()));
+    calls.unrecorded.add(ArgumentFingerprints.key(actualArguments.prints()));
     if (Collections.disjoint(calls.displaced, calls.unrecorded)) {
       return null;
     }

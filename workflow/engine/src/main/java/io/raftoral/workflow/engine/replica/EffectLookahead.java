@@ -10,7 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements one call of {@code nextEffectIs}: searches a branch's journal ahead of its thread, and
+ * Implements one call of {@code nextEffectIs}, with which workflow code asks whether the next
+ * recorded side effect has a given name. It searches a branch's journal ahead of its thread, and
  * records nothing.
  */
 public final class EffectLookahead {
@@ -19,13 +20,13 @@ public final class EffectLookahead {
   private final String name;
 
   /** The first position that has not been searched. */
-  private long next;
+  private long nextPosition;
 
   /**
    * The only branch of the last fork, or null. An at-most-once effect runs in such a branch if the
    * workflow has handlers.
    */
-  private @Nullable BranchPath forked;
+  private @Nullable BranchPath singleForkPath;
 
   private BranchHead head;
   private boolean owned;
@@ -34,7 +35,7 @@ public final class EffectLookahead {
     this.branch = branch;
     this.name = name;
     host = branch.incarnation().host();
-    next = branch.journal().position() + 1;
+    nextPosition = branch.journal().position() + 1;
     try (ShortLock _ = host.hold()) {
       head = branch.journal().reader().head();
     }
@@ -63,11 +64,14 @@ public final class EffectLookahead {
     }
   }
 
-  /** Reads both facts from the same applied state. */
+  /**
+   * Whether there are unsearched entries, or this node owns the run. Both facts are read from the
+   * same applied state.
+   */
   private boolean hasEntriesOrIsOwned() {
     head = branch.journal().reader().head();
     owned = isOwned();
-    return head.next() > next || owned;
+    return head.next() > nextPosition || owned;
   }
 
   private boolean isOwned() {
@@ -77,19 +81,19 @@ public final class EffectLookahead {
 
   /** Returns the answer if the applied entries decide it, otherwise null. */
   private @Nullable Boolean searchEntries() {
-    while (next < head.next()) {
-      for (JournalEntry entry : read(branch.journal().reader().path(), next, head.next())) {
-        next++;
+    while (nextPosition < head.next()) {
+      for (JournalEntry entry : read(branch.journal().reader().path(), nextPosition, head.next())) {
+        nextPosition++;
         Outcome outcome = entry.outcome();
         if (host.info().cooperative()) {
-          Boolean shared = answerInSharedJournal(entry);
-          if (shared != null) {
-            return shared;
+          Boolean sharedJournalAnswer = answerInSharedJournal(entry);
+          if (sharedJournalAnswer != null) {
+            return sharedJournalAnswer;
           }
           continue;
         }
         if (outcome instanceof Outcome.Forked fork) {
-          forked = fork.children() == 1 ? branch.path().child(entry.position(), 0) : null;
+          singleForkPath = fork.children() == 1 ? branch.path().child(entry.position(), 0) : null;
         }
         Boolean answer = outcome instanceof Outcome.Joined ? searchFork() : answerFor(outcome);
         if (answer != null) {
@@ -117,7 +121,7 @@ public final class EffectLookahead {
   }
 
   private @Nullable Boolean searchFork() {
-    BranchPath path = forked;
+    BranchPath path = singleForkPath;
     if (path == null) {
       return null;
     }
@@ -133,14 +137,15 @@ public final class EffectLookahead {
   }
 
   /**
-   * An intent does not name its effect. It counts as the named one: if another effect took its
-   * position, an at-most-once effect could run twice.
+   * Returns the answer when no entry decides it. The intent of an at-most-once effect does not name
+   * the effect, so it is assumed to match: if another effect took its position, an at-most-once
+   * effect could run twice.
    */
   private boolean answerAtEndOfJournal() {
-    Boolean inFork = searchFork();
+    Boolean forkAnswer = searchFork();
     // An active incarnation is discarded if another owner takes over, who may answer differently.
     var _ = branch.journal().lockAndTryActivate();
-    return inFork != null ? inFork : head.intent() != null;
+    return forkAnswer != null ? forkAnswer : head.intent() != null;
   }
 
   private List<JournalEntry> read(BranchPath path, long from, long end) {

@@ -86,17 +86,18 @@ final class EventOrder {
    * Returns the branch whose event must be recorded first, or null if there is none. That is the
    * waiter's own branch if it has to poll again. Reads the store.
    *
-   * @param exclusive the exclusive handler, whose branches must not wait for those that it excludes
+   * @param exclusive the handler that currently keeps other branches from running, or null. Its own
+   *     branches must not wait for the events of those branches
    */
   @Nullable BranchTurn predecessor(Waiter waiter, Outcome event, @Nullable BranchTurn exclusive) {
     if (event instanceof Outcome.Cancelled) {
       return null;
     }
-    boolean inside = exclusive != null && waiter.turn.handler() == exclusive;
-    if (event instanceof Outcome.Received && exclusive != null && !inside) {
+    boolean inExclusiveHandler = exclusive != null && waiter.turn.handler() == exclusive;
+    if (event instanceof Outcome.Received && exclusive != null && !inExclusiveHandler) {
       return exclusive;
     }
-    Predicate<Waiter> competes = other -> !inside || other.turn.handler() == exclusive;
+    Predicate<Waiter> competes = other -> !inExclusiveHandler || other.turn.handler() == exclusive;
     InboxEntry oldest = oldestMessage(event, competes);
     BranchTurn listener = oldest == null ? null : listener(oldest, competes);
     if (event instanceof Outcome.Received received
@@ -115,14 +116,14 @@ final class EventOrder {
         return null;
       }
     }
-    Predicate<InboxEntry> wanted =
+    Predicate<InboxEntry> isDeliverable =
         message ->
             listener(message, competes) != null
                 && incarnation.isSignalUnclaimed(message.sequence());
     // A child's end is read from the store, which may be ahead of the run's notifications.
     return event instanceof Outcome.ChildEnded
-        ? host.findStoredSignal(wanted)
-        : host.findSignal(wanted);
+        ? host.findStoredSignal(isDeliverable)
+        : host.findSignal(isDeliverable);
   }
 
   private @Nullable BranchTurn listener(InboxEntry message, Predicate<Waiter> competes) {

@@ -80,14 +80,14 @@ public final class HandoffBarrier {
   }
 
   /**
-   * Blocks those of the {@code wanted} slots that have no running effect.
+   * Blocks the slots among {@code candidates} that have no running effect.
    *
    * @return the slots that were newly blocked
    */
-  public BitSet blockIdleSlots(BitSet wanted) {
+  public BitSet blockIdleSlots(BitSet candidates) {
     lock.lock();
     try {
-      BitSet idle = (BitSet) wanted.clone();
+      BitSet idle = (BitSet) candidates.clone();
       effects.removeBusySlots(idle);
       idle.andNot(blockedSlots);
       blockedSlots.or(idle);

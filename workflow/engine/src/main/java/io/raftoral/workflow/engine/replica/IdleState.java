@@ -66,18 +66,19 @@ public record IdleState(
       List<Long> awaitedPermits = new ArrayList<>();
       for (Branch branch : incarnation.branches()) {
         if (!branch.isFinished()) {
-          // Only the task board knows that a worker has come, and it cannot wake a sleeping run.
+          // Only the task board knows that a worker has become available, and it cannot wake a
+          // sleeping run.
           if (branch.idleUntilMs() == Branch.NOT_IDLE || branch.effects().awaitedWorker() != null) {
             return null;
           }
-          EffectPermits.PermitRequest awaited = branch.effects().awaitedPermit();
-          if (awaited != null) {
-            awaited.prepareToSuspend();
-            OptionalLong pending = awaited.pendingNumber();
-            if (pending.isEmpty()) {
+          EffectPermits.PermitRequest permitRequest = branch.effects().awaitedPermit();
+          if (permitRequest != null) {
+            permitRequest.prepareToSuspend();
+            OptionalLong requestNumber = permitRequest.pendingNumber();
+            if (requestNumber.isEmpty()) {
               return null;
             }
-            awaitedPermits.add(pending.getAsLong());
+            awaitedPermits.add(requestNumber.getAsLong());
           }
           untilMs = Math.min(untilMs, branch.idleUntilMs());
           idleNanos = Math.min(idleNanos, nowNanos - branch.lastProgressNanos());

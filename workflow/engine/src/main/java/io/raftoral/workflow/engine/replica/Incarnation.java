@@ -135,9 +135,9 @@ public final class Incarnation {
 
   /** Throws {@link ThreadDiscarded} if this incarnation was discarded. */
   public void checkAlive() {
-    String why = discardReason;
-    if (why != null) {
-      throw new ThreadDiscarded(why);
+    String cause = discardReason;
+    if (cause != null) {
+      throw new ThreadDiscarded(cause);
     }
   }
 
@@ -171,7 +171,10 @@ public final class Incarnation {
     chargeBytes(Residency.DECODED_FACTOR * bytes);
   }
 
-  /** Small changes are charged together, so that most steps take no lock for them. */
+  /**
+   * Adjusts the run's memory estimate. Small changes are accumulated and charged together, so that
+   * most steps take no lock for them.
+   */
   private void chargeBytes(long bytes) {
     if (Math.abs(unchargedBytes.addAndGet(bytes)) >= Residency.BRANCH_BYTES) {
       try (ShortLock _ = host.hold()) {
@@ -244,14 +247,15 @@ public final class Incarnation {
 
   /**
    * Blocks the replica because a value cannot be decrypted or encrypted, and rebuilds it once
-   * {@code again} succeeds.
+   * {@code probe} succeeds.
    */
-  void blockOnMissingKey(PayloadException why, Supplier<?> probe, int downloadBytes) {
+  void blockOnMissingKey(PayloadException cause, Supplier<?> probe, int downloadBytes) {
     try (ShortLock _ = host.hold()) {
       if (!retainIfNeeded()) {
         return;
       }
-      String message = why.getMessage() + "; the workflow resumes on this node once that is fixed";
+      String message =
+          cause.getMessage() + "; the workflow resumes on this node once that is fixed";
       host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message));
     }
     if (downloadBytes == 0) {
@@ -288,7 +292,7 @@ public final class Incarnation {
       if (owned) {
         var _ = probe.get();
       }
-    } catch (PayloadException still) {
+    } catch (PayloadException stillFailing) {
       scheduleDownloadCheck(probe, bytes, KEY_CHECK_MS);
       return;
     }
@@ -317,7 +321,7 @@ public final class Incarnation {
                     try {
                       var _ = probe.get();
                       host.unblock(true);
-                    } catch (PayloadException still) {
+                    } catch (PayloadException stillFailing) {
                       scheduleKeyCheck(probe);
                     }
                   }
@@ -398,8 +402,8 @@ public final class Incarnation {
   }
 
   /** Creates a branch that was {@linkplain #prepareForks registered} before. */
-  public Branch fork(BranchPath path, BranchHead read, Branch parent, long emptyBase) {
-    BranchHead head = Objects.requireNonNull(pendingForks.remove(path)).apply(read);
+  public Branch fork(BranchPath path, BranchHead storedHead, Branch parent, long emptyBase) {
+    BranchHead head = Objects.requireNonNull(pendingForks.remove(path)).apply(storedHead);
     return add(
         new Branch(this, host, services, path, head, parent, emptyBase, BranchScope.Kind.BRANCH),
         parent);
@@ -448,7 +452,7 @@ public final class Incarnation {
    */
   void onUnknownBranchAdvanced(BranchPath path, BranchHead head) {
     if (pendingForks.containsKey(path)) {
-      pendingForks.put(path, read -> read.next() > head.next() ? read : head);
+      pendingForks.put(path, storedHead -> storedHead.next() > head.next() ? storedHead : head);
     }
   }
 
@@ -456,10 +460,11 @@ public final class Incarnation {
    * Called when an intent has been applied to a branch that has not been created here, or has been
    * removed.
    */
-  void onUnknownBranchIntent(BranchPath path, Author by, long position) {
-    UnaryOperator<BranchHead> before = pendingForks.get(path);
-    if (before != null) {
-      pendingForks.put(path, read -> before.apply(read).withIntent(by, position));
+  void onUnknownBranchIntent(BranchPath path, Author intentAuthor, long position) {
+    UnaryOperator<BranchHead> earlierUpdate = pendingForks.get(path);
+    if (earlierUpdate != null) {
+      pendingForks.put(
+          path, storedHead -> earlierUpdate.apply(storedHead).withIntent(intentAuthor, position));
     }
   }
 
@@ -476,22 +481,22 @@ public final class Incarnation {
    * needs none.
    */
   OutcomeOrder order() {
-    OutcomeOrder present = order;
-    if (present == null) {
-      present = new OutcomeOrder();
-      order = present;
+    OutcomeOrder currentOrder = order;
+    if (currentOrder == null) {
+      currentOrder = new OutcomeOrder();
+      order = currentOrder;
     }
-    return present;
+    return currentOrder;
   }
 
   /** Marks this incarnation as active, if it is not yet, and returns its author. */
   Author activate() {
-    Author name = author;
-    if (name == null) {
-      name = new Author(host.activeEpoch(), number);
-      author = name;
+    Author currentAuthor = author;
+    if (currentAuthor == null) {
+      currentAuthor = new Author(host.activeEpoch(), number);
+      author = currentAuthor;
     }
-    return name;
+    return currentAuthor;
   }
 
   /** Whether any branch has become active. */
@@ -596,9 +601,9 @@ public final class Incarnation {
    * Discards this incarnation. Its threads unwind at their next operation, and effects in flight
    * are interrupted.
    */
-  void discard(String why) {
+  void discard(String cause) {
     if (discardReason == null) {
-      discardReason = why;
+      discardReason = cause;
       branches().forEach(Branch::discard);
     }
   }
@@ -613,12 +618,12 @@ public final class Incarnation {
 
   /**
    * Registers a starting effect and returns its fencing token: that of the effects in flight, or
-   * {@code newest} if there are none. Concurrent effects reach their target in any order, so with
-   * different tokens the target could reject the older one although the owner has not changed.
+   * {@code newestToken} if there are none. Concurrent effects reach their target in any order, so
+   * with different tokens the target could reject the older one although the owner has not changed.
    */
-  long beginEffect(long newest) {
+  long beginEffect(long newestToken) {
     if (runningEffects++ == 0) {
-      fencingToken = newest;
+      fencingToken = newestToken;
     }
     return fencingToken;
   }

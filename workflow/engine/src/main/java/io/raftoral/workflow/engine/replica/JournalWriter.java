@@ -53,8 +53,8 @@ final class JournalWriter {
   private final RunServices services;
 
   /**
-   * The base if no entry was read. It is passed in because the fork of a branch that this
-   * incarnation forked may not be in the journal yet.
+   * The value of {@link #base} if the branch has read no entry: 0, or -1 if this incarnation forked
+   * the branch itself, because that fork may not be in the journal yet.
    */
   private final long emptyBase;
 
@@ -245,8 +245,9 @@ final class JournalWriter {
   }
 
   /**
-   * Branches that share the journal have one proposal in flight at a time. It can then be resent if
-   * it is refused, so overload does not interrupt their effects.
+   * Whether the batch must wait for the proposal in flight. Branches that share the journal have
+   * one proposal in flight at a time. It can then be resent if it is refused, so overload does not
+   * interrupt their effects.
    */
   private boolean awaitsGroupCommit() {
     return !inFlight.isEmpty()

@@ -148,13 +148,13 @@ final class LeaseMonitor {
     try {
       checkScheduled = false;
       epoch = watchedEpoch;
-      long leftNanos = leaseLeftNanos();
-      toWake = leftNanos > 0 ? effects.takeWaiting() : List.of();
+      long remainingNanos = leaseLeftNanos();
+      toWake = remainingNanos > 0 ? effects.takeWaiting() : List.of();
       OwnerLease.Grace grace = ownership.lease().grace();
       List<Branch> withGrace = new ArrayList<>();
       List<Branch> withoutGrace = new ArrayList<>();
       long extendedNanos =
-          Math.max(leftNanos, nanosUntil(ownership.lease().extensionExpiryNanos()));
+          Math.max(remainingNanos, nanosUntil(ownership.lease().extensionExpiryNanos()));
       if (extendedNanos <= RENEW_BEFORE_EXPIRY_NANOS) {
         for (Branch branch : effects.runningBranches()) {
           (grace.slots().get(EffectRegistry.slotOf(branch)) ? withGrace : withoutGrace).add(branch);
@@ -211,13 +211,16 @@ final class LeaseMonitor {
      * {@code toInterrupt} if it has passed and the renewal has not succeeded.
      */
     void check(
-        long leftNanos, List<Branch> dependents, List<Renewal> renewals, List<Branch> toInterrupt) {
-      if (leftNanos > RENEW_BEFORE_EXPIRY_NANOS || dependents.isEmpty()) {
+        long remainingNanos,
+        List<Branch> dependents,
+        List<Renewal> renewals,
+        List<Branch> toInterrupt) {
+      if (remainingNanos > RENEW_BEFORE_EXPIRY_NANOS || dependents.isEmpty()) {
         renewal = null;
       } else if (renewal == null || renewal.confirmed) {
-        renewal = new Renewal(leftNanos > 0);
+        renewal = new Renewal(remainingNanos > 0);
         renewals.add(renewal);
-      } else if (leftNanos <= 0 && !renewal.tryWaitOneMoreCheck()) {
+      } else if (remainingNanos <= 0 && !renewal.tryWaitOneMoreCheck()) {
         renewal = null;
         toInterrupt.addAll(dependents);
       }

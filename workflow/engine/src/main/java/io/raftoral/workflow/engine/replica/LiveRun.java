@@ -70,10 +70,10 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       if (problem != null && host.blockage().isReportedAsBlocked()) {
         return List.of(blockedActivity(problem));
       }
-      List<RunActivity> unloaded = host.residency().activities();
-      return unloaded.isEmpty()
+      List<RunActivity> evictedActivities = host.residency().activities();
+      return evictedActivities.isEmpty()
           ? unfinishedBranches(limit).stream().map(this::activityOf).toList()
-          : unloaded.stream().limit(limit).toList();
+          : evictedActivities.stream().limit(limit).toList();
     }
   }
 
@@ -146,15 +146,15 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         yield activityOf(branch, "effect", effect.name(), effect.attempt(), span, effect.failing());
       }
       case Operation.Wait wait -> {
-        Operation.FailedAttempts failing = wait.failing();
+        Operation.FailedAttempts failedAttempts = wait.failing();
         String kind = wait.purpose().name().toLowerCase(Locale.ROOT);
         yield activityOf(
             branch,
             kind,
             wait.name(),
-            failing == null ? 0 : failing.attempts() + 1,
+            failedAttempts == null ? 0 : failedAttempts.attempts() + 1,
             wait.span(),
-            failing);
+            failedAttempts);
       }
       case Operation.AwaitJoin joining ->
           activityOf(
@@ -181,7 +181,7 @@ public record LiveRun(RunHost host, RunServices services, String node) {
       String name,
       int attempt,
       Operation.Span span,
-      Operation.@Nullable FailedAttempts failing) {
+      Operation.@Nullable FailedAttempts failedAttempts) {
     long reportedMs = branch.progressReportedMs();
     return new RunActivity(
         branch.path().label(),
@@ -191,8 +191,8 @@ public record LiveRun(RunHost host, RunServices services, String node) {
         Instant.ofEpochMilli(span.sinceMs()),
         span.untilMs() == RunHead.NEVER ? null : Instant.ofEpochMilli(span.untilMs()),
         node,
-        failing == null ? null : Instant.ofEpochMilli(failing.sinceMs()),
-        failing == null ? "" : failing.error(),
+        failedAttempts == null ? null : Instant.ofEpochMilli(failedAttempts.sinceMs()),
+        failedAttempts == null ? "" : failedAttempts.error(),
         kind.equals("effect") && reportedMs >= span.sinceMs()
             ? Instant.ofEpochMilli(reportedMs)
             : null);
@@ -206,24 +206,24 @@ public record LiveRun(RunHost host, RunServices services, String node) {
    */
   public byte @Nullable [] initialValue(String variable) {
     Branch main;
-    boolean begins;
+    boolean isStarting;
     try (ShortLock _ = host.hold()) {
       Incarnation incarnation = host.incarnation();
       main = incarnation == null ? null : incarnation.branch(BranchPath.MAIN);
       // The code is running but has not reached its first operation.
-      begins =
+      isStarting =
           main != null
               && main.incarnation().positionCount() == 0
               && !main.isFinished()
               && main.isRunning()
               && !main.effects().occupiesBranchThread();
     }
-    RunProgram.DeclaredVariable known =
+    RunProgram.DeclaredVariable declaredVariable =
         main == null ? null : (RunProgram.DeclaredVariable) main.scope().variable(variable);
-    if (known == null && begins) {
+    if (declaredVariable == null && isStarting) {
       throw unavailable("is still starting");
     }
-    return known == null ? null : known.initialJson();
+    return declaredVariable == null ? null : declaredVariable.initialJson();
   }
 
   /**
@@ -246,9 +246,9 @@ public record LiveRun(RunHost host, RunServices services, String node) {
     return awaited != null || handler == null || handler.update() ? awaited : handler.argument();
   }
 
-  private RefusedException unavailable(String why) {
+  private RefusedException unavailable(String reason) {
     return new RefusedException(
         RefusedException.Code.UNAVAILABLE,
-        "workflow \"" + host.info().workflowId() + "\" " + why + "; try again");
+        "workflow \"" + host.info().workflowId() + "\" " + reason + "; try again");
   }
 }

@@ -132,9 +132,10 @@ public sealed interface Operation {
     };
   }
 
-  private static boolean isEvolved(@Nullable TypedValue value, Result own, Result recorded) {
+  private static boolean isEvolved(
+      @Nullable TypedValue value, Result computedResult, Result recorded) {
     return value != null
-        && own instanceof Result.Value json
+        && computedResult instanceof Result.Value json
         && recorded instanceof Result.Value other
         && value.differsOnlyInProperties(json.json(), other.json());
   }
@@ -178,10 +179,10 @@ public sealed interface Operation {
    * Compares values by content, but failures only by type: messages may differ harmlessly, for
    * example in an address.
    */
-  private static boolean isSameResult(Result mine, Result theirs) {
-    return mine instanceof Result.Failure m && theirs instanceof Result.Failure t
+  private static boolean isSameResult(Result computed, Result stored) {
+    return computed instanceof Result.Failure m && stored instanceof Result.Failure t
         ? m.type().equals(t.type())
-        : mine.equals(theirs);
+        : computed.equals(stored);
   }
 
   /**
@@ -201,8 +202,9 @@ public sealed interface Operation {
     String expected =
         describe(recorded.outcome(), values)
             + (sameBranch ? "" : label.isEmpty() ? " in the main branch" : " in branch " + label);
-    String known = ApplicationFrames.line();
-    String line = this instanceof End ? "its end" : known.isEmpty() ? "an unknown line" : known;
+    String sourceLine = ApplicationFrames.line();
+    String line =
+        this instanceof End ? "its end" : sourceLine.isEmpty() ? "an unknown line" : sourceLine;
     String message =
         "the replay diverged at journal position "
             + recorded.position()
@@ -290,11 +292,11 @@ public sealed interface Operation {
             .replaceAll("[^\\p{L}\\p{N}._]+", "-")
             .replaceAll("^-+|-+$", "");
     String id = name.isEmpty() ? "change-" + recorded.position() : name;
-    String free = id;
-    for (int i = 2; isTaken.test(free); i++) {
-      free = id + "-" + i;
+    String candidateId = id;
+    for (int i = 2; isTaken.test(candidateId); i++) {
+      candidateId = id + "-" + i;
     }
-    return free;
+    return candidateId;
   }
 
   /**

@@ -6,8 +6,9 @@ import java.util.TreeMap;
 
 /**
  * Orders the unconfirmed outcomes of all branches of one incarnation, for the rule <b>Output
- * commit</b>. It tracks each branch's oldest unconfirmed outcome, and the branches that wait for
- * all earlier outcomes to be confirmed. Guarded by the run's lock.
+ * commit</b>: a side effect starts only after all earlier outcomes of its run are confirmed, that
+ * is, committed and applied. It tracks each branch's oldest unconfirmed outcome, and the branches
+ * that wait for all earlier outcomes to be confirmed. Guarded by the run's lock.
  */
 final class OutcomeOrder {
   /** Indicates the absence of a sequence number. */
@@ -30,12 +31,12 @@ final class OutcomeOrder {
    * Replaces the sequence number of a branch's oldest unconfirmed outcome. Either number may be
    * {@link #NONE}.
    */
-  void updateOldest(Branch branch, long before, long now) {
-    if (before != NONE) {
-      unconfirmed.remove(before);
+  void updateOldest(Branch branch, long oldSequence, long newSequence) {
+    if (oldSequence != NONE) {
+      unconfirmed.remove(oldSequence);
     }
-    if (now != NONE) {
-      unconfirmed.put(now, branch);
+    if (newSequence != NONE) {
+      unconfirmed.put(newSequence, branch);
     }
   }
 
