@@ -24,12 +24,12 @@ public final class QueryReplica {
       RunServices services,
       RunInfo info,
       RunProgram code,
-      SleepScheduler sleeping,
+      SleepScheduler sleepScheduler,
       Watchdog watchdog,
       long position) {
     this.position = position;
     host =
-        new RunHost(services, info, RunHead.openAt(position), code, Epoch.NONE, sleeping, watchdog);
+        new RunHost(services, info, RunHead.openAt(position), code, Epoch.NONE, sleepScheduler, watchdog);
     host.startProbe();
   }
 
@@ -37,14 +37,14 @@ public final class QueryReplica {
     return host.info();
   }
 
-  /** Continues the replay. A replica that is further stays there, which is also a settled point. */
-  public void advanceTo(long settled) {
+  /** Continues the replay up to a {@linkplain Settlement settled} position. A replica that is already past it stays at its current position, which is settled too. */
+  public void advanceTo(long settledPosition) {
     try (ShortLock _ = host.hold()) {
       Incarnation current = host.incarnation();
       // Forked branches may have their own journals, which advance independently.
-      if (settled > position
+      if (settledPosition > position
           || !info().cooperative() && current != null && current.branches().size() > 1) {
-        position = Math.max(position, settled);
+        position = Math.max(position, settledPosition);
         host.onSnapshotRestored(RunHead.openAt(position));
       }
     }

@@ -68,7 +68,7 @@ public final class Reencryption {
     return ValueReference.is(stored) ? value(stored, envelopes::reseal) : stored;
   }
 
-  /** Returns the result of a child with the current key. */
+  /** Returns the result of a child workflow, encrypted with the current key. */
   Result result(Result stored) {
     if (SealedOutcomes.isReference(stored)) {
       return SealedOutcomes.mapLarge(stored, this::reference);
@@ -80,8 +80,7 @@ public final class Reencryption {
   }
 
   /**
-   * Returns replacements for what a run hands to its continuation. Values that do not fit are left
-   * to the next continuation.
+   * Re-encrypts the original start input and the pending signals, which a run passes to its successor when it continues as new. Values that do not fit in the command keep their old key until the next continuation.
    *
    * @param nextInputBytes the size of the continuation's input before encryption
    */
@@ -121,14 +120,15 @@ public final class Reencryption {
     return orElse(() -> resealing.apply(stored), stored);
   }
 
-  private static <T> T orElse(Supplier<T> work, T undecryptable) {
+/** Returns the result of {@code work}, or {@code fallback} if a value cannot be decrypted. */
+  private static <T> T orElse(Supplier<T> work, T fallback) {
     try {
       return work.get();
     } catch (PayloadException failure) {
       if (Envelopes.isEncryptionFailure(failure) || LargeValues.isOutage(failure)) {
         throw failure;
       }
-      return undecryptable;
+      return fallback;
     }
   }
 }

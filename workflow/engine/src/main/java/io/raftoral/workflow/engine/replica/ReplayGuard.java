@@ -8,8 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds code changes that harm a run although every operation matches its journal entry. There is
- * one for each incarnation. Thread-safe.
+ * Finds code changes that harm a run although every operation matches its journal entry. For example, calls of the same side effect may have been reordered; see {@link CallAlignment}. Each {@link Incarnation} has one guard. Thread-safe.
  */
 public final class ReplayGuard {
   private final Incarnation incarnation;
@@ -17,7 +16,7 @@ public final class ReplayGuard {
   /** Created at the first mismatch, since most runs have none. Written under the run's lock. */
   private volatile @Nullable CallAlignment alignment;
 
-  /** The end that the entry method has reached, or null. */
+  /** The outcome with which the workflow's entry method returned or threw; null until then. */
   private volatile Outcome.@Nullable Ended end;
 
   /**
@@ -27,7 +26,7 @@ public final class ReplayGuard {
    * @param action completes the sentence "the code ..."
    */
   public record Frontier(Kind kind, long positions, String action) {
-    /** In ascending order of consequence. Nodes exchange the ranks. */
+    /** The kinds of next step, in ascending order of their impact on the run. Nodes send each other the ranks. */
     public enum Kind {
       WAITS(0),
       PROCEEDS(1),
@@ -82,22 +81,22 @@ public final class ReplayGuard {
     RunHost host = incarnation.host();
     SchemaChanges changes =
         branch.services().capabilities().deployments().schemas().changes(host.info());
-    Outcome.InboxEntry orphan =
+    Outcome.InboxEntry retiredMessage =
         changes.hasRetiredMessages()
             ? host.findSignal(entry -> changes.checkMessageName(entry.name()) != null)
             : null;
-    if (orphan != null) {
+    if (retiredMessage != null) {
       blockIfPresent(
           branch,
           RunProblem.of(
               RunProblem.Kind.DIVERGED,
-              "an accepted message is pending: " + changes.checkMessageName(orphan.name())));
+              "an accepted message is pending: " + changes.checkMessageName(retiredMessage.name())));
     }
   }
 
   /** Called when the entry method has returned or thrown. */
-  public void onCodeEnded(Outcome.Ended reached) {
-    end = reached;
+  public void onCodeEnded(Outcome.Ended endOutcome) {
+    end = endOutcome;
   }
 
   /**
@@ -115,7 +114,7 @@ public final class ReplayGuard {
   /** Describes where a completed replay has stopped. Requires the run's lock. */
   public Frontier frontier() {
     long positions = incarnation.positionCount();
-    Frontier found = new Frontier(Frontier.Kind.WAITS, positions, "waits");
+    Frontier frontier = new Frontier(Frontier.Kind.WAITS, positions, "waits");
     for (Branch branch : incarnation.branches()) {
       Operation next = branch.currentOperation();
       RunProblem deferred = branch.isFinished() ? null : branch.journal().blocker().deferred();
@@ -132,16 +131,16 @@ public final class ReplayGuard {
       if (failure != null) {
         return new Frontier(Frontier.Kind.THROWS, positions, "throws " + failure);
       }
-      found =
+      frontier =
           new Frontier(
               Frontier.Kind.PROCEEDS,
               positions,
               "continues with " + (next == null ? "a new step" : next.describe()));
     }
-    Outcome.Ended reached = end;
-    return reached == null
-        ? found
-        : new Frontier(Frontier.Kind.ENDS, positions, "ends the run as " + reached.status());
+    Outcome.Ended endOutcome = end;
+    return endOutcome == null
+        ? frontier
+        : new Frontier(Frontier.Kind.ENDS, positions, "ends the run as " + endOutcome.status());
   }
 
   private @Nullable RunProblem checkNewStep(Branch branch, @Nullable Operation operation) {

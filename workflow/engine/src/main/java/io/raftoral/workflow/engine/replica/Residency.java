@@ -33,16 +33,16 @@ import org.jspecify.annotations.Nullable;
  * <p>Guarded by the run's lock, unless a method says otherwise.
  */
 public final class Residency {
-  /** The thread of a branch with its stack and journal. */
+  /** The estimated size of a branch's thread with its stack and journal. */
   static final long BRANCH_BYTES = 4 << 10;
 
   /** How many times as large as its JSON a decoded value is assumed to be. */
   static final int DECODED_FACTOR = 2;
 
-  /** A {@link RunHost} with all that it refers to, except strings and the input. */
+  /** The estimated size of a {@link RunHost} with all that it refers to, except strings and the input. */
   static final long DESCRIPTOR_BYTES = 704;
 
-  /** An activity of a suspended run, or a header, without the characters of its strings. */
+  /** The estimated size of a header or of a suspended run's {@link RunActivity}, without the characters of its strings. */
   private static final long ENTRY_BYTES = 256;
 
   /** How long a proposal to let the run sleep may take before it is repeated. */
@@ -50,9 +50,9 @@ public final class Residency {
 
   private final RunHost host;
   private final RunServices services;
-  private final SleepScheduler sleeping;
+  private final SleepScheduler sleepScheduler;
 
-  /** Null before the run starts here. A version probe never has one. */
+  /** The run's entry in the memory budget. Null before the replica starts, and always for a {@linkplain RunHost#startProbe probe}. */
   @GuardedByRun private RunMemory.@Nullable Account account;
 
   /** The estimated size of the present incarnation. */
@@ -84,10 +84,10 @@ public final class Residency {
    */
   public record Suspension(long untilMs, long sinceNanos) {}
 
-  Residency(RunHost host, RunServices services, SleepScheduler sleeping) {
+  Residency(RunHost host, RunServices services, SleepScheduler sleepScheduler) {
     this.host = host;
     this.services = services;
-    this.sleeping = sleeping;
+    this.sleepScheduler = sleepScheduler;
   }
 
   /** Starts accounting for the run. */
@@ -129,8 +129,7 @@ public final class Residency {
   }
 
   /**
-   * Reserves memory for a new incarnation. If that fails, {@link #load} is called when there is
-   * some.
+   * Reserves memory for a new incarnation. If that fails, {@link #load} is called once memory is available.
    */
   boolean reserve() {
     endSuspension();
@@ -147,7 +146,7 @@ public final class Residency {
     return reserved;
   }
 
-  /** The run has no threads, and needs none at present. */
+  /** Releases the memory of the run's threads. Called when it has no threads and needs none at present. */
   void release() {
     dropEvictedTasks();
     endSuspension();
@@ -166,7 +165,7 @@ public final class Residency {
   }
 
   /**
-   * The present incarnation has grown or shrunk. A replay that turns out not to fit is abandoned,
+   * Records that the current incarnation has grown or shrunk. A replay that turns out not to fit is abandoned,
    * and queued with its real size.
    */
   void resized(Incarnation incarnation, long growthBytes) {
@@ -265,7 +264,7 @@ public final class Residency {
     if (sleepProposedNanos != null && nowNanos - sleepProposedNanos < SLEEP_RETRY_NANOS) {
       return true;
     }
-    boolean proposed = sleeping.tryProposeEarlySleep(host);
+    boolean proposed = sleepScheduler.tryProposeEarlySleep(host);
     sleepProposedNanos = proposed ? nowNanos : null;
     return proposed;
   }
@@ -324,7 +323,7 @@ public final class Residency {
   }
 
   private void suspend(Suspension waiting, List<TaskBoard.Offer> tasks) {
-    List<RunActivity> waitsFor = sleeping.summarizeWaits(host);
+    List<RunActivity> waitsFor = sleepScheduler.summarizeWaits(host);
     unload(true);
     suspension = waiting;
     evictedTasks = tasks;
@@ -387,9 +386,9 @@ public final class Residency {
     }
   }
 
-  private void setActivities(List<RunActivity> changed) {
-    boolean unchanged = activities.isEmpty() && changed.isEmpty();
-    activities = changed;
+  private void setActivities(List<RunActivity> newActivities) {
+    boolean unchanged = activities.isEmpty() && newActivities.isEmpty();
+    activities = newActivities;
     if (account != null && !unchanged) {
       account.resizeDescriptor(descriptorBytes());
     }

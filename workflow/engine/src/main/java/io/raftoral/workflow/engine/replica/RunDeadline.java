@@ -52,7 +52,7 @@ final class RunDeadline {
    */
   @GuardedByRun private long delayedUntilMs;
 
-  /** Whether a suspended replica has been replayed since the run timed out. */
+  /** Whether a replica that a {@link Suspension} blocks has been replayed since the run timed out. */
   @GuardedByRun private boolean resumed;
 
   @GuardedByRun private EngineRuntime.@Nullable Cancellable nextCheck;
@@ -137,23 +137,22 @@ final class RunDeadline {
       scheduleCheckIn(services.backoffMs(replayChecks++));
       return;
     }
-    boolean undo = !skipCompensation && incarnation != null && incarnation.openSagas() > 0;
-    if (!undo) {
+    boolean compensate = !skipCompensation && incarnation != null && incarnation.openSagas() > 0;
+    if (!compensate) {
       expiringEpoch = host.activeEpoch();
     }
-    proposeExpiry(nowMs, undo);
+    proposeExpiry(nowMs, compensate);
   }
 
   /**
-   * A run that has recorded nothing has nothing to compensate, but a suspended one can end at once.
+   * Whether the run may have a saga to compensate, which requires a recorded outcome. Also true if a {@link Suspension} blocks the run, because {@link #awaitWorkingCode} can end such a run at once.
    */
   private boolean mayNeedCompensation() {
     return host.head(BranchPath.MAIN).next() > 1 || Suspension.isCauseOf(host.blockage().problem());
   }
 
   /**
-   * A blocked replica cannot tell whether a saga is open, so its run stays open. A suspended one is
-   * replayed once the timeout is recorded, and its exception then unwinds its sagas.
+   * Handles a blocked replica after its deadline. It cannot tell whether a saga is open, so its run stays open. A replica that a {@link Suspension} blocks is replayed once the timeout is recorded, and its exception then unwinds its sagas.
    */
   private void awaitWorkingCode(long nowMs) {
     boolean suspended = Suspension.isCauseOf(host.blockage().problem());
@@ -167,12 +166,12 @@ final class RunDeadline {
     scheduleCheckIn(BLOCKED_CHECK_MS);
   }
 
-  private void proposeExpiry(long nowMs, boolean undo) {
+  private void proposeExpiry(long nowMs, boolean compensate) {
     // If the command is refused or lost, the next check proposes it again. Older releases do not
     // support its epoch.
     Epoch epoch =
         services.capabilities().format() >= Format.THIRD ? host.activeEpoch() : Epoch.NONE;
-    services.propose(new Command.Expire(nowMs, info.run(), info.slot(), undo, epoch));
+    services.propose(new Command.Expire(nowMs, info.run(), info.slot(), compensate, epoch));
     scheduleCheckIn(RETRY_MS);
   }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replica of one open run on this node. It holds the run's applied state, whether this node is
- * active for the run, and the current incarnation.
+ * active for the run, and the current {@link Incarnation} (the run's threads on this node).
  *
  * <p>Rule <b>Active</b>: "this node is active" and "this position is not recorded" must be read
  * from the same applied state. Both are therefore kept under one lock, the run's lock, which the
@@ -41,7 +41,7 @@ public final class RunHost implements GuardedRun {
   private volatile boolean mayHaveStoredProgress = true;
   private final RunInfo info;
   private final RunProgram code;
-  private final SleepScheduler sleeping;
+  private final SleepScheduler sleepScheduler;
   private final Watchdog watchdog;
 
   private final Watchdog.Blockage blockage;
@@ -117,7 +117,7 @@ public final class RunHost implements GuardedRun {
       RunHead head,
       RunProgram code,
       Epoch activeEpoch,
-      SleepScheduler sleeping,
+      SleepScheduler sleepScheduler,
       Watchdog watchdog) {
     this.services = services;
     this.info = info.withoutLargeInput();
@@ -126,7 +126,7 @@ public final class RunHost implements GuardedRun {
             ? null
             : new RunDeadline(this, services, this.info);
     blockage = watchdog.new Blockage(this.info);
-    residency = new Residency(this, services, sleeping);
+    residency = new Residency(this, services, sleepScheduler);
     createdNanos = services.runtime().nanoTime();
     replayStartNanos = createdNanos;
     this.head = head.main();
@@ -136,7 +136,7 @@ public final class RunHost implements GuardedRun {
     firstSignal = requests.pending() == 0 ? requests.signals() + 1 : 1;
     this.code = code;
     this.activeEpoch = activeEpoch;
-    this.sleeping = sleeping;
+    this.sleepScheduler = sleepScheduler;
     this.watchdog = watchdog;
   }
 
@@ -160,7 +160,7 @@ public final class RunHost implements GuardedRun {
 
   /** Called when a thread of the run starts to wait for an external event. */
   void onThreadIdle() {
-    sleeping.scheduleSweep();
+    sleepScheduler.scheduleSweep();
   }
 
   /** Called when a thread of the run starts or resumes. */
@@ -216,7 +216,7 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Replays the journal for a version probe, which observes the code's calls. The threads stay at
+   * Starts this replica as a <em>probe</em>, which replays the journal only so that the code's calls or state can be inspected. The threads stay at
    * the end of the journal: such a replica receives no notifications and never becomes active.
    */
   public void startProbe() {
@@ -253,8 +253,8 @@ public final class RunHost implements GuardedRun {
    * can.
    */
   private void updateNoOwnerProblem() {
-    boolean nobody = Holder.NOBODY.equals(services.ownership().owners().owner(info.ownerSlot()));
-    if (nobody && !blockage.isBlocked() && !closed) {
+    boolean hasNoOwner = Holder.NOBODY.equals(services.ownership().owners().owner(info.ownerSlot()));
+    if (hasNoOwner && !blockage.isBlocked() && !closed) {
       noOwnerProblem =
           RunProblem.of(
               RunProblem.Kind.BLOCKED_ON_VERSION,
@@ -262,10 +262,10 @@ public final class RunHost implements GuardedRun {
                   .capabilities()
                   .noCapableNodeMessage(new TypeVersion(info.type(), info.version())));
       blockage.block(noOwnerProblem);
-    } else if (!nobody && noOwnerProblem != null) {
-      boolean still = noOwnerProblem.equals(blockage.problem());
+    } else if (!hasNoOwner && noOwnerProblem != null) {
+      boolean isStillReported = noOwnerProblem.equals(blockage.problem());
       noOwnerProblem = null;
-      if (still) {
+      if (isStillReported) {
         blockage.clear();
         if (current == null) {
           spawn();
@@ -338,7 +338,7 @@ public final class RunHost implements GuardedRun {
 
   /** Called when outcomes have been applied to a branch. */
   public void onOutcomesApplied(
-      BranchPath path, Author by, List<JournalEntry> entries, BranchHead newHead) {
+      BranchPath path, Author author, List<JournalEntry> entries, BranchHead newHead) {
     EngineRuntime.@Nullable EngineThread waiting;
     try (ShortLock _ = lock.hold()) {
       if (path.equals(BranchPath.MAIN)) {
@@ -351,11 +351,11 @@ public final class RunHost implements GuardedRun {
         current.onUnknownBranchAdvanced(path, newHead);
       }
       long first = entries.getFirst().position();
-      if (current != null && current.hasAuthor(by) || draining != null && draining.hasAuthor(by)) {
+      if (current != null && current.hasAuthor(author) || draining != null && draining.hasAuthor(author)) {
         // The run has made progress, so reset the rebuild backoff.
         rebuilds = 0;
       }
-      if (current != null && current.hasAuthor(by)) {
+      if (current != null && current.hasAuthor(author)) {
         current.onConfirmed(branch, first, entries.getLast().position());
         if (branch != null && branch.journalFollower().isWaitingForPermit()) {
           // The run may be put to sleep from now on.
@@ -367,7 +367,7 @@ public final class RunHost implements GuardedRun {
           discardAndRebuild("the journal contains a value that another thread computed");
           branch = null;
         }
-        onDrainingProposalApplied(by, path, first);
+        onDrainingProposalApplied(author, path, first);
         if (branch != null) {
           branch.journal().reader().publish(entries);
         }
@@ -381,23 +381,23 @@ public final class RunHost implements GuardedRun {
   }
 
   /** Called when an intent has been applied. */
-  public void onIntentApplied(BranchPath path, Author by, long position) {
+  public void onIntentApplied(BranchPath path, Author author, long position) {
     EngineRuntime.@Nullable EngineThread waiting;
     try (ShortLock _ = lock.hold()) {
       if (path.equals(BranchPath.MAIN)) {
-        head = head.withIntent(by, position);
+        head = head.withIntent(author, position);
       }
       Branch branch = branch(path);
       if (branch != null) {
         branch
             .journal()
             .reader()
-            .advanceHead(branch.journal().reader().head().withIntent(by, position));
+            .advanceHead(branch.journal().reader().head().withIntent(author, position));
       } else if (current != null) {
-        current.onUnknownBranchIntent(path, by, position);
+        current.onUnknownBranchIntent(path, author, position);
       }
-      if (current == null || !current.hasAuthor(by)) {
-        onDrainingProposalApplied(by, path, position);
+      if (current == null || !current.hasAuthor(author)) {
+        onDrainingProposalApplied(author, path, position);
       } else if (branch != null) {
         branch.onIntentApplied(position);
       }
@@ -481,13 +481,13 @@ public final class RunHost implements GuardedRun {
   }
 
   /** Called when the applier has rejected a proposal. */
-  public void onProposalRejected(BranchPath path, Author by, long position, String reason) {
+  public void onProposalRejected(BranchPath path, Author author, long position, String reason) {
     try (ShortLock _ = lock.hold()) {
-      if (current != null && current.hasAuthor(by)) {
+      if (current != null && current.hasAuthor(author)) {
         current.onProposalApplied(path, position);
         discardAndRebuild("a proposal was rejected (" + reason + ")");
       } else {
-        onDrainingProposalApplied(by, path, position);
+        onDrainingProposalApplied(author, path, position);
       }
     }
   }
@@ -657,11 +657,11 @@ public final class RunHost implements GuardedRun {
    * stays active.
    */
   void discardAndRebuild(String reason) {
-    Incarnation dead = current;
-    if (dead == null) {
+    Incarnation discardedIncarnation = current;
+    if (discardedIncarnation == null) {
       return;
     }
-    dead.discard(reason);
+    discardedIncarnation.discard(reason);
     current = null;
     if (closed) {
       return;
@@ -669,7 +669,7 @@ public final class RunHost implements GuardedRun {
     if (activeEpoch.isNone()) {
       spawn();
     } else {
-      draining = dead;
+      draining = discardedIncarnation;
       rebuildIfResolved();
     }
   }
@@ -680,15 +680,15 @@ public final class RunHost implements GuardedRun {
    * journals to which the old outcomes are still being appended.
    */
   private void rebuildIfResolved() {
-    Incarnation dead = draining;
-    if (dead != null && dead.isResolved()) {
-      services.runtime().schedule(services.backoffMs(rebuilds++), () -> rebuild(dead));
+    Incarnation discardedIncarnation = draining;
+    if (discardedIncarnation != null && discardedIncarnation.isResolved()) {
+      services.runtime().schedule(services.backoffMs(rebuilds++), () -> rebuild(discardedIncarnation));
     }
   }
 
-  private void rebuild(Incarnation dead) {
+  private void rebuild(Incarnation discardedIncarnation) {
     try (ShortLock _ = lock.hold()) {
-      if (draining == dead) {
+      if (draining == discardedIncarnation) {
         draining = null;
         spawn();
       }
@@ -699,16 +699,16 @@ public final class RunHost implements GuardedRun {
    * Called when a proposal of another incarnation than the current one has been applied, whether
    * accepted or rejected.
    */
-  private void onDrainingProposalApplied(Author by, BranchPath path, long position) {
-    if (draining != null && draining.hasAuthor(by)) {
+  private void onDrainingProposalApplied(Author author, BranchPath path, long position) {
+    if (draining != null && draining.hasAuthor(author)) {
       draining.onProposalApplied(path, position);
       rebuildIfResolved();
     }
   }
 
   /** Called when a proposal of a discarded incarnation has been refused. */
-  void onDrainingProposalRefused(Incarnation dead) {
-    if (draining == dead) {
+  void onDrainingProposalRefused(Incarnation discardedIncarnation) {
+    if (draining == discardedIncarnation) {
       rebuildIfResolved();
     }
   }
@@ -821,13 +821,13 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Returns the first signal in the inbox that matches {@code wanted}, or null. Code with handlers
+   * Returns the first signal in the inbox that matches {@code filter}, or null. Code with handlers
    * calls this at every side effect and wait, so it reads only the sequence numbers that were sent
    * and are not known to be consumed. That range is usually empty.
    */
-  public @Nullable InboxEntry findSignal(Predicate<InboxEntry> wanted) {
+  public @Nullable InboxEntry findSignal(Predicate<InboxEntry> filter) {
     if (!signalCountCurrent) {
-      return findStoredSignal(wanted);
+      return findStoredSignal(filter);
     }
     long last = requests.signals();
     long[] first = {last + 1};
@@ -840,7 +840,7 @@ public final class RunHost implements GuardedRun {
                 last,
                 entry -> {
                   first[0] = Math.min(first[0], entry.sequence());
-                  return wanted.test(entry);
+                  return filter.test(entry);
                 });
     firstSignal = first[0];
     return found;
@@ -850,8 +850,8 @@ public final class RunHost implements GuardedRun {
    * Like {@link #findSignal}, but also finds stored signals that this replica has not been notified
    * of yet.
    */
-  public @Nullable InboxEntry findStoredSignal(Predicate<InboxEntry> wanted) {
-    return services.reader().findSignal(info, firstSignal, Long.MAX_VALUE, wanted);
+  public @Nullable InboxEntry findStoredSignal(Predicate<InboxEntry> filter) {
+    return services.reader().findSignal(info, firstSignal, Long.MAX_VALUE, filter);
   }
 
   /** Why the run was cancelled, or null. */

@@ -16,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * have threads and the values that their code holds. Sizes are estimates; see {@link Residency}.
  *
  * <p>Every awake run has a small <em>descriptor</em>, its {@link RunHost}, which tracks what is
- * applied to the run. Descriptors cannot be evicted. What they leave of the budget, and at least a
- * quarter of it, is the <em>capacity</em> for loaded runs. As memory fills up:
+ * applied to the run. Descriptors cannot be evicted. The rest of the budget is the <em>capacity</em> for loaded runs, which is never less than a quarter of the budget. As memory fills up:
  *
  * <ol>
  *   <li>Above 3/4 of the capacity no shadow is loaded. Evicted shadows are loaded again below 1/2.
@@ -36,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RunMemory {
   /**
-   * How many runs one pass examines, and how many it loads, at most: other timers wait meanwhile.
+   * The maximum number of runs that one {@link #pass} examines or loads. A pass delays all other timer tasks.
    */
   private static final int MAX_PER_PASS = 256;
 
@@ -65,7 +64,7 @@ public final class RunMemory {
   private int suspendedRuns;
   private long evictions;
 
-  /** Like {@link TypeUsage#overdrawn}, for downloads that belong to no loaded run. */
+  /** Like {@link TypeUsage#overdrawnAccount}, for downloads that belong to no loaded run. */
   private @Nullable Transfer overdrawnTransfer;
 
   /**
@@ -108,7 +107,7 @@ public final class RunMemory {
     long loadedBytes;
 
     /** The run that may download beyond the capacity, so that some run always makes progress. */
-    @Nullable Account overdrawn;
+    @Nullable Account overdrawnAccount;
   }
 
   public RunMemory(EngineRuntime runtime, long budgetBytes) {
@@ -172,7 +171,7 @@ public final class RunMemory {
     private Stage stage = Stage.CLOSED;
     private long descriptor;
 
-    /** What the run is charged while it is loaded, and so what loading it again requires. */
+    /** The size that counts against the budget while the run is loaded. Reloading the run requires this much memory. */
     private long bytes;
 
     /** The value of {@link #bytes} when the run was loaded. */
@@ -229,8 +228,7 @@ public final class RunMemory {
      * Charges the run's present size. Growth within the reservation changes nothing: a replay needs
      * the rest of it.
      *
-     * @return whether the run should give its memory up if it is only replaying. It must have
-     *     doubled for that, which bounds the number of replays
+     * @return whether the run should be evicted if it is only replaying. An owned run is evicted only if it has grown to over twice its reservation, which bounds the number of replays
      */
     boolean resize(long sizeBytes, boolean shrunk) {
       boolean outgrown;
@@ -255,10 +253,10 @@ public final class RunMemory {
     boolean tryReserveDownload(Transfer transfer, int jsonBytes) {
       try (ShortLock _ = lock.hold()) {
         if (!fitsDownload(jsonBytes)) {
-          if (loadedBytes > capacityBytes() && type.overdrawn != null && type.overdrawn != this) {
+          if (loadedBytes > capacityBytes() && type.overdrawnAccount != null && type.overdrawnAccount != this) {
             return false;
           }
-          type.overdrawn = this;
+          type.overdrawnAccount = this;
         }
         transfer.charge(jsonBytes);
       }
@@ -266,7 +264,7 @@ public final class RunMemory {
       return true;
     }
 
-    /** Charges another size of the descriptor. */
+    /** Updates the size that is charged for the run's descriptor. */
     void resizeDescriptor(long sizeBytes) {
       try (ShortLock _ = lock.hold()) {
         if (stage != Stage.CLOSED) {
@@ -290,7 +288,7 @@ public final class RunMemory {
       }
     }
 
-    /** Frees the descriptor too. */
+    /** Frees the memory of the run's threads and of its descriptor. */
     void close() {
       leave(Stage.CLOSED);
     }
@@ -306,8 +304,8 @@ public final class RunMemory {
         if (stage == Stage.CLOSED) {
           return;
         }
-        if (type.overdrawn == this) {
-          type.overdrawn = null;
+        if (type.overdrawnAccount == this) {
+          type.overdrawnAccount = null;
         }
         moveTo(next);
         if (next == Stage.CLOSED) {
@@ -400,7 +398,7 @@ public final class RunMemory {
   }
 
   /**
-   * Returns what an operator has to know if the budget delays or rejects work, otherwise null.
+   * Returns a message for operators if the budget delays or rejects work, otherwise null.
    * Evictions alone are no problem.
    */
   public @Nullable String healthProblem() {
@@ -426,11 +424,10 @@ public final class RunMemory {
   }
 
   /**
-   * Returns how many of {@code wanted} runs may be woken at once: at least one, and no more than an
-   * eighth of the budget describes.
+   * Returns how many of {@code requestedCount} runs may be woken at once: at least one, and at most as many as have descriptors that fit in an eighth of the budget.
    */
-  public int limitWaking(int wanted) {
-    return Math.clamp(budgetBytes / 8 / Residency.DESCRIPTOR_BYTES, 1, wanted);
+  public int limitWaking(int requestedCount) {
+    return Math.clamp(budgetBytes / 8 / Residency.DESCRIPTOR_BYTES, 1, requestedCount);
   }
 
   /** Returns the present use of the budget. */
@@ -467,10 +464,10 @@ public final class RunMemory {
 
   /** Whether there is memory to load an owned run. */
   private boolean fits(Account account) {
-    long ofType = account.type.loadedBytes;
-    return ofType == 0
+    long typeBytes = account.type.loadedBytes;
+    return typeBytes == 0
         || loadedBytes + account.bytes
-            <= capacityBytes() - (ofType < reserveBytes() ? 0 : reserveBytes());
+            <= capacityBytes() - (typeBytes < reserveBytes() ? 0 : reserveBytes());
   }
 
   private boolean fitsDownload(int jsonBytes) {
@@ -549,19 +546,18 @@ public final class RunMemory {
       owned = loadedOwned.size();
     }
     long evictedBytes = evict(loadedShadows, shadows, shortageBytes);
-    // A full pass has left shadows for the next one.
+    // Spare the owned runs if the next pass can probably evict more shadows.
     if (shadows <= MAX_PER_PASS || evictedBytes == 0) {
       var _ = evict(loadedOwned, owned, shortageBytes - evictedBytes);
     }
   }
 
   /**
-   * Examines up to {@code count} runs in turn until {@code wantedBytes} are evicted. Returns how
-   * many bytes were.
+   * Examines up to {@code count} runs in turn until {@code wantedBytes} are evicted. Returns the number of evicted bytes.
    */
   private long evict(SequencedSet<Account> candidates, int count, long wantedBytes) {
     long evictedBytes = 0;
-    for (int left = Math.min(count, MAX_PER_PASS); left > 0 && evictedBytes < wantedBytes; left--) {
+    for (int remaining = Math.min(count, MAX_PER_PASS); remaining > 0 && evictedBytes < wantedBytes; remaining--) {
       Account candidate;
       long bytes;
       try (ShortLock _ = lock.hold()) {
@@ -590,7 +586,7 @@ public final class RunMemory {
           }
         }
       }
-      for (int left = MAX_PER_PASS - admitted.size(); left > 0 && mayReloadShadows(); left--) {
+      for (int remaining = MAX_PER_PASS - admitted.size(); remaining > 0 && mayReloadShadows(); remaining--) {
         Account shadow = evictedShadows.getFirst();
         if (loadedBytes + shadow.bytes <= lowWaterBytes()) {
           shadow.moveTo(Stage.LOADED_SHADOW);

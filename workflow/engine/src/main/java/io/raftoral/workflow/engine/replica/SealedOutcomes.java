@@ -11,7 +11,7 @@ import io.raftoral.workflow.wire.SealedResults;
 import java.util.function.UnaryOperator;
 
 /**
- * Converts outcomes between their stored form, with values in {@link Envelopes}, and the plaintext
+ * Converts outcomes between their stored form, whose values are <em>sealed</em> (encrypted) by {@link Envelopes}, and the plaintext
  * form that a run's threads compare with their own outcomes.
  */
 final class SealedOutcomes {
@@ -44,7 +44,7 @@ final class SealedOutcomes {
 
   /**
    * Returns the plaintext form, which is the same instance if nothing is sealed. Signals stay
-   * sealed; they are opened where they are read. References stay too; see {@link #mapLarge}.
+   * sealed; they are opened where they are read. References to the payload store are not resolved either; see {@link #mapLarge}.
    *
    * @throws PayloadException if this node cannot decrypt a value
    */
@@ -110,7 +110,7 @@ final class SealedOutcomes {
       UnaryOperator<Result> results,
       UnaryOperator<byte[]> inputs,
       UnaryOperator<byte[]> messages,
-      UnaryOperator<byte[]> plain) {
+      UnaryOperator<byte[]> otherValues) {
     return switch (outcome) {
       case Outcome.Assigned a -> {
         Result result = results.apply(a.result());
@@ -119,8 +119,8 @@ final class SealedOutcomes {
       case Outcome.EffectDone e -> {
         Result result = results.apply(e.result());
         byte[] arguments =
-            e.arguments().length == 0 ? ArgumentFingerprints.UNKNOWN : plain.apply(e.arguments());
-        byte[] input = e.input().length == 0 ? Outcome.EffectDone.NO_INPUT : plain.apply(e.input());
+            e.arguments().length == 0 ? ArgumentFingerprints.UNKNOWN : otherValues.apply(e.arguments());
+        byte[] input = e.input().length == 0 ? Outcome.EffectDone.NO_INPUT : otherValues.apply(e.input());
         yield result == e.result() && arguments == e.arguments() && input == e.input()
             ? e
             : new Outcome.EffectDone(
@@ -163,7 +163,7 @@ final class SealedOutcomes {
         Result result = results.apply(c.result());
         yield result == c.result() ? c : new Outcome.ChildEnded(c.workflowId(), result, c.status());
       }
-      // Like a client's, the reason for a cancellation is not encrypted.
+      // The reason for a cancellation is not encrypted, just as when a client cancels a run.
       case Outcome.MessageSent m -> {
         byte[] value = m.isCancel() ? m.value() : messages.apply(m.value());
         yield value == m.value()

@@ -18,8 +18,7 @@ import org.jspecify.annotations.Nullable;
  * a committed {@link YieldPoint} that follows everything applied so far, and at which the code
  * accepts none of the messages that preceded the query.
  *
- * <p>Neither later messages nor later outcomes are awaited, so a busy run settles too. The caller
- * polls, which leaves workflow threads nothing to do but publish their yield points. Not
+ * <p>Neither later messages nor later outcomes are awaited, so a busy run settles too. The caller polls, so workflow threads only have to publish their yield points. Polling proceeds in <em>rounds</em>, each of which waits until every relevant branch has yielded. Not
  * thread-safe.
  */
 public final class Settlement {
@@ -30,9 +29,7 @@ public final class Settlement {
   public static final long NOT_STARTED = -1;
 
   /**
-   * A message to a forked branch can decide a join, which cancels other branches and resumes their
-   * parent. Each such handover takes a round. A large fan-out hands over all the time, so the
-   * rounds are limited.
+   * The maximum number of rounds. A message to a forked branch can decide a join, which cancels other branches and resumes their parent. Each such transfer of control needs another round, and in a large fan-out they happen continuously.
    */
   private static final int MAX_ROUNDS = 16;
 
@@ -41,20 +38,20 @@ public final class Settlement {
   private final RunHead.Requests requests;
   private final long lastMessage;
 
-  /** The message names under which the inbox is known to hold nothing that the query awaits. */
-  private final Set<String> drained = new HashSet<>();
+  /** The message names for which the inbox is known to hold no message that preceded the query. */
+  private final Set<String> drainedNames = new HashSet<>();
 
   /** The branches that have not yielded in this round yet. */
-  private final Map<Branch, Baseline> awaited = new LinkedHashMap<>();
+  private final Map<Branch, Baseline> awaitedBranches = new LinkedHashMap<>();
 
-  /** Where the other branches have yielded. */
-  private final Map<Branch, YieldPoint> reached = new LinkedHashMap<>();
+  /** The yield points of the branches that have yielded in this round. */
+  private final Map<Branch, YieldPoint> yieldPoints = new LinkedHashMap<>();
 
   private @Nullable Incarnation incarnation;
   private boolean needsRound = true;
   private int rounds;
 
-  /** Whether the branches took turns when the round started. */
+  /** Whether the branches used the cooperative scheduler ({@link Turns}) when the round started. */
   private boolean takesTurns;
 
   /** The cancellations that the current round awaits, if the branches take turns. */
@@ -104,8 +101,8 @@ public final class Settlement {
         if (!haveAllYielded(current)) {
           return UNSETTLED;
         }
-        reached.values().forEach(point -> unchecked.addAll(point.messages()));
-        unchecked.removeAll(drained);
+        yieldPoints.values().forEach(point -> unchecked.addAll(point.messages()));
+        unchecked.removeAll(drainedNames);
         if (unchecked.isEmpty() || requests.pending() == 0) {
           return committedPosition();
         }
@@ -116,7 +113,7 @@ public final class Settlement {
       if (hasEarlierMessage(unchecked)) {
         return UNSETTLED;
       }
-      drained.addAll(unchecked);
+      drainedNames.addAll(unchecked);
     }
   }
 
@@ -145,11 +142,11 @@ public final class Settlement {
     if (turn != null) {
       return hasPaused(current, turn.turns());
     }
-    awaited.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
-    if (awaited.isEmpty() && needsRound) {
+    awaitedBranches.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
+    if (awaitedBranches.isEmpty() && needsRound) {
       startRound(current);
     }
-    return awaited.isEmpty();
+    return awaitedBranches.isEmpty();
   }
 
   /** Branches that take turns yield together, so the main branch stands for all. */
@@ -157,7 +154,7 @@ public final class Settlement {
     if (needsRound) {
       startRound(current);
     }
-    Baseline baseline = awaited.get(main(current));
+    Baseline baseline = awaitedBranches.get(main(current));
     if (baseline == null) {
       return true;
     }
@@ -172,28 +169,28 @@ public final class Settlement {
       }
       return false;
     }
-    awaited.clear();
-    reached.put(main(current), pause.point);
+    awaitedBranches.clear();
+    yieldPoints.put(main(current), pause.point);
     return true;
   }
 
   private void startRound(Incarnation current) {
     needsRound = false;
     rounds++;
-    awaited.clear();
-    reached.clear();
+    awaitedBranches.clear();
+    yieldPoints.clear();
     if (takesTurns) {
       Branch main = main(current);
       Pause before = main.requireTurn().turns().latestPause();
-      awaited.put(main, new Baseline(before == null ? null : before.point, applied(main)));
+      awaitedBranches.put(main, new Baseline(before == null ? null : before.point, applied(main)));
       return;
     }
     for (Branch branch : includesForks() ? current.branches() : List.of(main(current))) {
       YieldPoint resting = restingPoint(branch);
       if (resting == null) {
-        awaited.put(branch, new Baseline(branch.lastYield(), applied(branch)));
+        awaitedBranches.put(branch, new Baseline(branch.lastYield(), applied(branch)));
       } else {
-        reached.put(branch, resting);
+        yieldPoints.put(branch, resting);
       }
     }
   }
@@ -212,12 +209,12 @@ public final class Settlement {
     if (point == null) {
       return false;
     }
-    reached.put(branch, point);
-    boolean handsOver =
+    yieldPoints.put(branch, point);
+    boolean transfersControl =
         branch.isFinished()
             || last != null
                 && (last.kind() == YieldPoint.Kind.JOIN || last.kind() == YieldPoint.Kind.JOIN_END);
-    needsRound |= handsOver && includesForks() && rounds < MAX_ROUNDS;
+    needsRound |= transfersControl && includesForks() && rounds < MAX_ROUNDS;
     return true;
   }
 
@@ -252,9 +249,9 @@ public final class Settlement {
   private long committedPosition() {
     Incarnation current = Objects.requireNonNull(incarnation);
     boolean committed =
-        reached.entrySet().stream()
+        yieldPoints.entrySet().stream()
             .allMatch(each -> each.getValue().position() <= applied(each.getKey()));
-    return committed ? Objects.requireNonNull(reached.get(main(current))).position() : UNSETTLED;
+    return committed ? Objects.requireNonNull(yieldPoints.get(main(current))).position() : UNSETTLED;
   }
 
   private static long applied(Branch branch) {

@@ -31,12 +31,11 @@ public final class ThreadFork {
   private final int maxConcurrency;
 
   @GuardedByRun private final List<Branch> branches = new ArrayList<>();
-  @GuardedByRun private final BitSet failed = new BitSet();
-  @GuardedByRun private int succeeded;
+  @GuardedByRun private final BitSet failedIndexes = new BitSet();
+  @GuardedByRun private int successCount;
 
   /**
-   * Whether all branches are being cancelled. Those that have not started see the cancellation when
-   * they do.
+   * Whether all branches are being cancelled. The concurrency limit then no longer applies, so that waiting branches start and see the cancellation.
    */
   @GuardedByRun private boolean limitLifted;
 
@@ -74,14 +73,14 @@ public final class ThreadFork {
   private void run(Branch branch, int index, IntPredicate body) {
     if (index >= maxConcurrency) {
       branch.parkUntil(
-          () -> limitLifted || index - succeeded < maxConcurrency, RunHead.NEVER, true);
+          () -> limitLifted || index - successCount < maxConcurrency, RunHead.NEVER, true);
       branch.markProgress();
     }
     boolean success = body.test(index);
     try (ShortLock _ = host.hold()) {
-      failed.set(index, !success);
+      failedIndexes.set(index, !success);
       // A failure is about to cancel all branches.
-      int next = success ? maxConcurrency + succeeded++ : branches.size();
+      int next = success ? maxConcurrency + successCount++ : branches.size();
       if (next < branches.size()) {
         branches.get(next).wakeUp();
       }
@@ -94,18 +93,18 @@ public final class ThreadFork {
    * are all committed; otherwise the decision could survive a failover that loses those outcomes.
    */
   public @Nullable Outcome decide(Outcome.Join join) {
-    boolean all = true;
+    boolean allCommitted = true;
     try (ShortLock _ = host.hold()) {
       for (int i = 0; i < branches.size(); i++) {
         Branch branch = branches.get(i);
         if (!branch.isFinished() || !branch.journal().allConfirmed()) {
-          all = false;
-        } else if (join == Outcome.Join.RACE || failed.get(i) == (join == Outcome.Join.ALL)) {
+          allCommitted = false;
+        } else if (join == Outcome.Join.RACE || failedIndexes.get(i) == (join == Outcome.Join.ALL)) {
           return new Outcome.Joined(i);
         }
       }
     }
-    return all ? new Outcome.Joined(NO_DECIDING_BRANCH) : null;
+    return allCommitted ? new Outcome.Joined(NO_DECIDING_BRANCH) : null;
   }
 
   /** Cancels all unfinished branches except the deciding one. */

@@ -14,9 +14,7 @@ import org.jspecify.annotations.Nullable;
  * the holder runs workflow code, and only it replays or appends an entry.
  *
  * <p>When the holder yields, the turn goes to the first ready branch, else to the first branch
- * whose condition is true, else to the first deferred branch. Otherwise it is free, and the next
- * <em>event</em> in the journal gives it to the branch that the entry names. While a handler is
- * exclusive, only its own branches count as ready or have their conditions evaluated.
+ * whose condition is true, else to the first deferred branch. Otherwise it is free, and the next <em>event</em> in the journal (an outcome that a branch waits for, such as an effect's result) gives it to the branch that the entry names. While a signal or update handler is <em>exclusive</em>, only its own branches count as ready or have their conditions evaluated.
  *
  * <p>This order is part of the journal format: changing it breaks the replay of open runs. See
  * {@code docs/spec/scheduling.md}.
@@ -55,7 +53,7 @@ final class Turns {
   /** The handler that excludes all other code, or null. */
   private @Nullable BranchTurn exclusive;
 
-  /** How often workflow code has resumed. A condition cannot change in between. */
+  /** How often workflow code has resumed. A condition cannot change between two resumptions. */
   private long resumptions;
 
   /** The latest time that any branch has observed. */
@@ -177,8 +175,8 @@ final class Turns {
   /** Returns the branch that an entry names, or null unless that branch waits for an event. */
   @Nullable BranchTurn waitingBranch(JournalEntry entry) {
     try (ShortLock _ = host.hold()) {
-      Branch named = main.incarnation().branch(entry.tag().branch());
-      return named != null && named.requireTurn().isWaiting() ? named.requireTurn() : null;
+      Branch branch = main.incarnation().branch(entry.tag().branch());
+      return branch != null && branch.requireTurn().isWaiting() ? branch.requireTurn() : null;
     }
   }
 
@@ -282,16 +280,16 @@ final class Turns {
 
   /**
    * Returns the latest known point at which no branch could run, or the holder has called {@code
-   * commit()}. If that is not now, the next such point is kept for a later call.
+   * commit()}. If the run is not at such a point now, the next one is saved for a later call.
    */
   Settlement.@Nullable Pause latestPause() {
-    YieldPoint own = holder == null ? null : holder.branch().lastYield();
+    YieldPoint holderYield = holder == null ? null : holder.branch().lastYield();
     if (holder == null) {
       capturePause(Set.of());
-    } else if (own != null
-        && own.kind() == YieldPoint.Kind.COMMIT
-        && own.position() == reader.position()) {
-      capturePause(own.messages());
+    } else if (holderYield != null
+        && holderYield.kind() == YieldPoint.Kind.COMMIT
+        && holderYield.position() == reader.position()) {
+      capturePause(holderYield.messages());
     } else {
       pauseWanted = true;
     }

@@ -67,8 +67,8 @@ public final class Watchdog {
   @GuardedBy("blockedSinceNanos")
   private final Map<Blockage, Long> blockedSinceNanos = new LinkedHashMap<>();
 
-  private final AtomicLong diverged = new AtomicLong();
-  private final AtomicLong tolerated = new AtomicLong();
+  private final AtomicLong divergenceCount = new AtomicLong();
+  private final AtomicLong toleratedDifferenceCount = new AtomicLong();
 
   @GuardedBy("earlyReports")
   private final List<Request.Diverged> earlyReports = new ArrayList<>();
@@ -117,11 +117,10 @@ public final class Watchdog {
      * Why the replica is blocked. Only an operator, a new release or the end of the run resolves
      * this.
      */
-    @GuardedByRun private @Nullable RunProblem blocked;
+    @GuardedByRun private @Nullable RunProblem blockingProblem;
 
     /**
-     * Why branches wait in place for the value codec, null if none does. They resume without an
-     * operator.
+     * Why branches are waiting for an encryption key or the payload store; null if none is. They keep their threads, and resume without an operator.
      */
     @GuardedByRun private @Nullable RunProblem keyWait;
 
@@ -131,14 +130,13 @@ public final class Watchdog {
     @GuardedByRun private long sinceMs;
 
     /** The watchdog's finding; null unless a thread is stuck. */
-    @GuardedByRun private @Nullable RunProblem stuckAt;
+    @GuardedByRun private @Nullable RunProblem stuckProblem;
 
     /** Whether a divergence that does not block the replica has been reported. */
     @GuardedByRun private boolean divergenceReported;
 
     /**
-     * Whether the run or this replica has ended. Later problems are not counted, since nothing
-     * would uncount them.
+     * Whether the run or this replica has ended. Later problems are not counted, since the counts would never be decremented.
      */
     @GuardedByRun private boolean ended;
 
@@ -148,7 +146,7 @@ public final class Watchdog {
 
     /** Returns the problem to report, or null. */
     public @Nullable RunProblem problem() {
-      return blocked != null ? blocked : keyWait != null ? keyWait : stuckAt;
+      return blockingProblem != null ? blockingProblem : keyWait != null ? keyWait : stuckProblem;
     }
 
     /**
@@ -156,10 +154,10 @@ public final class Watchdog {
      * its threads.
      */
     public boolean isReportedAsBlocked() {
-      return blocked != null || keyWait != null;
+      return blockingProblem != null || keyWait != null;
     }
 
-    /** A branch begins to wait for the value codec. Must be followed by {@link #endKeyWait}. */
+    /** Records that a branch starts to wait for an encryption key or the payload store. Must be followed by {@link #endKeyWait}. */
     public void beginKeyWait(PayloadException cause) {
       if (branchesInKeyWait++ == 0 && !ended) {
         keyWait =
@@ -199,7 +197,7 @@ public final class Watchdog {
     }
 
     public boolean isBlocked() {
-      return blocked != null;
+      return blockingProblem != null;
     }
 
     /**
@@ -222,7 +220,7 @@ public final class Watchdog {
       String node = services.config().node();
       log.warn("{} is blocked on node {}: {}", info, node, what.message());
       if (!ended) {
-        blocked = what;
+        blockingProblem = what;
         countAsBlocked();
       }
       services.listener().runBlocked(node, info.workflowId(), what);
@@ -231,7 +229,7 @@ public final class Watchdog {
 
     /** Counts a harmless difference from an entry that another build has written. */
     void countToleratedDifference() {
-      tolerated.incrementAndGet();
+      toleratedDifferenceCount.incrementAndGet();
     }
 
     /**
@@ -249,8 +247,8 @@ public final class Watchdog {
     /** Clears the problem because the replica can continue, or no longer needs to. */
     public void clear() {
       updateStuck(null);
-      if (blocked != null) {
-        blocked = null;
+      if (blockingProblem != null) {
+        blockingProblem = null;
         uncountIfResumed();
       }
     }
@@ -270,14 +268,14 @@ public final class Watchdog {
      *
      * @return whether the run has just become stuck
      */
-    public boolean updateStuck(@Nullable RunProblem found) {
-      boolean before = stuckAt != null;
-      boolean now = found != null && !ended;
-      stuckAt = now ? found : null;
-      if (before != now) {
-        stuckCount.addAndGet(now ? 1 : -1);
+    public boolean updateStuck(@Nullable RunProblem problem) {
+      boolean wasStuck = stuckProblem != null;
+      boolean isStuck = problem != null && !ended;
+      stuckProblem = isStuck ? problem : null;
+      if (wasStuck != isStuck) {
+        stuckCount.addAndGet(isStuck ? 1 : -1);
       }
-      return now && !before;
+      return isStuck && !wasStuck;
     }
   }
 
@@ -308,12 +306,12 @@ public final class Watchdog {
    * started.
    */
   public long toleratedDifferenceCount() {
-    return tolerated.get();
+    return toleratedDifferenceCount.get();
   }
 
   /** Returns how many replicas have diverged from their journals since the node started. */
   public long divergenceCount() {
-    return diverged.get();
+    return divergenceCount.get();
   }
 
   /**
@@ -329,11 +327,11 @@ public final class Watchdog {
   }
 
   /**
-   * Has a divergence stored with the run. Otherwise a run that finishes on other nodes would leave
+   * Asks the leader to store a divergence with the run. Otherwise a run that finishes on other nodes would leave
    * no trace of it.
    */
   private void reportDivergence(RunInfo info, RunProblem problem) {
-    diverged.incrementAndGet();
+    divergenceCount.incrementAndGet();
     // Release 0.1.0 does not support this command.
     if (services.capabilities().format() != Format.FIRST) {
       Instant now = Instant.ofEpochMilli(services.clock().nowMs());
@@ -368,11 +366,11 @@ public final class Watchdog {
       return;
     }
     long sinceNanos = services.runtime().nanoTime() - stuckAfterMs * NANOS_PER_MS;
-    boolean again = false;
+    boolean anyRunning = false;
     for (RunHost host : hosts) {
-      again |= checkForStuckThreads(host, sinceNanos);
+      anyRunning |= checkForStuckThreads(host, sinceNanos);
     }
-    if (again) {
+    if (anyRunning) {
       scheduleCheck();
     }
   }
@@ -391,11 +389,11 @@ public final class Watchdog {
       stack = firstStuckStack(branches, sinceNanos);
     }
     RunProblem problem = stack != null ? stuckProblem(host, stack) : null;
-    boolean found;
+    boolean becameStuck;
     try (ShortLock _ = host.hold()) {
-      found = host.blockage().updateStuck(problem);
+      becameStuck = host.blockage().updateStuck(problem);
     }
-    if (problem != null && found) {
+    if (problem != null && becameStuck) {
       String node = services.config().node();
       log.warn(
           "{} on node {}: {}\n\tat {}",

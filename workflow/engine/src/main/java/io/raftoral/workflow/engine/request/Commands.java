@@ -111,11 +111,11 @@ final class Commands {
     }
     return switch (request) {
       case Request.Start start -> start(start, existing, false);
-      case Request.StartAgain again -> {
-        byte[] json = decrypt("the value of signal " + again.signal(), again.signalJson());
-        Command.StartWithOptions command = startAgain(again, json, existing);
-        if (!again.signal().isEmpty() && !again.update()) {
-          checkSignalDecodable(runs, again.workflowId(), again.signal(), json);
+      case Request.StartAgain startRequest -> {
+        byte[] json = decrypt("the value of signal " + startRequest.signal(), startRequest.signalJson());
+        Command.StartWithOptions command = startAgain(startRequest, json, existing);
+        if (!startRequest.signal().isEmpty() && !startRequest.update()) {
+          checkSignalDecodable(runs, startRequest.workflowId(), startRequest.signal(), json);
         }
         yield command;
       }
@@ -254,8 +254,8 @@ final class Commands {
    * Whether the run itself checks the payload for unknown fields. That requires format 3 on every
    * member.
    */
-  private boolean isStrictEnabled(boolean wanted) {
-    return wanted && capabilities.format() >= Format.THIRD;
+  private boolean isStrictEnabled(boolean strict) {
+    return strict && capabilities.format() >= Format.THIRD;
   }
 
   /** Returns the group's format. */
@@ -286,12 +286,12 @@ final class Commands {
   private void requireFormatOrFailFast(int format, String what) {
     try {
       capabilities.requireFormat(format, what);
-    } catch (RefusedException older) {
+    } catch (RefusedException formatTooOld) {
       // The client may retry while the format could still be raised shortly, but must not wait for
       // an upgrade.
       throw capabilities.mayRaiseFormat()
-          ? older
-          : RequestErrors.badRequest(String.valueOf(older.getMessage()));
+          ? formatTooOld
+          : RequestErrors.badRequest(String.valueOf(formatTooOld.getMessage()));
     }
   }
 
@@ -309,16 +309,16 @@ final class Commands {
     // Other implementations of SignalTypes may declare their signals without declaring their
     // updates.
     if (type != null
-        && type.code() instanceof SignalTypes known
-        && !(known.updates().isEmpty() && known.signals().isEmpty())
-        && !known.updates().containsKey(update)) {
+        && type.code() instanceof SignalTypes signalTypes
+        && !(signalTypes.updates().isEmpty() && signalTypes.signals().isEmpty())
+        && !signalTypes.updates().containsKey(update)) {
       throw RequestErrors.badRequest(
           "workflow \""
               + id
               + "\" has no update \""
               + update
               + "\"; its updates are "
-              + new TreeSet<>(known.updates().keySet()));
+              + new TreeSet<>(signalTypes.updates().keySet()));
     }
   }
 
@@ -358,7 +358,7 @@ final class Commands {
    * Builds the command for a start request.
    *
    * @param existing the existing run with the same ID; null if there is none
-   * @param replacesExisting whether a new run replaces {@code known}; it must not inherit that
+   * @param replacesExisting whether a new run replaces {@code existing}; it must not inherit that
    *     run's ciphertext
    */
   private Command.Start start(
@@ -394,83 +394,83 @@ final class Commands {
    * release does not support them.
    */
   private Command.StartWithOptions startAgain(
-      Request.StartAgain again, byte[] json, @Nullable RunInfo existing) {
+      Request.StartAgain startRequest, byte[] json, @Nullable RunInfo existing) {
     capabilities.requireFormat(
         Format.SECOND,
         "starting \""
-            + again.workflowId()
+            + startRequest.workflowId()
             + "\" with headers, a signal, a request id or a reused workflow id");
-    if (again.start().delayMs() > 0) {
+    if (startRequest.start().delayMs() > 0) {
       capabilities.requireFormat(
-          Format.THIRD, "starting \"" + again.workflowId() + "\" with a delay");
+          Format.THIRD, "starting \"" + startRequest.workflowId() + "\" with a delay");
     }
-    if (again.queue() != null) {
+    if (startRequest.queue() != null) {
       capabilities.requireFormat(
-          Format.THIRD, "starting \"" + again.workflowId() + "\" in a queue");
-      if (again.start().delayMs() > 0) {
+          Format.THIRD, "starting \"" + startRequest.workflowId() + "\" in a queue");
+      if (startRequest.start().delayMs() > 0) {
         throw RequestErrors.badRequest(
-            "workflow \"" + again.workflowId() + "\" cannot have both a start delay and a queue");
+            "workflow \"" + startRequest.workflowId() + "\" cannot have both a start delay and a queue");
       }
     }
-    if (again.start().delayMs() < 0
-        || again.start().delayMs() > StartOptions.MAX_DELAY.toMillis()) {
+    if (startRequest.start().delayMs() < 0
+        || startRequest.start().delayMs() > StartOptions.MAX_DELAY.toMillis()) {
       throw RequestErrors.badRequest(
           "the delay of a run must be 0 to " + StartOptions.MAX_DELAY.toDays() + " days");
     }
-    if (again.update() || !again.signal().isEmpty()) {
-      checkName("the name of a signal or update", again.signal());
+    if (startRequest.update() || !startRequest.signal().isEmpty()) {
+      checkName("the name of a signal or update", startRequest.signal());
     }
-    checkSize(again.signal(), json);
-    boolean replacesExisting = existing != null && replacesFinishedRun(again, existing);
-    Command.Start start = start(again.start(), existing, replacesExisting);
+    checkSize(startRequest.signal(), json);
+    boolean replacesExisting = existing != null && replacesFinishedRun(startRequest, existing);
+    Command.Start start = start(startRequest.start(), existing, replacesExisting);
     int version = existing == null || replacesExisting ? start.version() : existing.version();
-    if (again.update()) {
+    if (startRequest.update()) {
       requireFormatOrFailFast(
-          Format.FIFTH, "starting \"" + again.workflowId() + "\" with an update");
-      checkUpdateDeclared(again.workflowId(), types.find(start.type(), version), again.signal());
+          Format.FIFTH, "starting \"" + startRequest.workflowId() + "\" with an update");
+      checkUpdateDeclared(startRequest.workflowId(), types.find(start.type(), version), startRequest.signal());
     }
-    checkMessageSchema(start.type(), version, again.signal(), json);
+    checkMessageSchema(start.type(), version, startRequest.signal(), json);
     return new Command.StartWithOptions(
         start,
-        again.requestId(),
-        again.reuse(),
-        again.signal(),
-        again.signal().isEmpty() ? json : sealSignal(json),
-        isStrictEnabled(again.strict() && !again.signal().isEmpty()),
-        again.queue(),
-        !again.signal().isEmpty()
-            && !again.update()
-            && canDecodeSignal(start.type(), version, again.signal(), json, again.strict()),
-        again.update());
+        startRequest.requestId(),
+        startRequest.reuse(),
+        startRequest.signal(),
+        startRequest.signal().isEmpty() ? json : sealSignal(json),
+        isStrictEnabled(startRequest.strict() && !startRequest.signal().isEmpty()),
+        startRequest.queue(),
+        !startRequest.signal().isEmpty()
+            && !startRequest.update()
+            && canDecodeSignal(start.type(), version, startRequest.signal(), json, startRequest.strict()),
+        startRequest.update());
   }
 
   /**
-   * Whether the applier is certain to replace {@code known} with a new run. A child is kept while
+   * Whether the applier is certain to replace {@code existing} with a new run. A child is kept while
    * its parent may await it.
    */
-  private boolean replacesFinishedRun(Request.StartAgain again, RunInfo existing) {
-    if (again.reuse() == IdReuse.NEVER) {
+  private boolean replacesFinishedRun(Request.StartAgain startRequest, RunInfo existing) {
+    if (startRequest.reuse() == IdReuse.NEVER) {
       return false;
     }
     RunHead head = reader.headOrNull(existing.slot(), existing.run());
     return head != null
         && head.status().ended()
         && head.status() != RunStatus.CONTINUED_AS_NEW
-        && (again.reuse() == IdReuse.IF_ENDED || head.status() != RunStatus.COMPLETED)
+        && (startRequest.reuse() == IdReuse.IF_ENDED || head.status() != RunStatus.COMPLETED)
         && !reader.dueIndex().hasOpenParent(existing)
-        && !reader.request(existing, again.requestId()).known();
+        && !reader.request(existing, startRequest.requestId()).known();
   }
 
   /**
    * During a rollout, falls back from the requested version to a compatible one that all members
    * have.
    */
-  private int versionToStart(String type, int wanted) {
-    if (wanted == 0 || capabilities.isLimited(type, wanted)) {
-      return wanted;
+  private int versionToStart(String type, int requestedVersion) {
+    if (requestedVersion == 0 || capabilities.isLimited(type, requestedVersion)) {
+      return requestedVersion;
     }
-    int compatible = capabilities.compatibleVersion(type, wanted);
-    return compatible == ClusterCapabilities.NONE ? wanted : compatible;
+    int compatible = capabilities.compatibleVersion(type, requestedVersion);
+    return compatible == ClusterCapabilities.NONE ? requestedVersion : compatible;
   }
 
   /**
@@ -478,8 +478,8 @@ final class Commands {
    * newest.
    */
   private WorkflowType<?, ?> requireLocalType(String type, int version) {
-    WorkflowType<?, ?> existing = types.find(type, version);
-    if (existing == null && capabilities.isLimited(type, version)) {
+    WorkflowType<?, ?> localType = types.find(type, version);
+    if (localType == null && capabilities.isLimited(type, version)) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           "workflow type "
@@ -488,7 +488,7 @@ final class Commands {
               + config.node()
               + "; try again");
     }
-    if (existing == null) {
+    if (localType == null) {
       throw new RefusedException(
           RefusedException.Code.UNKNOWN_TYPE,
           "workflow type "
@@ -499,17 +499,17 @@ final class Commands {
               + ", which has "
               + types.names());
     }
-    return existing;
+    return localType;
   }
 
   /** Returns the type in a version that every member has registered, or rejects the request. */
   WorkflowType<?, ?> requireStartableType(String type, int version) {
     WorkflowType<?, ?> newest = requireLocalType(type, version);
     int commonVersion = version == 0 ? capabilities.newestStartableVersion(type) : version;
-    List<String> lacking =
+    List<String> membersWithoutType =
         capabilities.membersLacking(
             type, commonVersion == ClusterCapabilities.NONE ? newest.version() : commonVersion);
-    if (!lacking.isEmpty()) {
+    if (!membersWithoutType.isEmpty()) {
       boolean reachable =
           capabilities.isMissingOnReachableMember(new TypeVersion(type, newest.version()));
       boolean isFinal =
@@ -522,7 +522,7 @@ final class Commands {
               + newest.version()
               + (newest.runsOn().equals(WorkflowType.EVERY_NODE)
                   ? " is not registered on "
-                      + String.join(", ", lacking)
+                      + String.join(", ", membersWithoutType)
                       + " yet, where the run would be blocked; start these nodes with a release that has it, then try again"
                   : " runs on "
                       + (newest.runsOn().equals(WorkflowType.SOME_NODES)
@@ -532,7 +532,7 @@ final class Commands {
                       + (capabilities.isTypeLimitReached()
                           ? "fewer node-restricted type versions (the limit is reached); "
                           : "takes a moment to take effect; ")
-                      + String.join(", ", lacking)
+                      + String.join(", ", membersWithoutType)
                       + " cannot run this type"));
     }
     return requireLocalType(type, commonVersion);
@@ -645,10 +645,10 @@ final class Commands {
    * the input class may have gained fields since it was written. The stored input may have further
    * properties that this build does not know.
    */
-  private boolean isSameInput(WorkflowType<?, ?> type, byte[] known, byte[] json) {
-    byte[] before;
+  private boolean isSameInput(WorkflowType<?, ?> type, byte[] storedInput, byte[] json) {
+    byte[] storedJson;
     try {
-      before = config.envelopes().open("the input of the existing run", known);
+      storedJson = config.envelopes().open("the input of the existing run", storedInput);
     } catch (PayloadException withoutKey) {
       // Retryable: the key may be added later, and another node may already have it.
       throw new RefusedException(
@@ -657,8 +657,8 @@ final class Commands {
     }
     try {
       byte[] canonical = reencodeInput(type, json);
-      return Arrays.equals(reencodeInput(type, before), canonical)
-          && UnknownProperties.of(before, canonical)
+      return Arrays.equals(reencodeInput(type, storedJson), canonical)
+          && UnknownProperties.of(storedJson, canonical)
               .containsAll(UnknownProperties.of(json, canonical));
     } catch (RaftoralException unreadable) {
       return false;
@@ -712,84 +712,84 @@ final class Commands {
     }
   }
 
-  private Command createSchedule(Schedule wanted, String requestId, boolean replace, String seen) {
-    checkName("the id of a schedule", wanted.id());
-    if (wanted.id().getBytes(StandardCharsets.UTF_8).length > MAX_SCHEDULE_ID_BYTES) {
+  private Command createSchedule(Schedule definition, String requestId, boolean replace, String seen) {
+    checkName("the id of a schedule", definition.id());
+    if (definition.id().getBytes(StandardCharsets.UTF_8).length > MAX_SCHEDULE_ID_BYTES) {
       throw RequestErrors.badRequest(
           "the id of a schedule must have at most " + MAX_SCHEDULE_ID_BYTES + " bytes of UTF-8");
     }
-    Schedule present = reader.schedule(wanted.id());
-    int awaited = awaitedVersion(wanted);
+    Schedule storedSchedule = reader.schedule(definition.id());
+    int awaitedVersion = awaitedVersion(definition);
     int version =
-        awaited == ClusterCapabilities.NONE
-            ? requireStartableType(wanted.type(), 0).version()
-            : awaited;
+        awaitedVersion == ClusterCapabilities.NONE
+            ? requireStartableType(definition.type(), 0).version()
+            : awaitedVersion;
     byte[] input =
-        awaited == ClusterCapabilities.NONE
-            ? scheduleInput(requireLocalType(wanted.type(), version), wanted, present, replace)
-            : awaitedScheduleInput(types.find(wanted.type(), awaited), wanted, present);
+        awaitedVersion == ClusterCapabilities.NONE
+            ? scheduleInput(requireLocalType(definition.type(), version), definition, storedSchedule, replace)
+            : awaitedScheduleInput(types.find(definition.type(), awaitedVersion), definition, storedSchedule);
     long nowMs = clock.nowMs();
-    long nextMs = Timings.next(wanted.timing(), nowMs);
+    long nextMs = Timings.next(definition.timing(), nowMs);
     if (nextMs == Schedule.NEVER) {
       throw RequestErrors.badRequest(
           "schedule \""
-              + wanted.id()
+              + definition.id()
               + "\" is never due: no future time matches "
-              + wanted.timing());
+              + definition.timing());
     }
     Schedule schedule =
         new Schedule(
-                wanted.id(),
-                wanted.type(),
+                definition.id(),
+                definition.type(),
                 input,
-                wanted.timing(),
-                wanted.overlap(),
-                wanted.catchUpMs(),
-                headers(wanted),
+                definition.timing(),
+                definition.overlap(),
+                definition.catchUpMs(),
+                headers(definition),
                 nowMs,
-                Schedule.Progress.NONE.due(nextMs).versioned(awaited))
-            .withQueue(wanted.queue());
-    if (wanted.queue() != null) {
-      capabilities.requireFormat(Format.THIRD, "schedule \"" + wanted.id() + "\" with a queue");
+                Schedule.Progress.NONE.due(nextMs).versioned(awaitedVersion))
+            .withQueue(definition.queue());
+    if (definition.queue() != null) {
+      capabilities.requireFormat(Format.THIRD, "schedule \"" + definition.id() + "\" with a queue");
     }
-    Schedule known = replace ? present : null;
-    if (known != null && !known.sameAs(schedule)) {
-      capabilities.requireFormat(Format.THIRD, "changing schedule \"" + wanted.id() + "\"");
+    Schedule replacedSchedule = replace ? storedSchedule : null;
+    if (replacedSchedule != null && !replacedSchedule.sameAs(schedule)) {
+      capabilities.requireFormat(Format.THIRD, "changing schedule \"" + definition.id() + "\"");
     }
     if (!replace || capabilities.format() < Format.THIRD) {
       return new Command.CreateSchedule(nowMs, schedule, requestId);
     }
     // Catch up on the times that became due since the last run, as the schedule would have without
     // the change.
-    long dueMs = known == null ? Schedule.NEVER : known.progress().nextMs();
+    long dueMs = replacedSchedule == null ? Schedule.NEVER : replacedSchedule.progress().nextMs();
     long passedMs = dueMs == Schedule.NEVER ? nowMs : Math.min(dueMs, nowMs);
     // The version applies to buffered times, which may have been buffered for a different workflow
     // type.
     Schedule.Progress progress =
         Schedule.Progress.NONE
-            .due(Timings.next(wanted.timing(), passedMs))
+            .due(Timings.next(definition.timing(), passedMs))
             .passed(passedMs)
             .versioned(version);
     return new Command.CreateSchedule(nowMs, schedule.with(progress), requestId, true, seen);
   }
 
   private byte[] scheduleInput(
-      WorkflowType<?, ?> type, Schedule wanted, @Nullable Schedule present, boolean replace) {
-    byte[] json = canonicalizeInput(type, wanted.input(), config.limits().maxPayloadBytes());
-    return present == null || !present.type().equals(wanted.type())
+      WorkflowType<?, ?> type, Schedule definition, @Nullable Schedule storedSchedule, boolean replace) {
+    byte[] json = canonicalizeInput(type, definition.input(), config.limits().maxPayloadBytes());
+    return storedSchedule == null || !storedSchedule.type().equals(definition.type())
         ? sealInput(json)
         : replace && capabilities.format() >= Format.THIRD
-            ? replacementInput(type, present.input(), json)
-            : isSameInput(type, present.input(), json) ? present.input() : sealInput(json);
+            ? replacementInput(type, storedSchedule.input(), json)
+            : isSameInput(type, storedSchedule.input(), json) ? storedSchedule.input() : sealInput(json);
   }
 
   /**
    * Returns the version that is still being rolled out and that a schedule has to wait for, or
    * {@link ClusterCapabilities#NONE}. Such a schedule is accepted: a service that creates it at
-   * startup would otherwise never get past its first node.
+   * startup would otherwise fail on the first upgraded node, which would stop the rollout.
    */
-  private int awaitedVersion(Schedule wanted) {
-    String type = wanted.type();
+  private int awaitedVersion(Schedule definition) {
+    String type = definition.type();
     int announced = capabilities.deployments().newestAnnouncedVersion(type);
     int startable = capabilities.newestStartableVersion(type);
     if (announced <= startable
@@ -798,7 +798,7 @@ final class Commands {
       return ClusterCapabilities.NONE;
     }
     return startable != ClusterCapabilities.NONE
-            && acceptsInput(requireLocalType(type, startable), wanted.input())
+            && acceptsInput(requireLocalType(type, startable), definition.input())
         ? ClusterCapabilities.NONE
         : announced;
   }
@@ -819,9 +819,9 @@ final class Commands {
    * @param type the awaited version, if this node has it
    */
   private byte[] awaitedScheduleInput(
-      @Nullable WorkflowType<?, ?> type, Schedule wanted, @Nullable Schedule present) {
-    String what = "the input for workflow type " + wanted.type();
-    byte[] json = decrypt(what, wanted.input());
+      @Nullable WorkflowType<?, ?> type, Schedule definition, @Nullable Schedule storedSchedule) {
+    String what = "the input for workflow type " + definition.type();
+    byte[] json = decrypt(what, definition.input());
     int max = config.limits().maxPayloadBytes();
     if (json.length > max) {
       throw new LimitExceededException(
@@ -838,15 +838,15 @@ final class Commands {
       throw RequestErrors.badRequest(String.valueOf(malformed.getMessage()));
     }
     boolean unchanged =
-        present != null
-            && present.type().equals(wanted.type())
+        storedSchedule != null
+            && storedSchedule.type().equals(definition.type())
             && (type == null
-                ? Arrays.equals(decrypt(what, present.input()), json)
+                ? Arrays.equals(decrypt(what, storedSchedule.input()), json)
                 : isSameInput(
                     type,
-                    present.input(),
+                    storedSchedule.input(),
                     canonicalizeInput(type, json, config.limits().maxPayloadBytes())));
-    return present != null && unchanged ? present.input() : sealInput(json);
+    return storedSchedule != null && unchanged ? storedSchedule.input() : sealInput(json);
   }
 
   /**
@@ -855,17 +855,17 @@ final class Commands {
    * decrypted is overwritten.
    */
   private byte[] replacementInput(WorkflowType<?, ?> type, byte[] stored, byte[] json) {
-    byte[] before;
+    byte[] storedJson;
     byte[] resealed;
     try {
-      before = config.envelopes().open("the input of the schedule", stored);
+      storedJson = config.envelopes().open("the input of the schedule", stored);
       resealed = config.envelopes().resealInput(stored);
     } catch (PayloadException withoutKey) {
       return sealInput(json);
     }
     // Compared in both directions, because the replacement may remove a property that this build
     // does not know.
-    return isSameInput(type, resealed, json) && isSameInput(type, json, before)
+    return isSameInput(type, resealed, json) && isSameInput(type, json, storedJson)
         ? resealed
         : sealInput(json);
   }
@@ -910,13 +910,13 @@ final class Commands {
     }
     String type = schedule.type();
     int newest = capabilities.scheduleVersion(schedule);
-    // This rejects the request, with the members that lack the type or the awaited version.
-    int awaited =
+    // If no version can start, requireStartableType throws and names the members that lack it.
+    int awaitedVersion =
         capabilities.newestStartableVersion(type) == ClusterCapabilities.NONE
             ? 0
             : schedule.progress().version();
     int version =
-        newest == ClusterCapabilities.NONE ? requireStartableType(type, awaited).version() : newest;
+        newest == ClusterCapabilities.NONE ? requireStartableType(type, awaitedVersion).version() : newest;
     return new Command.ChangeSchedule(
         nowMs,
         change.id(),

@@ -109,11 +109,11 @@ public final class EngineRequests {
     private long index = NOT_APPENDED;
     private long term = NOT_APPENDED;
 
-    Proposal(Key key, Request.Command request, Command command, @Nullable RunInfo found) {
+    Proposal(Key key, Request.Command request, Command command, @Nullable RunInfo existingRun) {
       this.key = key;
       this.request = request;
       this.command = command;
-      this.existing = found;
+      this.existing = existingRun;
     }
 
     @Override
@@ -155,10 +155,10 @@ public final class EngineRequests {
   }
 
   /** Supplies the components that need the group. Requests are accepted from then on. */
-  public void bind(Proposer opened, Ownership currentOwnership, Runs bound) {
+  public void bind(Proposer groupProposer, Ownership currentOwnership, Runs currentRuns) {
     ownership = currentOwnership;
-    runs = bound;
-    proposer = opened;
+    runs = currentRuns;
+    proposer = groupProposer;
   }
 
   /** Returns the board that serves the requests of workers. */
@@ -183,38 +183,38 @@ public final class EngineRequests {
   }
 
   private CompletableFuture<Answer> propose(Request.Command request) {
-    Proposer to = proposer;
-    Runs bound = runs;
-    if (to == null || bound == null || stopCause != null) {
+    Proposer currentProposer = proposer;
+    Runs currentRuns = runs;
+    if (currentProposer == null || currentRuns == null || stopCause != null) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           "node " + config.node() + " is not running; try another node");
     }
     boolean forOwner = isForOwner(request);
-    if (!(forOwner ? ownsSlotOf(request) : to.isLeader())) {
+    if (!(forOwner ? ownsSlotOf(request) : currentProposer.isLeader())) {
       throw noLeader(request);
     }
-    RunInfo found = commands.existingRun(request);
+    RunInfo existingRun = commands.existingRun(request);
     Command command;
-    // The node has few threads for such requests, so they need no admission.
-    try (RunMemory.Transfer memory = bound.memory().new Transfer();
+    // The node has few threads for such requests, so they need not wait for memory.
+    try (RunMemory.Transfer memory = currentRuns.memory().new Transfer();
         TransferScope _ = TransferScope.open(memory::add)) {
-      command = commands.toCommand(request, found, bound);
+      command = commands.toCommand(request, existingRun, currentRuns);
     }
-    if (found != null && command instanceof Command.Start) {
+    if (existingRun != null && command instanceof Command.Start) {
       CompletableFuture<Answer> answer = new CompletableFuture<>();
-      completeStart(answer, found, command, found);
+      completeStart(answer, existingRun, command, existingRun);
       return answer;
     }
-    Proposal proposal = admit(request, command, found);
+    Proposal proposal = admit(request, command, existingRun);
     if (forOwner) {
-      to.proposeAsOwner(command, proposal);
+      currentProposer.proposeAsOwner(command, proposal);
     } else {
-      to.propose(command, proposal);
+      currentProposer.propose(command, proposal);
     }
-    RaftoralException why = stopCause;
-    if (why != null) {
-      stop(why);
+    RaftoralException cause = stopCause;
+    if (cause != null) {
+      stop(cause);
     }
     return proposal.answer;
   }
@@ -304,7 +304,7 @@ public final class EngineRequests {
             + " was rejected: this node is not the leader, or does not own the workflow; try again");
   }
 
-  private Proposal admit(Request.Command request, Command command, @Nullable RunInfo found) {
+  private Proposal admit(Request.Command request, Command command, @Nullable RunInfo existingRun) {
     boolean isStart = startOf(command) != null;
     // Queued runs do not count towards the limit on open runs: their queue has its own limit.
     boolean isQueued = command instanceof Command.StartWithOptions again && again.queue() != null;
@@ -314,7 +314,7 @@ public final class EngineRequests {
         isStart
             ? Key.start(request.workflowId())
             : new Key(false, request.workflowId(), request.requestId());
-    Proposal proposal = new Proposal(key, request, command, found);
+    Proposal proposal = new Proposal(key, request, command, existingRun);
     if (rejection != null || !tryRegister(proposal, max)) {
       if (isStart) {
         refusedStarts.increment();
@@ -337,9 +337,9 @@ public final class EngineRequests {
     };
   }
 
-  /** Rejects new runs with the reason {@code why}. Passing null accepts them again. */
-  public void rejectStarts(@Nullable String why) {
-    startRejectionReason = why;
+  /** Rejects new runs with the reason {@code cause}. Passing null accepts them again. */
+  public void rejectStarts(@Nullable String cause) {
+    startRejectionReason = cause;
   }
 
   /** Whether new runs are currently accepted. */
@@ -352,9 +352,9 @@ public final class EngineRequests {
    * affected.
    */
   private @Nullable String startRejection() {
-    String held = overloadReason();
-    if (held != null) {
-      return held;
+    String reason = overloadReason();
+    if (reason != null) {
+      return reason;
     }
     int max = config.limits().maxOpenRuns();
     return openRuns + outstandingStarts() < max
@@ -367,20 +367,20 @@ public final class EngineRequests {
    * overloaded.
    */
   private @Nullable String overloadReason() {
-    String held = startRejectionReason == null ? memoryRejection() : startRejectionReason;
-    return held == null && isLogOverloaded()
+    String reason = startRejectionReason == null ? memoryRejection() : startRejectionReason;
+    return reason == null && isLogOverloaded()
         ? "the leader's log writes are overloaded, so running workflows take priority over new ones"
-        : held;
+        : reason;
   }
 
   private @Nullable String memoryRejection() {
-    Runs bound = runs;
-    return bound == null ? null : bound.memory().startRejection();
+    Runs currentRuns = runs;
+    return currentRuns == null ? null : currentRuns.memory().startRejection();
   }
 
   private boolean isLogOverloaded() {
-    Proposer to = proposer;
-    return to != null && to.isOverloaded();
+    Proposer currentProposer = proposer;
+    return currentProposer != null && currentProposer.isOverloaded();
   }
 
   /** Whether new runs are rejected so that running ones can finish. */
@@ -420,35 +420,35 @@ public final class EngineRequests {
   }
 
   /** Removes and returns the matching proposals with this key. The caller must complete them. */
-  private synchronized List<Proposal> removePending(Key key, Predicate<? super Proposal> which) {
-    List<Proposal> same = pending.get(key);
-    if (same == null) {
+  private synchronized List<Proposal> removePending(Key key, Predicate<? super Proposal> filter) {
+    List<Proposal> proposals = pending.get(key);
+    if (proposals == null) {
       return List.of();
     }
-    List<Proposal> taken = new ArrayList<>();
-    same.removeIf(proposal -> which.test(proposal) && taken.add(proposal));
-    if (same.isEmpty()) {
+    List<Proposal> removed = new ArrayList<>();
+    proposals.removeIf(proposal -> filter.test(proposal) && removed.add(proposal));
+    if (proposals.isEmpty()) {
       pending.remove(key);
     }
-    taken.forEach(proposal -> adjustPendingCount(proposal, -1));
-    return taken;
+    removed.forEach(proposal -> adjustPendingCount(proposal, -1));
+    return removed;
   }
 
   /** Removes and returns all matching proposals. The caller must complete them. */
-  private synchronized List<Proposal> removePending(Predicate<? super Proposal> which) {
+  private synchronized List<Proposal> removePending(Predicate<? super Proposal> filter) {
     if (pending.isEmpty()) {
       return List.of();
     }
-    List<Proposal> taken = new ArrayList<>();
+    List<Proposal> removed = new ArrayList<>();
     pending
         .values()
         .removeIf(
-            same -> {
-              same.removeIf(proposal -> which.test(proposal) && taken.add(proposal));
-              return same.isEmpty();
+            proposals -> {
+              proposals.removeIf(proposal -> filter.test(proposal) && removed.add(proposal));
+              return proposals.isEmpty();
             });
-    taken.forEach(proposal -> adjustPendingCount(proposal, -1));
-    return taken;
+    removed.forEach(proposal -> adjustPendingCount(proposal, -1));
+    return removed;
   }
 
   // The following methods run on the apply thread.
@@ -472,16 +472,16 @@ public final class EngineRequests {
 
   private void completeStarts(RunInfo info) {
     Key key = Key.start(info.workflowId());
-    List<Proposal> done;
+    List<Proposal> completable;
     synchronized (this) {
-      List<Proposal> same = pending.get(key);
-      if (same == null) {
+      List<Proposal> proposals = pending.get(key);
+      if (proposals == null) {
         return;
       }
-      done = new ArrayList<>(same);
+      completable = new ArrayList<>(proposals);
     }
-    done.removeIf(proposal -> hasUndeliveredMessage(proposal, info));
-    for (Proposal proposal : removePending(key, done::contains)) {
+    completable.removeIf(proposal -> hasUndeliveredMessage(proposal, info));
+    for (Proposal proposal : removePending(key, completable::contains)) {
       if (confirmOwnerOrFail(proposal)) {
         completeStart(proposal.answer, info, proposal.command, proposal.existing);
       }
@@ -513,18 +513,18 @@ public final class EngineRequests {
    * type or input.
    */
   private static void completeStart(
-      CompletableFuture<Answer> answer, RunInfo info, Command command, @Nullable RunInfo found) {
+      CompletableFuture<Answer> answer, RunInfo info, Command command, @Nullable RunInfo existingRun) {
     Command.Start start = Objects.requireNonNull(startOf(command));
-    Envelopes.Comparison same = info.compareStart(start.type(), start.input());
-    if (same == Envelopes.Comparison.UNKNOWN
-        && found != null
-        && Arrays.equals(found.startInput(), info.startInput())) {
+    Envelopes.Comparison comparison = info.compareStart(start.type(), start.input());
+    if (comparison == Envelopes.Comparison.UNKNOWN
+        && existingRun != null
+        && Arrays.equals(existingRun.startInput(), info.startInput())) {
       // If the inputs were equal, the command would have reused the run's stored bytes.
-      same = Envelopes.Comparison.DIFFERENT;
+      comparison = Envelopes.Comparison.DIFFERENT;
     }
-    if (same == Envelopes.Comparison.SAME) {
+    if (comparison == Envelopes.Comparison.SAME) {
       answer.complete(new Answer.Started(info.run()));
-    } else if (same == Envelopes.Comparison.UNKNOWN) {
+    } else if (comparison == Envelopes.Comparison.UNKNOWN) {
       // Two concurrent starts were encrypted with different keys. The retry finds the run and
       // compares its input.
       answer.completeExceptionally(
@@ -591,11 +591,11 @@ public final class EngineRequests {
    * as lost. Other requests are deduplicated when the client retries them.
    */
   public void onSnapshotRestored() {
-    List<Key> asked;
+    List<Key> startKeys;
     synchronized (this) {
-      asked = pending.keySet().stream().filter(Key::isStart).toList();
+      startKeys = pending.keySet().stream().filter(Key::isStart).toList();
     }
-    for (Key start : asked) {
+    for (Key start : startKeys) {
       RunInfo info = reader.info(start.workflowId);
       if (info != null) {
         completeStarts(info);
@@ -604,8 +604,8 @@ public final class EngineRequests {
   }
 
   /** Fails all pending requests and rejects later ones, because the node is stopping. */
-  public void stop(RaftoralException why) {
-    stopCause = why;
-    removePending(any -> true).forEach(proposal -> proposal.answer.completeExceptionally(why));
+  public void stop(RaftoralException cause) {
+    stopCause = cause;
+    removePending(any -> true).forEach(proposal -> proposal.answer.completeExceptionally(cause));
   }
 }

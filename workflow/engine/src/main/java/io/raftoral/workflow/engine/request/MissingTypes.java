@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides when a start that some members cannot run is rejected for good. A member that has just
+ * Decides when to reject a start permanently because some members lack its workflow type. A member that has just
  * restarted announces its types a moment later, so the first rejections are retryable. Thread-safe.
  */
 final class MissingTypes {
@@ -20,7 +20,7 @@ final class MissingTypes {
 
   private final GroupClock clock;
 
-  /** By the name of a type that is registered on this node. */
+  /** The times of recent rejections, by workflow type. Contains only types that are registered on this node. */
   private final Map<String, Rejections> rejections = new ConcurrentHashMap<>();
 
   private record Rejections(long firstMs, long lastMs) {}

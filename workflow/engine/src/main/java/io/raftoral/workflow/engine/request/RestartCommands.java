@@ -57,6 +57,7 @@ final class RestartCommands {
      */
     private final TreeMap<Long, InboxEntry> signals = new TreeMap<>();
 
+/** The value of {@link #forkedAt} while no fork is open. */
     private static final long JOINED = 0;
 
     /** The position of the main branch's last fork, if its branches have not been joined yet. */
@@ -120,13 +121,13 @@ final class RestartCommands {
      * Returns the copied outcomes of each branch. Timestamps are included only if every member
      * supports them.
      */
-    List<Command.Restart.BranchPrefix> parts(boolean timed) {
+    List<Command.Restart.BranchPrefix> parts(boolean withTimestamps) {
       List<Command.Restart.BranchPrefix> parts = new ArrayList<>();
       outcomes.forEach(
           (branch, list) ->
               parts.add(
                   new Command.Restart.BranchPrefix(
-                      branch, list, timed ? timesMs.getOrDefault(branch, List.of()) : List.of())));
+                      branch, list, withTimestamps ? timesMs.getOrDefault(branch, List.of()) : List.of())));
       return parts;
     }
   }
@@ -179,8 +180,8 @@ final class RestartCommands {
               + (copy.forkedAt - 1)
               + ", or from a position after their join");
     }
-    for (InboxEntry waiting : reader.inbox(source)) {
-      copy.add(source, waiting);
+    for (InboxEntry pendingSignal : reader.inbox(source)) {
+      copy.add(source, pendingSignal);
     }
     boolean replacesInputs = commands.format() >= Format.FOURTH;
     byte[] input = replacesInputs ? copy.replacementOfInput(source.input()) : Reencrypted.UNCHANGED;
@@ -228,7 +229,7 @@ final class RestartCommands {
   }
 
   /**
-   * A finished run needs a new permit. Restarting it without its queue would silently bypass the
+   * Checks that the queue of a finished run still exists, since the run needs a new permit. Restarting it without its queue would silently bypass the
    * queue's limits.
    */
   private void checkQueue(RunInfo source) {
@@ -270,22 +271,22 @@ final class RestartCommands {
     byte[] cursor = {};
     do {
       StateReader.JournalPage page = reader.journalPage(source, cursor, PAGE_SIZE);
-      for (StateReader.JournalPage.BranchEntry filled : page.entries()) {
-        BranchPath branch = filled.branch();
-        long at =
+      for (StateReader.JournalPage.BranchEntry branchEntry : page.entries()) {
+        BranchPath branch = branchEntry.branch();
+        long mainPosition =
             branch.path().isEmpty()
-                ? filled.entry().position()
+                ? branchEntry.entry().position()
                 : branch.path().getFirst().position();
-        if (at <= position) {
-          copy.trackFork(branch, at, filled.entry().outcome());
-          copy.add(source, branch, filled.entry());
-        } else if (filled.entry().outcome() instanceof Outcome.Received received) {
+        if (mainPosition <= position) {
+          copy.trackFork(branch, mainPosition, branchEntry.entry().outcome());
+          copy.add(source, branch, branchEntry.entry());
+        } else if (branchEntry.entry().outcome() instanceof Outcome.Received received) {
           if (!dropsSignals) {
             copy.add(source, received.entry());
           } else if (received.entry().update()) {
             unanswered.put(received.entry().requestId(), received.entry());
           }
-        } else if (filled.entry().outcome() instanceof Outcome.Answered answered) {
+        } else if (branchEntry.entry().outcome() instanceof Outcome.Answered answered) {
           unanswered.remove(answered.requestId());
         }
       }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * Rejects request payloads with JSON fields that the target type does not declare, if this node
  * knows that type.
  *
- * <p>A workflow that is not a workflow class reveals its payload types only while it runs. For a
+ * <p>A workflow that uses the plain API reveals its payload types only while it runs. For a
  * run that is sleeping or has not reached that point, the check uses the type that other runs of
  * the same workflow type have used on this node. If the type is still unknown, the run itself
  * ignores the payload and records that in its journal. Other errors are detected when the payload
@@ -83,9 +83,9 @@ public final class StrictJson {
    * @param version 0 for the newest
    */
   private void checkInput(String type, int version, byte[] json) {
-    WorkflowType<?, ?> found = types.find(type, version);
-    if (found != null) {
-      check("the input for workflow type " + type, found.inputType(), json);
+    WorkflowType<?, ?> definition = types.find(type, version);
+    if (definition != null) {
+      check("the input for workflow type " + type, definition.inputType(), json);
     }
   }
 
@@ -99,31 +99,31 @@ public final class StrictJson {
   }
 
   private @Nullable Type signalType(RunInfo info, String signal) {
-    Runs open = runs.get();
+    Runs currentRuns = runs.get();
     Type type =
-        open == null
+        currentRuns == null
             ? null
-            : open.signalType(info, signal, reader.head(info).requests().pending() == 0);
+            : currentRuns.signalType(info, signal, reader.head(info).requests().pending() == 0);
     return type == null ? types.seenMessageType(info.type(), info.version(), signal, false) : type;
   }
 
   private @Nullable Type updateType(RunInfo info, String update) {
     WorkflowType<?, ?> type = types.find(info.type(), info.version());
-    return type != null && type.code() instanceof SignalTypes known
-        ? known.updates().get(update)
+    return type != null && type.code() instanceof SignalTypes signalTypes
+        ? signalTypes.updates().get(update)
         : types.seenMessageType(info.type(), info.version(), update, true);
   }
 
   /** Checks the value of a signal that comes with a start. */
   private void checkStartSignal(String id, String type, int version, String signal, byte[] json) {
-    WorkflowType<?, ?> found = types.find(type, version);
-    Type declared = found == null ? null : Runs.declaredSignalType(found, signal);
-    Type read =
-        declared != null || found == null
+    WorkflowType<?, ?> definition = types.find(type, version);
+    Type declared = definition == null ? null : Runs.declaredSignalType(definition, signal);
+    Type valueType =
+        declared != null || definition == null
             ? declared
-            : types.seenMessageType(type, found.version(), signal, false);
-    if (read != null) {
-      check("the value of signal " + signal, read, json);
+            : types.seenMessageType(type, definition.version(), signal, false);
+    if (valueType != null) {
+      check("the value of signal " + signal, valueType, json);
     } else {
       checkSignal(id, signal, json, false);
     }
@@ -133,9 +133,9 @@ public final class StrictJson {
   private void checkQueryArgument(String id, String query, byte[] json) {
     RunInfo info = reader.info(id);
     WorkflowType<?, ?> type = info == null ? null : types.find(info.type(), info.version());
-    WorkflowQuery<?, ?> found = type == null ? null : type.queries().get(query);
-    if (found != null) {
-      check("the argument of query " + query, found.argumentType(), json);
+    WorkflowQuery<?, ?> definition = type == null ? null : type.queries().get(query);
+    if (definition != null) {
+      check("the argument of query " + query, definition.argumentType(), json);
     }
   }
 

@@ -24,8 +24,7 @@ import org.slf4j.Logger;
  * decides when.
  *
  * <p>Side effects register through {@link #runCompensated}. All other code, whether a workflow's or
- * the host application's, is found by sampling the carriers when a probe thread is late, so it pays
- * nothing. At most one probe thread exists at a time.
+ * the host application's, is found by sampling the carriers when a <em>probe</em>, a trivial virtual thread, does not get to run in time. Such code therefore has no overhead. At most one probe thread exists at a time.
  *
  * <p>Carriers belong to the process, so there is one instance. Thread-safe.
  */
@@ -109,7 +108,7 @@ final class CarrierCompensator {
     }
   }
 
-  /** The threads that starve all other virtual threads; null if these run. */
+  /** The threads that starve all other virtual threads; null if there is no starvation. */
   @Nullable List<CarrierHolder> starvedBy() {
     return starvedBy;
   }
@@ -128,11 +127,11 @@ final class CarrierCompensator {
   private void sampleAndReschedule() {
     try {
       sample();
-    } catch (RuntimeException | LinkageError unable) {
+    } catch (RuntimeException | LinkageError unsupported) {
       // A runtime without the module jdk.management, or with a custom scheduler.
       LOG.warn(
           "Code that holds its carrier thread for long may stall workflows: this JVM does not expose its carriers",
-          unable);
+          unsupported);
       starvedBy = null;
       return;
     } catch (InterruptedException | OutOfMemoryError e) {
@@ -154,22 +153,22 @@ final class CarrierCompensator {
   private void sample() throws InterruptedException {
     long nowNanos = System.nanoTime();
     runaways.values().removeIf(thread -> !thread.isAlive());
-    List<EffectThread> old =
+    List<EffectThread> oldEffects =
         effects.stream()
             .filter(
                 sampledThread -> nowNanos - sampledThread.sinceNanos >= CarrierDemand.HELD_NANOS)
             .toList();
-    old.forEach(EffectThread::refreshState);
-    boolean free = probeRan;
+    oldEffects.forEach(EffectThread::refreshState);
+    boolean anyCarrierFree = probeRan;
     if (extraCarriers > 0
-        || !free
-        || old.stream().anyMatch(sampledThread -> sampledThread.isRunnable)) {
-      compensate(old, free, nowNanos);
+        || !anyCarrierFree
+        || oldEffects.stream().anyMatch(sampledThread -> sampledThread.isRunnable)) {
+      compensate(oldEffects, anyCarrierFree, nowNanos);
     } else {
       mounted = Map.of();
       updateStarvation(true, false, List.of());
     }
-    if (free) {
+    if (anyCarrierFree) {
       Thread probe =
           Thread.ofVirtual().name("raftoral-carriers-probe").unstarted(() -> probeRan = true);
       probeRan = false;
@@ -177,7 +176,7 @@ final class CarrierCompensator {
     }
   }
 
-  private void compensate(List<EffectThread> oldEffects, boolean free, long nowNanos)
+  private void compensate(List<EffectThread> oldEffects, boolean anyCarrierFree, long nowNanos)
       throws InterruptedException {
     Carriers carriers = new Carriers();
     Map<Long, Carriers.Mount> mounts = carriers.mounts();
@@ -188,10 +187,10 @@ final class CarrierCompensator {
     // that may only wait for one.
     List<CarrierDemand.SampledThread> sampledThreads = new ArrayList<>();
     List<CarrierHolder> holders = new ArrayList<>();
-    Map<Carriers.Mount, CarrierDemand.SampledThread> before = mounted;
+    Map<Carriers.Mount, CarrierDemand.SampledThread> previousMounts = mounted;
     mounted = new HashMap<>();
     for (Carriers.Mount mount : mounts.values()) {
-      CarrierDemand.SampledThread sampled = before.get(mount);
+      CarrierDemand.SampledThread sampled = previousMounts.get(mount);
       mounted.put(mount, sampled == null ? new CarrierDemand.SampledThread(nowNanos) : sampled);
       if (sampled != null) {
         sampled.isRunnable = true;
@@ -206,43 +205,43 @@ final class CarrierCompensator {
     }
     int baseParallelism = scheduler().getParallelism() - extraCarriers;
     updateStarvation(
-        free,
+        anyCarrierFree,
         sampledThreads.size() == mounts.size() && sampledThreads.size() >= baseParallelism,
         holders);
 
     sampledThreads.addAll(effectsByThread.values());
     setExtraCarriers(
         baseParallelism,
-        demand.sample(sampledThreads, carriers.cpuNanos(), baseParallelism, free, nowNanos));
-    if (extraCarriers > 0 && !free) {
+        demand.sample(sampledThreads, carriers.cpuNanos(), baseParallelism, anyCarrierFree, nowNanos));
+    if (extraCarriers > 0 && !anyCarrierFree) {
       carriers.activateSpare(() -> !probeRan);
     }
   }
 
-  private void updateStarvation(boolean free, boolean allHeld, List<CarrierHolder> holders) {
-    if (!detector.sample(free, allHeld)) {
+  private void updateStarvation(boolean anyCarrierFree, boolean allHeld, List<CarrierHolder> holders) {
+    if (!detector.sample(anyCarrierFree, allHeld)) {
       starvedBy = null;
-    } else if (!free && allHeld) {
+    } else if (!anyCarrierFree && allHeld) {
       starvedBy = List.copyOf(holders);
     }
   }
 
   private VirtualThreadSchedulerMXBean scheduler() {
-    VirtualThreadSchedulerMXBean known = scheduler;
-    if (known == null) {
-      known = ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
-      scheduler = known;
+    VirtualThreadSchedulerMXBean bean = scheduler;
+    if (bean == null) {
+      bean = ManagementFactory.getPlatformMXBean(VirtualThreadSchedulerMXBean.class);
+      scheduler = bean;
     }
-    return known;
+    return bean;
   }
 
-  private void setExtraCarriers(int baseParallelism, int wanted) {
-    if (wanted != extraCarriers) {
-      int most =
+  private void setExtraCarriers(int baseParallelism, int requestedCarriers) {
+    if (requestedCarriers != extraCarriers) {
+      int maxPoolSize =
           Integer.getInteger(
               "jdk.virtualThreadScheduler.maxPoolSize",
               Math.max(baseParallelism, Carriers.DEFAULT_MAX));
-      extraCarriers = Math.max(0, Math.min(wanted, most - baseParallelism));
+      extraCarriers = Math.max(0, Math.min(requestedCarriers, maxPoolSize - baseParallelism));
       scheduler().setParallelism(baseParallelism + extraCarriers);
     }
   }

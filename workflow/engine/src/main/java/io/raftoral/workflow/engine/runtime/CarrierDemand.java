@@ -13,7 +13,7 @@ import java.util.Map;
  * costs nothing. Replacing a CPU-bound one slows down all other threads, including the node's own,
  * until the node is considered dead. The JVM also keeps an extra carrier busy for as long as tasks
  * are queued, even when it is no longer needed. So the threshold grows by a factor of {@value
- * #BACKOFF_FACTOR} for each further processor count of CPU-bound carriers. This backoff does not
+ * #BACKOFF_FACTOR} each time the number of CPU-bound carriers grows by the number of processors. This backoff does not
  * apply to code that ignores an interrupt: nothing waits for that code, and it may never finish.
  *
  * <p>Confined to one thread.
@@ -31,7 +31,7 @@ final class CarrierDemand {
   private static final int BACKOFF_FACTOR = 4;
 
   /**
-   * Carriers added per step, at least. With one per step, eight CPU-bound threads would stall a
+   * The minimum number of carriers that one backoff step may add. With one per step, eight CPU-bound threads would stall a
    * single core for a quarter of an hour.
    */
   private static final int MIN_BATCH = 2;
@@ -105,8 +105,8 @@ final class CarrierDemand {
     int batch = Math.max(baseParallelism, MIN_BATCH);
     double steps = Math.clamp((double) busyCarriers / batch - 1, 0, MAX_BACKOFF_STEPS);
     double limitNanos = HELD_NANOS * Math.pow(BACKOFF_FACTOR, steps);
-    int held = 0;
-    int waiting = 0;
+    int heldCarriers = 0;
+    int waitingThreads = 0;
     // At most this many uncompensated threads can hold carriers. The rest are waiting for one,
     // however old they are.
     int allowance = extraCarriers == 0 || nowNanos - lastGrowthNanos >= limitNanos ? batch : 0;
@@ -115,7 +115,7 @@ final class CarrierDemand {
           thread.isRunnable && thread.isInterrupted ? thread.interruptedSamples + 1 : 0;
       if (!thread.isRunnable) {
         thread.isCompensated = false;
-        waiting++;
+        waitingThreads++;
       } else if (thread.isRunaway || thread.interruptedSamples >= MAX_INTERRUPTED_SAMPLES) {
         thread.isCompensated = true;
       } else if (!thread.isCompensated
@@ -125,11 +125,11 @@ final class CarrierDemand {
         allowance--;
         lastGrowthNanos = nowNanos;
       }
-      held += thread.isCompensated ? 1 : 0;
+      heldCarriers += thread.isCompensated ? 1 : 0;
     }
     int idleCarriers = Math.max(0, baseParallelism + extraCarriers - busyCarriers);
-    pinned = Math.min(pinned + (anyFree ? 0 : 1), Math.min(waiting, idleCarriers));
-    extraCarriers = Math.min(MAX_EXTRA_CARRIERS, held + pinned);
+    pinned = Math.min(pinned + (anyFree ? 0 : 1), Math.min(waitingThreads, idleCarriers));
+    extraCarriers = Math.min(MAX_EXTRA_CARRIERS, heldCarriers + pinned);
     return extraCarriers;
   }
 
@@ -139,16 +139,16 @@ final class CarrierDemand {
    */
   private int busyCarriers(Map<Long, Long> cpuNanos, int baseParallelism) {
     samples++;
-    Map<Long, CpuUsage> before = cpuUsage;
+    Map<Long, CpuUsage> previousUsage = cpuUsage;
     cpuUsage = new HashMap<>();
     cpuNanos.forEach(
         (carrier, nanos) -> {
-          CpuUsage use = before.get(carrier);
+          CpuUsage use = previousUsage.get(carrier);
           cpuUsage.put(
               carrier, use != null && use.nanos == nanos ? use : new CpuUsage(nanos, samples));
         });
-    int recent = Math.max(1, Math.ceilDiv(busyCarriers, baseParallelism));
+    int windowSamples = Math.max(1, Math.ceilDiv(busyCarriers, baseParallelism));
     return (int)
-        cpuUsage.values().stream().filter(use -> samples - use.lastActiveSample < recent).count();
+        cpuUsage.values().stream().filter(use -> samples - use.lastActiveSample < windowSamples).count();
   }
 }

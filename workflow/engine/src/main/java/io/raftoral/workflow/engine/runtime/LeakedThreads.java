@@ -10,8 +10,7 @@ import org.slf4j.Logger;
 
 /**
  * Finds threads that keep running application code after the engine has discarded them, for example
- * because their run was terminated. Java cannot stop such a thread. It is interrupted once, logged,
- * compensated for, and reported until it ends. Thread-safe.
+ * because their run was terminated. Java cannot stop such a thread. It is interrupted once, logged, given a {@linkplain CarrierCompensator replacement carrier}, and reported until it ends. Thread-safe.
  */
 public final class LeakedThreads {
   private static final Logger LOG = QueuedLog.of(LeakedThreads.class);
@@ -52,13 +51,13 @@ public final class LeakedThreads {
     return leaked.values().stream().findFirst().orElse(null);
   }
 
-  /** A thread is expected to end soon. */
+  /** Records that a thread was discarded and is expected to end soon. */
   void discarded(Thread thread, boolean mayInterrupt) {
     suspects.put(thread, new Suspect(System.nanoTime() + GRACE_NANOS, mayInterrupt));
     scheduleSweep();
   }
 
-  /** A discarded thread is ending. */
+  /** Records that a discarded thread is ending. */
   void ended(Thread thread) {
     suspects.remove(thread);
     leaked.remove(thread);

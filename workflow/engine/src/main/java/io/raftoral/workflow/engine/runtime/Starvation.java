@@ -3,7 +3,7 @@ package io.raftoral.workflow.engine.runtime;
 import java.util.List;
 
 /**
- * Virtual threads get no carrier, so the node cannot execute workflows.
+ * Describes a state in which virtual threads get no carrier thread, so the node cannot execute workflows.
  *
  * @param cause the kind of code that holds most carriers
  * @param threads the names of the virtual threads that hold them

@@ -26,7 +26,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   private final LongSupplier wallClock;
   private final TimerThread timers;
   private final ExecutorService background;
-  private final @Nullable VirtualThreadRuntime steady;
+  private final @Nullable VirtualThreadRuntime isolatedRuntime;
   private final PlatformPermits platformPermits = new PlatformPermits(PLATFORM_THREADS);
   private final LeakedThreads leakedThreads;
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -47,8 +47,8 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
   /** Threads are started lazily. */
   private VirtualThreadRuntime(
-      String name, LongSupplier wallClock, @Nullable VirtualThreadRuntime steady) {
-    this.steady = steady;
+      String name, LongSupplier wallClock, @Nullable VirtualThreadRuntime isolatedRuntime) {
+    this.isolatedRuntime = isolatedRuntime;
     this.name = name;
     this.wallClock = wallClock;
     timers = new TimerThread(name + "-timers");
@@ -131,7 +131,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
   @Override
   public EngineRuntime isolatedTimers() {
-    return steady == null ? this : steady;
+    return isolatedRuntime == null ? this : isolatedRuntime;
   }
 
   @Override
@@ -156,8 +156,8 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     }
     timers.close();
     background.shutdown();
-    if (steady != null) {
-      steady.close();
+    if (isolatedRuntime != null) {
+      isolatedRuntime.close();
     }
   }
 

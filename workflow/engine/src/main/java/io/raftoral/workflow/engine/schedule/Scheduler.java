@@ -61,16 +61,16 @@ public final class Scheduler {
    * Schedules whose last runs have failed or whose queue does not exist, as long as this node
    * leads.
    */
-  private final Set<String> failures = ConcurrentHashMap.newKeySet();
+  private final Set<String> failingSchedules = ConcurrentHashMap.newKeySet();
 
   /** The missing queue that was last logged for each schedule. */
-  private final Map<String, String> warned = new ConcurrentHashMap<>();
+  private final Map<String, String> loggedMissingQueues = new ConcurrentHashMap<>();
 
   /** The number of scan requests that have not been served yet. */
   private final AtomicInteger scanRequests = new AtomicInteger();
 
   // Confined to the running scan; scans never overlap.
-  private Map<DueIndex.DueSchedule, Long> proposed = new HashMap<>();
+  private Map<DueIndex.DueSchedule, Long> proposalTimesMs = new HashMap<>();
   private EngineRuntime.@Nullable Cancellable alarm;
   private long checkedTerm = Proposer.PASSIVE;
 
@@ -110,17 +110,17 @@ public final class Scheduler {
 
   private void updateFailureState(String id, boolean failing, String missingQueue) {
     if (missingQueue.isEmpty()) {
-      warned.remove(id);
-    } else if (!missingQueue.equals(warned.put(id, missingQueue))) {
+      loggedMissingQueues.remove(id);
+    } else if (!missingQueue.equals(loggedMissingQueues.put(id, missingQueue))) {
       LOG.warn(
           "schedule {} skips its runs: there is no queue \"{}\"; create it with raftoral queue put, or change the schedule",
           id,
           missingQueue);
     }
     if (failing || !missingQueue.isEmpty()) {
-      failures.add(id);
+      failingSchedules.add(id);
     } else {
-      failures.remove(id);
+      failingSchedules.remove(id);
     }
   }
 
@@ -129,7 +129,7 @@ public final class Scheduler {
    * not the leader.
    */
   public int failingCount() {
-    return proposer.isLeader() ? failures.size() : 0;
+    return proposer.isLeader() ? failingSchedules.size() : 0;
   }
 
   private void trackZone(String zone) {
@@ -158,7 +158,7 @@ public final class Scheduler {
   }
 
   private void scan() {
-    int seen = scanRequests.get();
+    int servedRequests = scanRequests.get();
     long term = proposer.leaderTerm();
     try {
       if (term != Proposer.PASSIVE) {
@@ -170,7 +170,7 @@ public final class Scheduler {
         LOG.warn("could not scan for due schedules", failed);
       }
     }
-    if (scanRequests.addAndGet(-seen) > 0) {
+    if (scanRequests.addAndGet(-servedRequests) > 0) {
       runtime.runInBackground(this::scan);
     }
   }
@@ -178,32 +178,32 @@ public final class Scheduler {
   private void proposeDueSchedules(long term) {
     long nowMs = clock.nowMs();
     applyZoneRules(term, nowMs);
-    long againMs = NO_RESCAN;
-    Map<DueIndex.DueSchedule, Long> still = new HashMap<>();
+    long rescanDelayMs = NO_RESCAN;
+    Map<DueIndex.DueSchedule, Long> pendingProposals = new HashMap<>();
     for (DueIndex.DueSchedule due : reader.dueIndex().nextSchedules(MAX_DUE)) {
       if (due.dueMs() > nowMs) {
-        long leftMs = Math.min(runtime.longestWaitMs(), due.dueMs() - nowMs);
-        againMs = againMs == NO_RESCAN ? leftMs : Math.min(againMs, leftMs);
+        long untilDueMs = Math.min(runtime.longestWaitMs(), due.dueMs() - nowMs);
+        rescanDelayMs = rescanDelayMs == NO_RESCAN ? untilDueMs : Math.min(rescanDelayMs, untilDueMs);
         break;
       }
-      againMs = RETRY_MS;
-      Long before = proposed.get(due);
-      if (before != null && nowMs - before < RETRY_MS) {
-        still.put(due, before);
+      rescanDelayMs = RETRY_MS;
+      Long proposedAtMs = proposalTimesMs.get(due);
+      if (proposedAtMs != null && nowMs - proposedAtMs < RETRY_MS) {
+        pendingProposals.put(due, proposedAtMs);
       } else if (startsAllowed.getAsBoolean()) {
-        still.put(due, nowMs);
-        propose(due, nowMs, before == null);
+        pendingProposals.put(due, nowMs);
+        propose(due, nowMs, proposedAtMs == null);
       }
     }
-    proposed = still;
+    proposalTimesMs = pendingProposals;
     if (alarm != null) {
       alarm.cancel();
     }
     alarm =
-        againMs == NO_RESCAN
+        rescanDelayMs == NO_RESCAN
             ? null
             : runtime.schedule(
-                againMs,
+                rescanDelayMs,
                 () -> {
                   if (proposer.isLeader(term)) {
                     requestScan();
@@ -220,9 +220,9 @@ public final class Scheduler {
       return;
     }
     zones.clear();
-    failures.clear();
-    warned.clear();
-    boolean[] all = {true};
+    failingSchedules.clear();
+    loggedMissingQueues.clear();
+    boolean[] allUpToDate = {true};
     reader.forEachSchedule(
         schedule -> {
           QueueEntry entry = schedule.queue();
@@ -232,10 +232,10 @@ public final class Scheduler {
               entry == null || reader.hasQueue(entry.queue()) ? "" : entry.queue());
           if (schedule.timing() instanceof ScheduleTiming.Cron cron) {
             trackZone(cron.zone());
-            all[0] &= !retimeIfStale(schedule, nowMs);
+            allUpToDate[0] &= !retimeIfStale(schedule, nowMs);
           }
         });
-    checkedTerm = all[0] ? term : Proposer.PASSIVE;
+    checkedTerm = allUpToDate[0] ? term : Proposer.PASSIVE;
   }
 
   /**
@@ -283,14 +283,14 @@ public final class Scheduler {
       long nextMs = Timings.next(schedule.timing(), Math.max(dueMs, missedMs));
       return new Command.ScheduleDue(nowMs, schedule.id(), dueMs, nextMs, version);
     }
-    Timings.SkippedTimes more = Timings.countSkipped(schedule.timing(), dueMs, missedMs);
-    long nextMs = Timings.next(schedule.timing(), more.lastMs());
+    Timings.SkippedTimes skippedTimes = Timings.countSkipped(schedule.timing(), dueMs, missedMs);
+    long nextMs = Timings.next(schedule.timing(), skippedTimes.lastMs());
     return new Command.ScheduleDue(
-        nowMs, schedule.id(), dueMs, nextMs, version, more.lastMs(), more.times());
+        nowMs, schedule.id(), dueMs, nextMs, version, skippedTimes.lastMs(), skippedTimes.times());
   }
 
   /**
-   * Proposes the command for a due schedule. If that is impossible and {@code aloud} is set, logs
+   * Proposes the command for a due schedule. If that is impossible and {@code logFailure} is set, logs
    * the reason.
    */
   private void propose(DueIndex.DueSchedule due, long nowMs, boolean logFailure) {
@@ -301,16 +301,16 @@ public final class Scheduler {
     int version = capabilities.scheduleVersion(schedule);
     if (version == ClusterCapabilities.NONE) {
       if (logFailure) {
-        int awaited = schedule.progress().version();
-        List<String> lacking =
-            awaited > 0
-                ? capabilities.membersLacking(schedule.type(), awaited)
+        int awaitedVersion = schedule.progress().version();
+        List<String> membersWithoutType =
+            awaitedVersion > 0
+                ? capabilities.membersLacking(schedule.type(), awaitedVersion)
                 : capabilities.membersLacking(schedule.type());
         LOG.warn(
             "schedule {} waits: type {} is not registered on {}",
             due.id(),
             schedule.type(),
-            lacking);
+            membersWithoutType);
       }
       return;
     }

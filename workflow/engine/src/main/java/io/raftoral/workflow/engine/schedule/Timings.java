@@ -45,13 +45,13 @@ public final class Timings {
       return new SkippedTimes(
           times, times == 0 ? afterMs : Math.floorDiv(toMs, periodMs) * periodMs);
     }
-    SkippedTimes all = new SkippedTimes(0, afterMs);
+    SkippedTimes skipped = new SkippedTimes(0, afterMs);
     long next = next(timing, afterMs);
-    while (next != Schedule.NEVER && next <= toMs && all.times() < MAX_COUNTED) {
-      all = new SkippedTimes(all.times() + 1, next);
+    while (next != Schedule.NEVER && next <= toMs && skipped.times() < MAX_COUNTED) {
+      skipped = new SkippedTimes(skipped.times() + 1, next);
       next = next(timing, next);
     }
-    return all;
+    return skipped;
   }
 
   /**

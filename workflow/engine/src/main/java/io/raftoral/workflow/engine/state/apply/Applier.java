@@ -46,8 +46,7 @@ import org.jspecify.annotations.Nullable;
  * events. The same entries produce the same state on every node, independent of clocks, node
  * configuration and thread scheduling.
  *
- * <p>It enforces three protocol rules: {@linkplain #fence Fence}, {@linkplain #chain Chain}, and
- * the replicated half of At most once, {@linkplain #intentFree one intent per position}. A command
+ * <p>It enforces three protocol rules: {@linkplain #fence Fence}, {@linkplain #chain Chain}, and {@linkplain #intentFree At most once}, of which it checks that a journal position has only one intent (the record that precedes an at-most-once effect). A command
  * that violates a rule changes nothing and is reported as rejected.
  *
  * <p>Changes are written in batches, each of which includes the applied index. The class is
@@ -68,7 +67,7 @@ public final class Applier {
   private boolean groupChanged;
 
   /** The runs that the most recently applied entries changed. */
-  private List<OpenRun> revised = List.of();
+  private List<OpenRun> revisedRuns = List.of();
 
   /** Loads a group's state from {@code store}. */
   public Applier(KeyLayout keys, StateStore store) {
@@ -171,7 +170,7 @@ public final class Applier {
 
   /** Reports the open runs that the most recently applied entries changed. */
   public void reportRevisions(RevisionListener listener) {
-    for (OpenRun run : revised) {
+    for (OpenRun run : revisedRuns) {
       if (!run.isEnded()) {
         listener.onRevised(run.info.run(), run.revision());
       }
@@ -220,7 +219,7 @@ public final class Applier {
       applied = new SnapshotMetadata(entry.index(), entry.term(), members);
     }
     writer.meta = writer.meta.withApplied(applied);
-    revised = writer.takeRevised();
+    revisedRuns = writer.takeRevised();
     return events;
   }
 
@@ -239,7 +238,7 @@ public final class Applier {
     writer.meta = writer.meta.withClockAdvanced(command.timeMs());
     switch (command) {
       case Command.Start start -> starts.start(start);
-      case Command.StartWithOptions again -> starts.startWithOptions(again);
+      case Command.StartWithOptions startWithOptions -> starts.startWithOptions(startWithOptions);
       case Command.Restart restart -> starts.restart(restart);
       case Command.Checkpoint checkpoint -> applyCheckpoint(checkpoint);
       case Command.Intent intent -> applyIntent(intent);
@@ -247,20 +246,20 @@ public final class Applier {
       case Command.RecordExecution record -> executions.record(record);
       case Command.EndExecution end -> executions.end(end);
       case Command.Diverged diverged -> recordDivergence(diverged);
-      case Command.Sleep rest -> putToSleep(rest);
+      case Command.Sleep sleep -> putToSleep(sleep);
       case Command.Wake wake -> {
         OpenRun run = writer.openRun(wake.slot(), wake.run());
         if (run != null && run.isAsleep()) {
           writer.recordChangeAndWake(run);
         }
       }
-      case Command.RemoveFinished forget -> {
-        List<Long> removed = writer.deleteExpiredRuns(forget);
+      case Command.RemoveFinished removal -> {
+        List<Long> removed = writer.deleteExpiredRuns(removal);
         if (!removed.isEmpty()) {
           writer.events.add(new Applied.Removed(removed));
         }
-        if (!forget.next().isEmpty()) {
-          writer.events.add(new Applied.Expiring(forget.next()));
+        if (!removal.next().isEmpty()) {
+          writer.events.add(new Applied.Expiring(removal.next()));
         }
       }
       case Command.ExpireFinished expire -> writer.expiry.expire(expire);
@@ -279,7 +278,7 @@ public final class Applier {
         }
       }
       case Command.AssignSlots assign -> assignSlots(assign);
-      case Command.UpdateRoster enroll -> updateRoster(enroll.roster());
+      case Command.UpdateRoster update -> updateRoster(update.roster());
       case Command.Announce announce -> applyAnnounce(announce);
       case Command.RaiseFormat raise -> raiseFormat(raise);
       case Command.CreateSchedule create -> schedules.create(create);
@@ -289,12 +288,12 @@ public final class Applier {
       case Command.PutQueue put -> queues.put(put);
       case Command.ChangeQueue change -> queues.change(change);
       case Command.QueueDue due -> queues.applyDue(due);
-      case Command.RequestPermit ask -> queues.permits().applyRequest(ask);
-      case Command.ReleasePermits back ->
-          queues.permits().releaseAll(back.holder(), back.numbers());
-      case Command.TransferPermit pass -> queues.permits().recordReuse(pass);
-      case Command.RenewPermits keep -> queues.permits().applyHeartbeat(keep);
-      case Command.RevokePermits lose -> queues.permits().revokeExpired(lose);
+      case Command.RequestPermit request -> queues.permits().applyRequest(request);
+      case Command.ReleasePermits release ->
+          queues.permits().releaseAll(release.holder(), release.numbers());
+      case Command.TransferPermit transfer -> queues.permits().recordReuse(transfer);
+      case Command.RenewPermits renewal -> queues.permits().applyHeartbeat(renewal);
+      case Command.RevokePermits revocation -> queues.permits().revokeExpired(revocation);
     }
     processEndedRuns();
     executions.deleteEnded(firstEvent);
@@ -528,7 +527,7 @@ public final class Applier {
     }
   }
 
-  /** In a shared journal, other branches advance the position while an effect runs. */
+  /** Whether the progress belongs to the effect at the branch's next position. Always true for a cooperative run, whose other branches advance the shared journal while an effect runs. */
   private static boolean isCurrent(OpenRun run, Command.Progress p) {
     return run.info.cooperative()
         || run.hasBranch(p.branch()) && run.branch(p.branch()).next() == p.position();
@@ -536,8 +535,8 @@ public final class Applier {
 
   private void recordDivergence(Command.Diverged d) {
     int slot = KeyLayout.slot(d.workflowId());
-    boolean known = writer.info(slot, d.run()) != null;
-    if (known) {
+    boolean runExists = writer.info(slot, d.run()) != null;
+    if (runExists) {
       // Do not write directly to the batch: the run may be finished, and its deletion must see this
       // key.
       writer.put(
@@ -548,7 +547,7 @@ public final class Applier {
         new Applied.RequestHandled(
             d.workflowId(),
             d.requestId(),
-            known ? Applied.RequestStatus.ACCEPTED : Applied.RequestStatus.NO_RUN));
+            runExists ? Applied.RequestStatus.ACCEPTED : Applied.RequestStatus.NO_RUN));
   }
 
   /**

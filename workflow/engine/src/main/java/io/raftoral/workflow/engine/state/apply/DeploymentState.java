@@ -21,13 +21,12 @@ import org.jspecify.annotations.Nullable;
 public final class DeploymentState {
   private final StateWriter writer;
   private final SchemaState schemas;
-  private final SortedMap<Long, Member> announced = new TreeMap<>();
+  private final SortedMap<Long, Member> announcedBuilds = new TreeMap<>();
   private final SortedMap<Long, NodeTypes> announcements = new TreeMap<>();
   private ConfState configuration = ConfState.EMPTY;
 
   /**
-   * Replaced while the command is applied, not after its batch. A thread that has read a later
-   * journal entry and still saw the previous snapshot would skip a marker that replay then takes.
+   * Replaced as soon as a command is applied, not at the end of its batch. Otherwise a workflow thread could read a later journal entry but still see the previous snapshot. It would treat a version marker as inactive that a later replay finds active.
    */
   private volatile Snapshot snapshot = new Snapshot(List.of(), null, SchemaState.Schemas.NONE);
 
@@ -54,7 +53,7 @@ public final class DeploymentState {
   }
 
   void load() {
-    announced.clear();
+    announcedBuilds.clear();
     announcements.clear();
     schemas.load();
     writer.nodes().forEach(this::remember);
@@ -86,7 +85,7 @@ public final class DeploymentState {
     if (writer.meta.format() >= Format.FOURTH && !members.isEmpty()) {
       List<Build> builds = members.stream().map(Member::build).toList();
       Rollouts.Since now = new Rollouts.Since(writer.clockMs(), writer.meta.nextRun());
-      // Markers were active unconditionally in older formats, and stay so.
+      // Version markers were always active in older formats, so the existing ones stay active.
       after =
           before == null
               ? Rollouts.NONE.update(builds, now, Rollouts.Since.ALWAYS)
@@ -113,12 +112,12 @@ public final class DeploymentState {
   private void remember(NodeTypes node) {
     announcements.put(node.node(), node);
     schemas.remember(node);
-    announced.put(
+    announcedBuilds.put(
         node.node(), new Member(node.node(), node.name(), Build.fromAnnouncement(node.types())));
   }
 
   private List<Member> members() {
-    return announced.values().stream().filter(member -> isMember(member.node)).toList();
+    return announcedBuilds.values().stream().filter(member -> isMember(member.node)).toList();
   }
 
   private boolean isMember(long node) {

@@ -12,11 +12,10 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.queue.ExecutionPermits;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 
-/** The part of the state machine that keeps the records of running tasks. */
+/** The part of the state machine that keeps an {@link ExecutionRecord} for tasks that are running on workers, so that a run's next owner can adopt them. */
 final class ExecutionState {
   /**
-   * Every node keeps all records in memory. Further tasks run without one. Part of the state
-   * machine.
+   * The maximum number of records, since every node keeps them all in memory. Further tasks run without a record. Must be the same on every node.
    */
   private static final int MAX_RECORDS = 100_000;
 
@@ -42,14 +41,14 @@ final class ExecutionState {
       return;
     }
     long permit = permits.takeOver(command.holder(), proposed);
-    ExecutionRecord earlier = records.find(proposed.run().run(), proposed.branch());
-    if (earlier != null) {
-      if (permit == ExecutionRecord.NO_PERMIT && earlier.position() == proposed.position()) {
+    ExecutionRecord previousRecord = records.find(proposed.run().run(), proposed.branch());
+    if (previousRecord != null) {
+      if (permit == ExecutionRecord.NO_PERMIT && previousRecord.position() == proposed.position()) {
         // A worker has released the earlier execution, and the attempt continues under its permit.
-        permit = earlier.permit();
-        earlier = earlier.withPermit(ExecutionRecord.NO_PERMIT);
+        permit = previousRecord.permit();
+        previousRecord = previousRecord.withPermit(ExecutionRecord.NO_PERMIT);
       }
-      delete(earlier, Epoch.NONE);
+      delete(previousRecord, Epoch.NONE);
     }
     put(proposed.withPermit(permit));
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defers the applier's writes across many entries, until the batch is large or another thread needs
- * the store. A run receives most of what a step needs as events, and a follower's store may not be
+ * the store. This is possible because workflow threads learn of most changes through {@link Applied} events, and a follower's store may not be
  * read for seconds. A record that changes with every entry is therefore written once, a short-lived
  * record is never written, and no step waits for the store.
  *
@@ -44,7 +44,7 @@ public final class OpenBatch {
   private final AtomicBoolean writeFailureReported = new AtomicBoolean();
 
   /**
-   * Held for longer than most short locks. A virtual thread that queued for it and then waited for
+   * A {@link ShortLock}, although it is held for longer than most: a virtual thread that queued for it and then waited for
    * a carrier would stall the apply thread.
    */
   private final ShortLock lock = ShortLock.outer();
@@ -184,10 +184,10 @@ public final class OpenBatch {
       }
     }
 
-    private void runScan(Runnable walk) {
+    private void runScan(Runnable scan) {
       try {
         writePending();
-        ScopedValue.where(IN_SCAN, OpenBatch.this).run(walk);
+        ScopedValue.where(IN_SCAN, OpenBatch.this).run(scan);
       } catch (StorageException e) {
         onReadFailure.accept(e);
         throw e;

@@ -11,14 +11,12 @@ import io.raftoral.workflow.wire.Format;
 import java.util.List;
 
 /**
- * Carries the timeout of a start over to restarts. A deadline is not enough for that: a restart
- * gets the full timeout again. Older formats drop the timeout at a restart, and replicas must keep
+ * Preserves a run's original timeout for restarts. The stored deadline is not enough, because a restarted run gets the full timeout again. Older formats drop the timeout at a restart, and replicas must keep
  * doing so until every member has format 4.
  */
 final class RunTimeouts {
   /**
-   * How many earlier runs are read to recover a timeout that an older format did not store. Part of
-   * the state machine.
+   * How many earlier runs are read to recover a timeout that an older format did not store. Must be the same on every node.
    */
   private static final int MAX_PREDECESSORS = 100;
 
@@ -46,8 +44,7 @@ final class RunTimeouts {
   }
 
   /**
-   * Derives the timeout from the deadline and the start time of the oldest run that is still there.
-   * It is never too long.
+   * Derives the timeout from the deadline and the start time of the oldest predecessor that is still stored. The result may be shorter than the original timeout, but is never longer.
    */
   private long recoverTimeoutMs(RunInfo run) {
     RunInfo oldest = run;

@@ -74,52 +74,52 @@ final class ScheduleState {
   }
 
   void create(Command.CreateSchedule c) {
-    Schedule wanted = c.schedule();
-    Schedule known = writer.schedule(wanted.id());
+    Schedule definition = c.schedule();
+    Schedule existing = writer.schedule(definition.id());
     Applied.RequestStatus status;
-    if (known != null && known.sameAs(wanted)) {
+    if (existing != null && existing.sameAs(definition)) {
       status = Applied.RequestStatus.KNOWN;
     } else if (!c.expectedRevision().isEmpty()
-        && (known == null || !known.isAs(c.expectedRevision(), false))) {
+        && (existing == null || !existing.isAs(c.expectedRevision(), false))) {
       status = Applied.RequestStatus.SCHEDULE_CHANGED;
-    } else if (writer.meta.format() >= Format.FOURTH && !missingQueue(wanted).isEmpty()) {
+    } else if (writer.meta.format() >= Format.FOURTH && !missingQueue(definition).isEmpty()) {
       status = Applied.RequestStatus.QUEUE_GONE;
-    } else if (known != null && c.replace()) {
-      put(known, redefine(known, wanted));
+    } else if (existing != null && c.replace()) {
+      put(existing, redefine(existing, definition));
       status = Applied.RequestStatus.ACCEPTED;
-    } else if (known != null) {
+    } else if (existing != null) {
       status = Applied.RequestStatus.SCHEDULE_TAKEN;
     } else if (count() >= MAX_SCHEDULES) {
       status = Applied.RequestStatus.TOO_MANY_SCHEDULES;
     } else {
-      put(null, wanted.with(withLastDueTime(wanted.progress(), c.timeMs())));
+      put(null, definition.with(withLastDueTime(definition.progress(), c.timeMs())));
       status = Applied.RequestStatus.ACCEPTED;
     }
-    writer.events.add(new Applied.RequestHandled(wanted.id(), c.requestId(), status));
+    writer.events.add(new Applied.RequestHandled(definition.id(), c.requestId(), status));
   }
 
   /** Returns the schedule with its new definition and its existing progress. */
-  private Schedule redefine(Schedule known, Schedule wanted) {
-    Schedule.Progress before = known.progress();
-    Schedule.Progress after = before.versioned(wanted.progress().version());
+  private Schedule redefine(Schedule existing, Schedule definition) {
+    Schedule.Progress before = existing.progress();
+    Schedule.Progress after = before.versioned(definition.progress().version());
     boolean keepsTimes =
         before.paused()
-            || known.timing().equals(wanted.timing()) && known.type().equals(wanted.type());
+            || existing.timing().equals(definition.timing()) && existing.type().equals(definition.type());
     if (!keepsTimes) {
-      after = after.due(wanted.progress().nextMs()).passed(wanted.progress().passedMs());
+      after = after.due(definition.progress().nextMs()).passed(definition.progress().passedMs());
     }
     Schedule changed =
         new Schedule(
-                wanted.id(),
-                wanted.type(),
-                wanted.input(),
-                wanted.timing(),
-                wanted.overlap(),
-                wanted.catchUpMs(),
-                wanted.headers(),
-                known.createdMs(),
+                definition.id(),
+                definition.type(),
+                definition.input(),
+                definition.timing(),
+                definition.overlap(),
+                definition.catchUpMs(),
+                definition.headers(),
+                existing.createdMs(),
                 after)
-            .withQueue(wanted.queue());
+            .withQueue(definition.queue());
     long dueMs = before.nextMs();
     if (keepsTimes || dueMs == Schedule.NEVER || dueMs > writer.clockMs()) {
       return changed;
@@ -140,12 +140,12 @@ final class ScheduleState {
     Schedule schedule = writer.schedule(c.id());
     if (schedule == null) {
       // Deleting a schedule twice succeeds twice.
-      boolean done = c.action() == Command.ScheduleAction.DELETE;
+      boolean isDelete = c.action() == Command.ScheduleAction.DELETE;
       writer.events.add(
           new Applied.RequestHandled(
               c.id(),
               c.requestId(),
-              done ? Applied.RequestStatus.KNOWN : Applied.RequestStatus.NO_SCHEDULE));
+              isDelete ? Applied.RequestStatus.KNOWN : Applied.RequestStatus.NO_SCHEDULE));
       return;
     }
     Schedule.Progress progress = schedule.progress();
@@ -167,11 +167,11 @@ final class ScheduleState {
       }
       case DELETE -> remove(schedule);
       case BACKFILL -> {
-        Schedule now = schedule.with(progress.versioned(c.version()));
+        Schedule updated = schedule.with(progress.versioned(c.version()));
         for (long timeMs : c.timesMs()) {
-          now = backfill(now, timeMs);
+          updated = backfill(updated, timeMs);
         }
-        put(schedule, now);
+        put(schedule, updated);
       }
     }
     writer.events.add(
@@ -206,7 +206,7 @@ final class ScheduleState {
         || writer.clockMs() < d.dueMs()) {
       return;
     }
-    Schedule moved =
+    Schedule advancedSchedule =
         schedule.with(
             withLastDueTime(
                 schedule.progress().due(d.nextMs()).versioned(d.version()), d.passedMs()));
@@ -214,8 +214,8 @@ final class ScheduleState {
     put(
         schedule,
         missed
-            ? moved.with(moved.progress().skipped(1 + d.missedCount()))
-            : fire(moved, d.dueMs()));
+            ? advancedSchedule.with(advancedSchedule.progress().skipped(1 + d.missedCount()))
+            : fire(advancedSchedule, d.dueMs()));
   }
 
   /**
@@ -332,17 +332,17 @@ final class ScheduleState {
       if (schedule == null) {
         continue;
       }
-      Schedule now = recordEnd(schedule, run);
-      boolean moved = !now.equals(schedule);
+      Schedule updated = recordEnd(schedule, run);
+      boolean hasChanged = !updated.equals(schedule);
       // A due time whose workflow ID is in use starts nothing, and must not block later ones.
-      while (openRun(now) == null && !now.progress().waiting().isEmpty()) {
-        List<Long> waiting = new ArrayList<>(now.progress().waiting());
+      while (openRun(updated) == null && !updated.progress().waiting().isEmpty()) {
+        List<Long> waiting = new ArrayList<>(updated.progress().waiting());
         long atMs = waiting.removeFirst();
-        now = startRun(now.with(now.progress().waiting(waiting)), atMs);
-        moved = true;
+        updated = startRun(updated.with(updated.progress().waiting(waiting)), atMs);
+        hasChanged = true;
       }
-      if (moved) {
-        put(schedule, now);
+      if (hasChanged) {
+        put(schedule, updated);
       }
     }
   }

@@ -93,15 +93,15 @@ public final class Signals {
     return targetRun != Command.ANY_RUN && !writer.isContinuationOf(newest, targetRun);
   }
 
-  /** Records that a request was applied to a run. {@code deed} is its audit entry, or null. */
+  /** Records that a request was applied to a run. {@code audit} is its audit entry, or null. */
   void recordRequest(
       RunInfo info, String requestId, RecordCodec.@Nullable AuditEntry audit, int fingerprint) {
-    int kept = writer.meta.format() >= Format.THIRD ? fingerprint : RequestFingerprint.UNKNOWN;
+    int storedFingerprint = writer.meta.format() >= Format.THIRD ? fingerprint : RequestFingerprint.UNKNOWN;
     put(
         info,
         requestId,
         new RecordCodec.RequestRecord(
-            writer.clockMs(), RecordCodec.RequestRecord.THIS_RUN, null, audit, kept));
+            writer.clockMs(), RecordCodec.RequestRecord.THIS_RUN, null, audit, storedFingerprint));
   }
 
   private void put(RunInfo info, String requestId, RecordCodec.RequestRecord request) {
@@ -111,12 +111,12 @@ public final class Signals {
 
   /** Copies the recent request IDs of a run to its successor. */
   void copyRecentRequests(RunInfo from, RunInfo to) {
-    TreeMap<String, RecordCodec.RequestRecord> known = new TreeMap<>();
+    TreeMap<String, RecordCodec.RequestRecord> requestsById = new TreeMap<>();
     writer.forEach(
         writer.keys.requests(from.slot(), from.run()),
         (key, value) ->
-            known.put(KeyLayout.name(key), RecordCodec.request(value).inheritedFrom(from.run())));
-    List<Map.Entry<String, RecordCodec.RequestRecord>> recent = new ArrayList<>(known.entrySet());
+            requestsById.put(KeyLayout.name(key), RecordCodec.request(value).inheritedFrom(from.run())));
+    List<Map.Entry<String, RecordCodec.RequestRecord>> recent = new ArrayList<>(requestsById.entrySet());
     recent.removeIf(
         request -> request.getValue().appliedMs() < writer.clockMs() - REQUEST_CARRY_OVER_MS);
     recent.sort(Comparator.comparingLong(request -> -request.getValue().appliedMs()));
@@ -163,7 +163,7 @@ public final class Signals {
 
   /**
    * Delivers a message atomically with the sender's checkpoint. The sender has checked the target.
-   * If it has ended since, the message shares the fate of one that arrived just before that end.
+   * If the target has ended since, the message is dropped, like one that was still in its inbox when it ended.
    *
    * @param position identifies the message in the sender's journal
    */
@@ -347,15 +347,15 @@ public final class Signals {
   void end(OpenRun run, RunStatus status, Result result) {
     writer.recordChange(run);
     RunInfo info = run.info;
-    Author nobody = new Author(Epoch.ofTerm(writer.entryTerm), 0);
+    Author systemAuthor = new Author(Epoch.ofTerm(writer.entryTerm), 0);
     long position = run.branch(BranchPath.MAIN).next();
     ByteString outcome =
         ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Ended(status, result)));
     RecordCodec.put(
         writer.batch,
         writer.keys.journal(info.slot(), info.run(), BranchPath.MAIN, position),
-        StepCodec.journalRecord(nobody, writer.clockMs(), List.of(outcome), null));
-    run.setBranch(BranchPath.MAIN, new BranchHead(position + 1, nobody, null, BranchHead.NO_TIMER));
+        StepCodec.journalRecord(systemAuthor, writer.clockMs(), List.of(outcome), null));
+    run.setBranch(BranchPath.MAIN, new BranchHead(position + 1, systemAuthor, null, BranchHead.NO_TIMER));
     run.addCheckpoints(1);
     writer.endRun(run, status, result, "");
   }

@@ -44,11 +44,11 @@ final class Starts {
 
   /** Starts a run, or reports the existing run of the workflow ID. */
   void start(Command.Start start) {
-    RunInfo found = withInput(writer.info(start.workflowId()));
-    if (found == null) {
+    RunInfo existingRun = withInput(writer.info(start.workflowId()));
+    if (existingRun == null) {
       createRun(start, null, false);
     } else {
-      writer.events.add(new Applied.Started(found, false, writer.entryTerm));
+      writer.events.add(new Applied.Started(existingRun, false, writer.entryTerm));
     }
   }
 
@@ -58,9 +58,9 @@ final class Starts {
    */
   void startWithOptions(Command.StartWithOptions command) {
     Command.Start start = command.start();
-    RunInfo found = withInput(writer.info(start.workflowId()));
-    boolean known = found != null && signals.isKnownRequest(found, command.requestId());
-    if (found == null || !known && isReplaceable(found, command.reuse())) {
+    RunInfo existingRun = withInput(writer.info(start.workflowId()));
+    boolean isKnownRequest = existingRun != null && signals.isKnownRequest(existingRun, command.requestId());
+    if (existingRun == null || !isKnownRequest && isReplaceable(existingRun, command.reuse())) {
       Applied.RequestStatus refusal =
           command.queue() == null ? null : queues.rejectionReason(command.queue());
       if (refusal != null) {
@@ -72,25 +72,25 @@ final class Starts {
                 queues.deduplicationKeyHolder(command.queue())));
         return;
       }
-      RunInfo begun = createRun(start, command.queue(), !command.signal().isEmpty());
-      if (found != null) {
+      RunInfo newRun = createRun(start, command.queue(), !command.signal().isEmpty());
+      if (existingRun != null) {
         // A retry of an older request refers to an earlier run and must still be deduplicated.
-        signals.copyRecentRequests(found, begun);
+        signals.copyRecentRequests(existingRun, newRun);
       }
-      signalOrRecordRequest(command, begun);
+      signalOrRecordRequest(command, newRun);
     } else {
       // A known update is checked again: a reused request ID must not return another update's
       // result.
-      if ((!known || command.update())
-          && found.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
-        signalOrRecordRequest(command, found);
+      if ((!isKnownRequest || command.update())
+          && existingRun.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
+        signalOrRecordRequest(command, existingRun);
       }
-      writer.events.add(new Applied.Started(found, false, writer.entryTerm));
+      writer.events.add(new Applied.Started(existingRun, false, writer.entryTerm));
     }
   }
 
-  private @Nullable RunInfo withInput(@Nullable RunInfo found) {
-    return found == null ? null : writer.withInput(found);
+  private @Nullable RunInfo withInput(@Nullable RunInfo existingRun) {
+    return existingRun == null ? null : writer.withInput(existingRun);
   }
 
   private RunInfo createRun(Command.Start start, @Nullable QueueEntry queue, boolean hasMessage) {
@@ -129,14 +129,14 @@ final class Starts {
     return info;
   }
 
-  private boolean isReplaceable(RunInfo found, IdReuse reuse) {
-    if (writer.hasOpenParent(found) || writer.openRun(found) != null) {
+  private boolean isReplaceable(RunInfo existingRun, IdReuse reuse) {
+    if (writer.hasOpenParent(existingRun) || writer.openRun(existingRun) != null) {
       // The parent of a child would mistake the new run's result for its child's.
       return false;
     }
     return switch (reuse) {
       case NEVER -> false;
-      case IF_FAILED -> writer.status(found) != RunStatus.COMPLETED;
+      case IF_FAILED -> writer.status(existingRun) != RunStatus.COMPLETED;
       case IF_ENDED -> true;
     };
   }
@@ -170,8 +170,8 @@ final class Starts {
    * which the parent was restarted: it is replaced.
    */
   void startChild(OpenRun parent, Outcome.ChildStart child) {
-    RunInfo taken = writer.info(child.workflowId());
-    if (taken == null || parent.info.isRestartOfParentOf(taken) && writer.openRun(taken) == null) {
+    RunInfo runWithSameId = writer.info(child.workflowId());
+    if (runWithSameId == null || parent.info.isRestartOfParentOf(runWithSameId) && writer.openRun(runWithSameId) == null) {
       RunInfo.Origin origin =
           new RunInfo.Origin(
               writer.deadlineMs(child.timeoutMs(), 0),
@@ -189,26 +189,26 @@ final class Starts {
               Map.of(),
               timeouts.timeoutToStore(child.timeoutMs()));
       QueueEntry queue = child.queue();
-      OpenRun started;
+      OpenRun childRun;
       if (queue == null || queues.find(queue.queue()) == null) {
         // If the queue was just deleted, the child starts immediately.
-        started =
+        childRun =
             writer.startRun(
                 child.workflowId(), child.type(), child.version(), child.input(), origin);
       } else {
         RunInfo.Queued queued = queues.allocateTicket(queue, child.timeoutMs());
-        started =
+        childRun =
             writer.createRun(
                 child.workflowId(),
                 child.type(),
                 child.version(),
                 child.input(),
                 origin.withQueued(queued));
-        queues.enqueue(started, queued);
+        queues.enqueue(childRun, queued);
       }
       parent.recordChildStart();
       // The parent's cancellation may have overtaken this start.
-      signals.passOnCancellation(parent, started);
+      signals.passOnCancellation(parent, childRun);
     }
   }
 
@@ -288,7 +288,7 @@ final class Starts {
             // The start delay is the first journal position, so it applies only if any position is
             // copied.
             .withDelayMs(
-                r.prefixes().stream().allMatch(part -> part.outcomes().isEmpty())
+                r.prefixes().stream().allMatch(prefix -> prefix.outcomes().isEmpty())
                     ? 0
                     : source.origin().delayMs());
     // A dispatched run passes its queue permit to the new run; otherwise the new run is enqueued
@@ -310,8 +310,8 @@ final class Starts {
             origin,
             isCooperative(r, source),
             source.hasStartMessage());
-    for (Command.Restart.BranchPrefix part : r.prefixes()) {
-      copyJournalPrefix(run, part);
+    for (Command.Restart.BranchPrefix prefix : r.prefixes()) {
+      copyJournalPrefix(run, prefix);
     }
     signals.copyRecentRequests(source, run.info);
     signals.redeliver(run, r.signals());
@@ -329,40 +329,40 @@ final class Starts {
     }
   }
 
-  /** Copied entries can only be replayed by the scheduler that wrote them. */
+  /** Whether the new run uses the cooperative scheduler. Copied entries can only be replayed by the scheduler that wrote them. */
   private boolean isCooperative(Command.Restart r, RunInfo source) {
-    return r.prefixes().stream().allMatch(part -> part.outcomes().isEmpty())
+    return r.prefixes().stream().allMatch(prefix -> prefix.outcomes().isEmpty())
         ? writer.isCooperative(source.type(), r.version())
         : source.cooperative();
   }
 
-  private void copyJournalPrefix(OpenRun run, Command.Restart.BranchPrefix part) {
+  private void copyJournalPrefix(OpenRun run, Command.Restart.BranchPrefix prefix) {
     RunInfo info = run.info;
     // Copied outcomes belong to no incarnation, so the next one must read them from the journal.
-    Author nobody = new Author(Epoch.ofTerm(writer.entryTerm), 0);
-    BranchHead head = run.branch(part.branch());
-    for (int i = 0; i < part.outcomes().size(); i++) {
-      ByteString encoded = part.outcomes().get(i);
-      long timeMs = i < part.timesMs().size() ? part.timesMs().get(i) : writer.clockMs();
+    Author systemAuthor = new Author(Epoch.ofTerm(writer.entryTerm), 0);
+    BranchHead head = run.branch(prefix.branch());
+    for (int i = 0; i < prefix.outcomes().size(); i++) {
+      ByteString encoded = prefix.outcomes().get(i);
+      long timeMs = i < prefix.timesMs().size() ? prefix.timesMs().get(i) : writer.clockMs();
       long position = head.next();
       Outcome outcome = OutcomeCodec.decode(encoded);
       RecordCodec.put(
           writer.batch,
-          writer.keys.journal(info.slot(), info.run(), part.branch(), position),
-          StepCodec.journalRecord(nobody, timeMs, List.of(encoded), null));
+          writer.keys.journal(info.slot(), info.run(), prefix.branch(), position),
+          StepCodec.journalRecord(systemAuthor, timeMs, List.of(encoded), null));
       head =
           new BranchHead(
               position + 1,
-              nobody,
+              systemAuthor,
               null,
-              writer.updateTimer(info, part.branch(), head, position, outcome));
+              writer.updateTimer(info, prefix.branch(), head, position, outcome));
       if (outcome instanceof Outcome.Assigned assigned) {
-        run.recordAssignment(assigned, part.branch(), position);
+        run.recordAssignment(assigned, prefix.branch(), position);
       } else if (outcome instanceof Outcome.Forked forked) {
-        run.recordFork(forked, part.branch(), position, nobody);
+        run.recordFork(forked, prefix.branch(), position, systemAuthor);
       }
     }
-    run.setBranch(part.branch(), head);
-    run.addCheckpoints(part.outcomes().size());
+    run.setBranch(prefix.branch(), head);
+    run.addCheckpoints(prefix.outcomes().size());
   }
 }

@@ -24,7 +24,7 @@ import java.util.List;
  * Encodes and decodes the commands in the Raft log.
  *
  * <p>Every command carries the oldest applier version that understands it. An older node stops with
- * {@link UnknownCommandException}; it never skips a command.
+ * {@link UnknownCommandException}; it never skips a command. <p>The protobuf schema uses older names for some commands: {@code Rest} is {@link Command.Sleep}, {@code Forget} is {@link Command.RemoveFinished}, {@code StartAgain} is {@link Command.StartWithOptions}, and a "place" is a queue permit.
  */
 public final class CommandCodec {
   /** The newest command version that this release can apply. */
@@ -37,7 +37,7 @@ public final class CommandCodec {
     return switch (command) {
       case Command.Checkpoint checkpoint ->
           StepCodec.encode(requiredApplierVersion(command), checkpoint);
-      case Command.RequestPermit ask -> StepCodec.encode(requiredApplierVersion(command), ask);
+      case Command.RequestPermit request -> StepCodec.encode(requiredApplierVersion(command), request);
       default -> toProto(command).toByteArray();
     };
   }
@@ -104,7 +104,7 @@ public final class CommandCodec {
                   .setBase(i.base())
                   .setPosition(i.position()));
       case Command.Sleep r -> {
-        WorkflowProto.Rest.Builder rest =
+        WorkflowProto.Rest.Builder sleep =
             WorkflowProto.Rest.newBuilder()
                 .setRun(ref(r.run(), r.slot()))
                 .setTerm(r.epoch().value())
@@ -113,17 +113,17 @@ public final class CommandCodec {
                 .addAllActivities(r.activities().stream().map(WireCodec::encode).toList());
         builder.setRest(
             r.permitRequests().isEmpty()
-                ? rest
-                : rest.addAllPlaces(r.permitRequests()).setHolder(r.holder().encode()));
+                ? sleep
+                : sleep.addAllPlaces(r.permitRequests()).setHolder(r.holder().encode()));
       }
       case Command.RemoveFinished f -> {
-        WorkflowProto.Forget.Builder forget =
+        WorkflowProto.Forget.Builder removal =
             WorkflowProto.Forget.newBuilder()
                 .setEndedBeforeMs(f.endedBeforeMs())
                 .setKeepAwaited(f.keepAwaited());
-        f.runs().forEach(run -> forget.addRuns(ref(run.run(), run.slot())));
-        f.next().forEach(run -> forget.addNext(ref(run.run(), run.slot())));
-        builder.setForget(forget);
+        f.runs().forEach(run -> removal.addRuns(ref(run.run(), run.slot())));
+        f.next().forEach(run -> removal.addNext(ref(run.run(), run.slot())));
+        builder.setForget(removal);
       }
       case Command.ExpireFinished e ->
           builder.setExpireFinished(
@@ -174,18 +174,18 @@ public final class CommandCodec {
                   .setRequestId(d.requestId()));
       case Command.Announce a ->
           builder.setAnnounce(RecordCodec.node(a.node()).setRequestId(a.requestId()));
-      case Command.StartWithOptions again -> {
+      case Command.StartWithOptions options -> {
         WorkflowProto.StartAgain.Builder start =
             WorkflowProto.StartAgain.newBuilder()
-                .setStart(start(again.start()))
-                .setRequestId(again.requestId())
-                .setReuse(WireCodec.encode(again.reuse()))
-                .setSignal(again.signal())
-                .setSignalValue(UnsafeByteOperations.unsafeWrap(again.value()))
-                .setStrict(again.strict())
-                .setValidated(again.validated())
-                .setUpdate(again.update());
-        QueueEntry queue = again.queue();
+                .setStart(start(options.start()))
+                .setRequestId(options.requestId())
+                .setReuse(WireCodec.encode(options.reuse()))
+                .setSignal(options.signal())
+                .setSignalValue(UnsafeByteOperations.unsafeWrap(options.value()))
+                .setStrict(options.strict())
+                .setValidated(options.validated())
+                .setUpdate(options.update());
+        QueueEntry queue = options.queue();
         builder.setStartAgain(queue == null ? start : start.setQueue(QueueCodec.encode(queue)));
       }
       case Command.PutQueue put -> builder.setPutQueue(QueueCodec.encode(put.request()));
@@ -193,26 +193,26 @@ public final class CommandCodec {
           builder.setChangeQueue(QueueCodec.encode(change.request()));
       case Command.QueueDue due ->
           builder.setQueueDue(WorkflowProto.QueueDue.newBuilder().addAllNames(due.names()));
-      case Command.ReleasePermits back ->
+      case Command.ReleasePermits release ->
           builder.setReturnPlace(
               WorkflowProto.ReturnPlace.newBuilder()
-                  .setHolder(back.holder().encode())
-                  .addAllNumbers(back.numbers()));
-      case Command.TransferPermit pass ->
+                  .setHolder(release.holder().encode())
+                  .addAllNumbers(release.numbers()));
+      case Command.TransferPermit transfer ->
           builder.setPassPlace(
               WorkflowProto.PassPlace.newBuilder()
-                  .setHolder(pass.holder().encode())
-                  .setNumber(pass.number())
-                  .setRun(ref(pass.run().run(), pass.run().slot()))
-                  .setEffect(pass.effect())
-                  .setPasses(pass.transfers()));
-      case Command.RenewPermits keep ->
+                  .setHolder(transfer.holder().encode())
+                  .setNumber(transfer.number())
+                  .setRun(ref(transfer.run().run(), transfer.run().slot()))
+                  .setEffect(transfer.effect())
+                  .setPasses(transfer.transfers()));
+      case Command.RenewPermits renewal ->
           builder.setKeepPlaces(
-              WorkflowProto.KeepPlaces.newBuilder().setHolder(keep.holder().encode()));
-      case Command.RevokePermits lose ->
+              WorkflowProto.KeepPlaces.newBuilder().setHolder(renewal.holder().encode()));
+      case Command.RevokePermits revocation ->
           builder.setLosePlaces(
               WorkflowProto.LosePlaces.newBuilder()
-                  .addAllHolders(lose.holders().stream().map(Holder::encode).toList()));
+                  .addAllHolders(revocation.holders().stream().map(Holder::encode).toList()));
       case Command.RaiseFormat r ->
           builder.setRaise(
               WorkflowProto.Raise.newBuilder().setFormat(r.format()).setClusterId(r.clusterId()));
@@ -264,10 +264,10 @@ public final class CommandCodec {
    */
   private static int requiredApplierVersion(Command command) {
     return switch (command) {
-      case Command.StartWithOptions again when again.update() -> 6;
+      case Command.StartWithOptions options when options.update() -> 6;
       case Command.RecordExecution _, Command.EndExecution _ -> 6;
       case Command.Signal s when s.validated() -> 5;
-      case Command.StartWithOptions again when again.validated() -> 5;
+      case Command.StartWithOptions options when options.validated() -> 5;
       case Command.Restart r when r.input().length + r.startInput().length > 0 -> 5;
       case Command.Restart r
           when !r.requester().isEmpty()
@@ -304,8 +304,8 @@ public final class CommandCodec {
       case Command.Signal s
           when s.run() != Command.ANY_RUN || s.strict() || !s.requester().isEmpty() ->
           4;
-      case Command.StartWithOptions again
-          when again.strict() || again.start().delayMs() > 0 || again.queue() != null ->
+      case Command.StartWithOptions options
+          when options.strict() || options.start().delayMs() > 0 || options.queue() != null ->
           4;
       case Command.Cancel c when c.run() != Command.ANY_RUN || !c.requester().isEmpty() -> 4;
       case Command.RaiseFormat _,
@@ -324,8 +324,8 @@ public final class CommandCodec {
    */
   public static Command decode(byte[] bytes, int at, int length) {
     ByteString encoded = UnsafeByteOperations.unsafeWrap(bytes, at, length);
-    Command ofStep = StepCodec.decodeCommand(encoded);
-    return ofStep != null ? ofStep : decode(encoded);
+    Command fastPathCommand = StepCodec.decodeCommand(encoded);
+    return fastPathCommand != null ? fastPathCommand : decode(encoded);
   }
 
   private static Command decode(ByteString encoded) {

@@ -12,7 +12,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The layout of a group's keys in the state store. All numbers are big-endian.
+ * The layout of a group's keys in the state store. Each row shows a key and then its value. {@code name:N} is a field of N bytes, and all numbers are big-endian.
  *
  * <pre>
  * group:8 slot:2 'I' workflow id                               the run's number:8
@@ -544,7 +544,7 @@ public final class KeyLayout {
   }
 
   /**
-   * Allocates a key with its prefix and {@code more} free bytes. Avoids a {@code ByteBuffer},
+   * Allocates a key with its prefix and {@code extraBytes} free bytes. Avoids a {@code ByteBuffer},
    * because scans for due work build a key for every slot.
    */
   private byte[] allocateKey(int slot, byte kind, int extraBytes) {

@@ -23,7 +23,7 @@ public final class OrderedFieldWriter {
 
   private final Message message;
   private final int[] nestedBytes = new int[MAX_NESTED];
-  private int nested;
+  private int nestedCount;
   private int size;
 
   /** Null during the pass that computes the size. */
@@ -55,7 +55,7 @@ public final class OrderedFieldWriter {
   void write(byte[] into, int at) {
     CodedOutputStream stream = CodedOutputStream.newInstance(into, at, size);
     out = stream;
-    nested = 0;
+    nestedCount = 0;
     emitFields();
     stream.checkNoSpaceLeft();
   }
@@ -126,21 +126,21 @@ public final class OrderedFieldWriter {
 
   /** Starts a nested message. Returns the token to pass to {@link #endMessage}. */
   int beginMessage(int field) throws IOException {
-    int within = nested++;
+    int nestedIndex = nestedCount++;
     if (out == null) {
       size += CodedOutputStream.computeTagSize(field);
-      nestedBytes[within] = size;
+      nestedBytes[nestedIndex] = size;
     } else {
       out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-      out.writeUInt32NoTag(nestedBytes[within]);
+      out.writeUInt32NoTag(nestedBytes[nestedIndex]);
     }
-    return within;
+    return nestedIndex;
   }
 
-  void endMessage(int within) {
+  void endMessage(int nestedIndex) {
     if (out == null) {
-      nestedBytes[within] = size - nestedBytes[within];
-      size += CodedOutputStream.computeUInt32SizeNoTag(nestedBytes[within]);
+      nestedBytes[nestedIndex] = size - nestedBytes[nestedIndex];
+      size += CodedOutputStream.computeUInt32SizeNoTag(nestedBytes[nestedIndex]);
     }
   }
 }

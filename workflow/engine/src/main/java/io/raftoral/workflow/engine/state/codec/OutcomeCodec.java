@@ -55,8 +55,8 @@ public final class OutcomeCodec {
 
   /** Encodes an outcome for commands and the store. */
   public static byte[] encode(Outcome outcome) {
-    byte[] ofStep = StepCodec.encode(outcome);
-    return ofStep != null ? ofStep : toProto(outcome).toByteArray();
+    byte[] fastPathResult = StepCodec.encode(outcome);
+    return fastPathResult != null ? fastPathResult : toProto(outcome).toByteArray();
   }
 
   /**
@@ -198,8 +198,8 @@ public final class OutcomeCodec {
 
   /** Decodes the result of {@link #encode}. */
   public static Outcome decode(ByteString bytes) {
-    Outcome ofStep = StepCodec.decodeOutcome(bytes);
-    return ofStep != null ? ofStep : parse(bytes);
+    Outcome fastPathResult = StepCodec.decodeOutcome(bytes);
+    return fastPathResult != null ? fastPathResult : parse(bytes);
   }
 
   private static Outcome parse(ByteString bytes) {

@@ -262,15 +262,15 @@ public final class RecordCodec {
   }
 
   public static byte[] head(RunHead head) {
-    RunHead.Requests asks = head.requests();
+    RunHead.Requests requests = head.requests();
     WorkflowProto.RunHead.Builder builder =
         WorkflowProto.RunHead.newBuilder()
             .setStatus(status(head.status()))
-            .setSignals(asks.signals())
-            .setPendingSignals(asks.pending())
-            .setCancelHeard(asks.cancelObserved())
-            .setTimedOut(asks.timedOut())
-            .setChildrenCancelledMs(asks.childrenCancelledMs())
+            .setSignals(requests.signals())
+            .setPendingSignals(requests.pending())
+            .setCancelHeard(requests.cancelObserved())
+            .setTimedOut(requests.timedOut())
+            .setChildrenCancelledMs(requests.childrenCancelledMs())
             .setEndedMs(head.endedMs())
             .setNeedsLookup(head.needsLookup())
             .setRelease(head.release())
@@ -279,8 +279,8 @@ public final class RecordCodec {
             .setRevision(head.revision())
             .addAllTurns(head.parkedWaiters())
             .addAllActivities(head.activities().stream().map(WireCodec::encode).toList());
-    if (asks.cancelReason() != null) {
-      builder.setCancelReason(asks.cancelReason());
+    if (requests.cancelReason() != null) {
+      builder.setCancelReason(requests.cancelReason());
     }
     if (head.isAsleep()) {
       builder.setWakeMs(head.wakeMs());

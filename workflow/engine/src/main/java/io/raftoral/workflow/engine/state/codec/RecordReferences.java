@@ -11,8 +11,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Finds the large values of a run's record. Unlike {@link ValueReference#forEachIn}, it ignores
- * references that a user's string merely quotes, which may name a missing object or another run's.
+ * Finds the references to the payload store in one stored record of a run. Unlike {@link ValueReference#forEachIn}, it ignores
+ * references that a user's string merely quotes, which may name a missing object or an object of another run.
  */
 public final class RecordReferences {
   private RecordReferences() {}

@@ -50,30 +50,30 @@ public final class StepCodec {
         });
   }
 
-  static byte[] encode(int version, Command.RequestPermit a) {
+  static byte[] encode(int version, Command.RequestPermit request) {
     return OrderedFieldWriter.encode(
         out -> {
-          int ask =
-              beginCommand(out, version, a.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
+          int commandToken =
+              beginCommand(out, version, request.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
           int holder = out.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
-          out.writeNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER, a.holder().node());
-          out.writeNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER, a.holder().life());
+          out.writeNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER, request.holder().node());
+          out.writeNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER, request.holder().life());
           out.endMessage(holder);
-          out.writeNumber(AskPlace.NUMBER_FIELD_NUMBER, a.number());
+          out.writeNumber(AskPlace.NUMBER_FIELD_NUMBER, request.number());
           int entry = out.beginMessage(AskPlace.ENTRY_FIELD_NUMBER);
-          out.writeString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER, a.entry().queue());
-          out.writeString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER, a.entry().key());
-          out.writeNumber(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER, a.entry().priority());
+          out.writeString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER, request.entry().queue());
+          out.writeString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER, request.entry().key());
+          out.writeNumber(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER, request.entry().priority());
           out.writeString(
               WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER,
-              a.entry().deduplicationKey());
+              request.entry().deduplicationKey());
           out.endMessage(entry);
-          writeRunRef(out, AskPlace.RUN_FIELD_NUMBER, a.run().run(), a.run().slot());
-          out.writeString(AskPlace.EFFECT_FIELD_NUMBER, a.effect());
-          for (int i = 0; i < a.released().size(); i++) {
-            out.writeElement(AskPlace.RETURNED_FIELD_NUMBER, a.released().get(i));
+          writeRunRef(out, AskPlace.RUN_FIELD_NUMBER, request.run().run(), request.run().slot());
+          out.writeString(AskPlace.EFFECT_FIELD_NUMBER, request.effect());
+          for (int i = 0; i < request.released().size(); i++) {
+            out.writeElement(AskPlace.RETURNED_FIELD_NUMBER, request.released().get(i));
           }
-          out.endMessage(ask);
+          out.endMessage(commandToken);
         });
   }
 
@@ -108,12 +108,12 @@ public final class StepCodec {
     int outer = in.beginMessage(WorkflowProto.Command.CHECKPOINT_FIELD_NUMBER);
     Command.RunRef run = readRunRef(in, Checkpoint.RUN_FIELD_NUMBER);
     byte[] branch = in.readBytes(Checkpoint.BRANCH_FIELD_NUMBER);
-    int checkpoint = in.beginMessage(Checkpoint.BY_FIELD_NUMBER);
+    int authorToken = in.beginMessage(Checkpoint.BY_FIELD_NUMBER);
     Author author =
         new Author(
             Epoch.of(in.readNumber(By.TERM_FIELD_NUMBER)),
             in.readNumber(By.INCARNATION_FIELD_NUMBER));
-    in.endMessage(checkpoint);
+    in.endMessage(authorToken);
     long base = in.readNumber(Checkpoint.BASE_FIELD_NUMBER);
     long first = in.readNumber(Checkpoint.FIRST_FIELD_NUMBER);
     List<ByteString> outcomes = new ArrayList<>(1);
@@ -130,32 +130,32 @@ public final class StepCodec {
   private static @Nullable Command decodePermitRequest(OrderedFieldReader in, long timeMs)
       throws IOException {
     int outer = in.beginMessage(WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
-    int ask = in.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
+    int nestedToken = in.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
     long node = in.readNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER);
-    long life = in.readNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER);
-    in.endMessage(ask);
+    long generation = in.readNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER);
+    in.endMessage(nestedToken);
     long number = in.readNumber(AskPlace.NUMBER_FIELD_NUMBER);
-    ask = in.beginMessage(AskPlace.ENTRY_FIELD_NUMBER);
+    nestedToken = in.beginMessage(AskPlace.ENTRY_FIELD_NUMBER);
     String queue = in.readString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER);
     String key = in.readString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER);
     int priority = (int) in.readNumber(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER);
-    in.endMessage(ask);
+    in.endMessage(nestedToken);
     Command.RunRef run = readRunRef(in, AskPlace.RUN_FIELD_NUMBER);
     String effect = in.readString(AskPlace.EFFECT_FIELD_NUMBER);
-    List<Long> returned = new ArrayList<>(1);
+    List<Long> releasedPermits = new ArrayList<>(1);
     while (in.hasNumber(AskPlace.RETURNED_FIELD_NUMBER)) {
-      returned.add(in.readNumber(AskPlace.RETURNED_FIELD_NUMBER));
+      releasedPermits.add(in.readNumber(AskPlace.RETURNED_FIELD_NUMBER));
     }
     in.endMessage(outer);
     return in.isFullyRead()
         ? new Command.RequestPermit(
             timeMs,
-            new Holder(node, life),
+            new Holder(node, generation),
             number,
             new QueueEntry(queue, key, priority, ""),
             run,
             effect,
-            returned)
+            releasedPermits)
         : null;
   }
 
@@ -234,19 +234,19 @@ public final class StepCodec {
   /**
    * Prepares a journal record: outcomes at consecutive positions, by one author.
    *
-   * @param stepped the run after these outcomes if they are a plain step, which does not rewrite
+   * @param runCounters the run after these outcomes if they are a plain step, which does not rewrite
    *     its head; otherwise null
    */
   public static OrderedFieldWriter journalRecord(
-      Author author, long timeMs, List<ByteString> outcomes, @Nullable RunCounters stepped) {
+      Author author, long timeMs, List<ByteString> outcomes, @Nullable RunCounters runCounters) {
     return OrderedFieldWriter.measure(
         out -> {
           writeAuthor(out, JournalRecord.BY_FIELD_NUMBER, author);
           out.writeSigned(JournalRecord.TIME_MS_FIELD_NUMBER, timeMs);
           writeOutcomes(out, JournalRecord.OUTCOME_FIELD_NUMBER, outcomes);
-          if (stepped != null) {
-            out.writeNumber(JournalRecord.CHECKPOINTS_FIELD_NUMBER, stepped.checkpoints());
-            out.writeNumber(JournalRecord.REVISION_FIELD_NUMBER, stepped.revision());
+          if (runCounters != null) {
+            out.writeNumber(JournalRecord.CHECKPOINTS_FIELD_NUMBER, runCounters.checkpoints());
+            out.writeNumber(JournalRecord.REVISION_FIELD_NUMBER, runCounters.revision());
           }
         });
   }

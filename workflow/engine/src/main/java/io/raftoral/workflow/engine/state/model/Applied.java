@@ -33,7 +33,7 @@ public sealed interface Applied {
       RunInfo info, BranchPath branch, Author author, List<JournalEntry> entries, BranchHead head)
       implements Applied {}
 
-  /** An intent was accepted. */
+  /** An intent was accepted, so its author may run an at-most-once effect. */
   record IntentHeld(RunInfo info, BranchPath branch, Author author, long position)
       implements Applied {}
 
@@ -141,7 +141,7 @@ public sealed interface Applied {
     }
 
     /**
-     * Returns the expiry time under a leader that was elected at {@code ledMs}. No heartbeat could
+     * Returns the expiry time under a leader that was elected at {@code leaderSinceMs}. No heartbeat could
      * be committed without a leader, so every process gets additional time.
      */
     public long expiryMs(long leaderSinceMs) {
@@ -213,7 +213,7 @@ public sealed interface Applied {
     /** The run cannot be deleted, because its parent is open. */
     AWAITED,
     /**
-     * The run cannot be deleted, because the latest run of its ID finds its children through it.
+     * The run cannot be deleted, because the latest run of its ID has inherited its children, which are stored under this run's number.
      */
     HOLDS_CHILDREN,
     /** An attached exporter has yet to export the run. */

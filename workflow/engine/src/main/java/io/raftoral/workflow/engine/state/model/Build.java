@@ -15,8 +15,7 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * The workflow code of one node. A node announces it as entries among its workflow types, under
- * names that no type can have, so that older releases replicate it without understanding it.
+ * Describes the workflow code that is deployed on one node. The node encodes its build as extra entries in the list of workflow types that it announces. Their names start with {@code #}, which no real type's name can, so older releases replicate them without understanding them.
  */
 public record Build(SortedMap<TypeVersion, Code> types) {
   /** Orders types by name, then by version. */
@@ -34,7 +33,7 @@ public record Build(SortedMap<TypeVersion, Code> types) {
    * @param fingerprint a hash of its class files
    * @param signature a hash of the names of its input and result types
    * @param limited whether only some nodes need to have it
-   * @param markers the newest version of each constant change ID
+   * @param markers the version markers in the code: the newest version for each change ID that is a constant
    */
   public record Code(
       int fingerprint, int signature, boolean limited, SortedMap<String, Integer> markers) {

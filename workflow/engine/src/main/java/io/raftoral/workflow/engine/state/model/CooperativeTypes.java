@@ -6,8 +6,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Agrees on the scheduler of new runs. A node announces each type for which it selects the
- * cooperative one.
+ * Determines which workflow types use the cooperative scheduler for new runs. Each node announces the types for which it selects that scheduler, and all members that have a type must agree.
  */
 public final class CooperativeTypes {
   private static final String PREFIX = "#cooperative ";

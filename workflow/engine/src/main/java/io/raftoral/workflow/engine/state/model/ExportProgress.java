@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The replicated state of one exporter.
+ * The replicated state of one exporter, which copies finished runs to an external system.
  *
- * @param attached whether it exports, and keeps unexported runs from being deleted
+ * @param attached whether the exporter is active, which keeps unexported runs from being deleted
  * @param watermark all runs before this position have been exported or skipped
  * @param skipped the runs from the watermark on that an operator has skipped
  */

@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable table that maps each slot to its owner and epoch. The epoch is the version of the
+ * The immutable table that maps each slot (a partition of the workflow IDs) to its owner and epoch. The epoch is the version of the
  * table that assigned the slot to that owner. A process's outcomes are accepted only under the
  * slot's current epoch (rule <b>Fence</b>).
  *
@@ -58,7 +58,7 @@ public final class OwnerTable {
   /** The types with dedicated slots, in slot order. */
   private final List<TypeVersion> types;
 
-  /** Never modified. */
+  /** See {@link #marked()}. Never modified. */
   private final BitSet marked;
 
   /**
@@ -124,8 +124,8 @@ public final class OwnerTable {
 
   /** Returns how many of a type's dedicated slots a process owns. */
   public int share(TypeVersion type, Holder holder) {
-    BitSet own = slots(type);
-    return (int) own.stream().filter(slot -> owners[slot].equals(holder)).count();
+    BitSet typeSlots = slots(type);
+    return (int) typeSlots.stream().filter(slot -> owners[slot].equals(holder)).count();
   }
 
   /** Returns the type to which a slot is dedicated; null if it is a slot for workflow IDs. */
@@ -171,18 +171,18 @@ public final class OwnerTable {
 
   /** Returns the slots of a process, including dedicated slots. */
   public BitSet slots(Holder holder) {
-    BitSet own = slots.get(holder);
-    return own == null ? new BitSet(owners.length) : (BitSet) own.clone();
+    BitSet ownedSlots = slots.get(holder);
+    return ownedSlots == null ? new BitSet(owners.length) : (BitSet) ownedSlots.clone();
   }
 
   /** Returns the number of workflow ID slots of each process that owns any. */
   public Map<Holder, Integer> shares() {
     Map<Holder, Integer> shares = new LinkedHashMap<>();
     slots.forEach(
-        (holder, own) -> {
-          int ofIds = own.get(0, SLOTS).cardinality();
-          if (ofIds > 0) {
-            shares.put(holder, ofIds);
+        (holder, ownedSlots) -> {
+          int idSlotCount = ownedSlots.get(0, SLOTS).cardinality();
+          if (idSlotCount > 0) {
+            shares.put(holder, idSlotCount);
           }
         });
     return shares;
@@ -199,7 +199,7 @@ public final class OwnerTable {
    */
   public OwnerTable withAssignments(
       List<Command.AssignSlots.Assignment> assignments, long baseVersion, long term) {
-    long next = Math.max(version + 1, term);
+    long nextVersion = Math.max(version + 1, term);
     Holder[] changedHolders = isInEffect() ? owners.clone() : new Holder[SLOTS];
     long[] changedEpochs = isInEffect() ? epochs.clone() : new long[SLOTS];
     boolean changed = false;
@@ -209,14 +209,14 @@ public final class OwnerTable {
             && changedEpochs[slot] <= baseVersion
             && !part.to().equals(changedHolders[slot])) {
           changedHolders[slot] = part.to();
-          changedEpochs[slot] = next;
+          changedEpochs[slot] = nextVersion;
           changed = true;
         }
       }
     }
-    boolean whole = isInEffect() || Arrays.stream(changedHolders).noneMatch(Objects::isNull);
-    return changed && whole
-        ? new OwnerTable(next, changedHolders, changedEpochs, types, marked)
+    boolean allSlotsAssigned = isInEffect() || Arrays.stream(changedHolders).noneMatch(Objects::isNull);
+    return changed && allSlotsAssigned
+        ? new OwnerTable(nextVersion, changedHolders, changedEpochs, types, marked)
         : this;
   }
 
@@ -237,13 +237,13 @@ public final class OwnerTable {
     if (!isInEffect() || all.size() == types.size()) {
       return this;
     }
-    long next = Math.max(version + 1, term);
+    long nextVersion = Math.max(version + 1, term);
     int length = SLOTS + all.size() * SLOTS_PER_TYPE;
     Holder[] changedHolders = Arrays.copyOf(owners, length);
     long[] changedEpochs = Arrays.copyOf(epochs, length);
     Arrays.fill(changedHolders, owners.length, length, Holder.NOBODY);
-    Arrays.fill(changedEpochs, epochs.length, length, next);
-    return new OwnerTable(next, changedHolders, changedEpochs, List.copyOf(all), marked);
+    Arrays.fill(changedEpochs, epochs.length, length, nextVersion);
+    return new OwnerTable(nextVersion, changedHolders, changedEpochs, List.copyOf(all), marked);
   }
 
   /**

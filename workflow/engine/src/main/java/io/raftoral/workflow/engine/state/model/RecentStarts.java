@@ -22,8 +22,8 @@ public final class RecentStarts {
   public static RecentStarts decode(WorkflowProto.Queue in) {
     RecentStarts starts = new RecentStarts();
     starts.second = in.getLastSecond();
-    for (int ago = 0; ago < Math.min(in.getBegunBySecondCount(), starts.counts.length); ago++) {
-      starts.counts[ago] = in.getBegunBySecond(ago);
+    for (int secondsAgo = 0; secondsAgo < Math.min(in.getBegunBySecondCount(), starts.counts.length); secondsAgo++) {
+      starts.counts[secondsAgo] = in.getBegunBySecond(secondsAgo);
     }
     return starts;
   }
@@ -41,12 +41,12 @@ public final class RecentStarts {
   }
 
   private void moveTo(long nowMs) {
-    long passed = Math.floorDiv(nowMs, SECOND_MS) - second;
-    if (passed > 0) {
-      for (int ago = SECONDS; ago >= 0; ago--) {
-        counts[ago] = ago >= passed ? counts[(int) (ago - passed)] : 0;
+    long elapsedSeconds = Math.floorDiv(nowMs, SECOND_MS) - second;
+    if (elapsedSeconds > 0) {
+      for (int secondsAgo = SECONDS; secondsAgo >= 0; secondsAgo--) {
+        counts[secondsAgo] = secondsAgo >= elapsedSeconds ? counts[(int) (secondsAgo - elapsedSeconds)] : 0;
       }
-      second += passed;
+      second += elapsedSeconds;
     }
   }
 
@@ -57,8 +57,8 @@ public final class RecentStarts {
   public double perSecond(long createdMs, long nowMs) {
     moveTo(nowMs);
     long sum = 0;
-    for (int ago = 1; ago <= SECONDS; ago++) {
-      sum += counts[ago];
+    for (int secondsAgo = 1; secondsAgo <= SECONDS; secondsAgo++) {
+      sum += counts[secondsAgo];
     }
     return (double) sum / Math.clamp(second - Math.floorDiv(createdMs, SECOND_MS), 1, SECONDS);
   }

@@ -32,8 +32,8 @@ public final class RequestFingerprint {
 
   /** Returns the fingerprint of a signal or update. */
   public static int of(boolean update, String name, byte[] value) {
-    int what = hash(update ? "update" : "signal") + 31 * hash(name);
-    return withoutValue(what)
+    int kindHash = hash(update ? "update" : "signal") + 31 * hash(name);
+    return withoutValue(kindHash)
         | (Envelopes.isSealed(value) && !isLongReference(value)
             ? 0
             : Math.max(
@@ -52,12 +52,12 @@ public final class RequestFingerprint {
    * Whether two fingerprints belong to different requests, judging by the parts that both contain.
    */
   public static boolean differ(int one, int other) {
-    boolean values = (one & VALUE_MASK) != 0 && (other & VALUE_MASK) != 0;
-    return one != UNKNOWN && other != UNKNOWN && ((one ^ other) & (values ? ~0 : ~VALUE_MASK)) != 0;
+    boolean bothHaveValueHash = (one & VALUE_MASK) != 0 && (other & VALUE_MASK) != 0;
+    return one != UNKNOWN && other != UNKNOWN && ((one ^ other) & (bothHaveValueHash ? ~0 : ~VALUE_MASK)) != 0;
   }
 
-  private static int withoutValue(int what) {
-    return foldTo16Bits(what) << 16 | 1;
+  private static int withoutValue(int kindHash) {
+    return foldTo16Bits(kindHash) << 16 | 1;
   }
 
   /** Folds a hash into 16 bits that depend on all of its bits. */
@@ -79,21 +79,21 @@ public final class RequestFingerprint {
       return bytes.length;
     }
     int sum = 0;
-    int part = 0;
+    int tokenHash = 0;
     for (byte each : bytes) {
       if (SEPARATORS.indexOf(each) >= 0) {
-        sum += mix(part);
-        part = 0;
+        sum += mix(tokenHash);
+        tokenHash = 0;
       } else {
-        part = 31 * part + each;
+        tokenHash = 31 * tokenHash + each;
       }
     }
-    return sum + mix(part);
+    return sum + mix(tokenHash);
   }
 
   /** Scrambles a token's hash, so that similar tokens do not give similar sums. Maps 0 to 0. */
-  private static int mix(int part) {
-    int mixed = part * 0x9E3779B9;
+  private static int mix(int tokenHash) {
+    int mixed = tokenHash * 0x9E3779B9;
     return (mixed ^ mixed >>> 15) * 0x85EBCA6B;
   }
 }

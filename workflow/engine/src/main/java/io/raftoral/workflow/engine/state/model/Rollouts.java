@@ -14,9 +14,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated record of completed rollouts: since when all members have continuously had each
- * fingerprint and each version marker. Members that are down count. Members that have never
- * announced a build do not, and neither do those that lack the workflow type altogether, because
+ * The replicated record of completed rollouts: since when all members have continuously had each code fingerprint (see {@link Build}) and each version marker. A rollout also waits for members that are down. It does not wait for members that have never announced a build, or for members that lack the workflow type, because
  * they cannot execute its runs.
  *
  * <p>Journal entries already carry the group clock at which they were applied. That clock never
@@ -44,7 +42,7 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
     public static final Since ALWAYS = new Since(0, 0);
 
     /**
-     * Whether an event of a run is certain to be later. An event in the same millisecond may have
+     * Whether an event of a run certainly happened after this point. An event in the same millisecond may have
      * been earlier.
      */
     public boolean precedes(long run, long eventMs) {
@@ -66,28 +64,28 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
 
     private TypeRollout update(List<Build.Code> members, Since now, Since newMarkers) {
       Build.Code first = members.getFirst();
-      SortedMap<String, NavigableMap<Integer, Since>> active = new TreeMap<>(markers);
+      SortedMap<String, NavigableMap<Integer, Since>> activeMarkers = new TreeMap<>(markers);
       Set<String> ids = new TreeSet<>(markers.keySet());
       ids.addAll(first.markers().keySet());
       for (String id : ids) {
-        int common =
+        int commonVersion =
             members.stream().mapToInt(code -> code.markers().getOrDefault(id, 0)).min().orElse(0);
-        if (common == 0) {
-          active.remove(id);
+        if (commonVersion == 0) {
+          activeMarkers.remove(id);
         } else {
           NavigableMap<Integer, Since> before =
               markers.getOrDefault(id, Collections.emptyNavigableMap());
-          NavigableMap<Integer, Since> after = new TreeMap<>(before.headMap(common, false));
-          Map.Entry<Integer, Since> covering = before.ceilingEntry(common);
-          after.put(common, covering == null ? newMarkers : covering.getValue());
-          active.put(id, after);
+          NavigableMap<Integer, Since> after = new TreeMap<>(before.headMap(commonVersion, false));
+          Map.Entry<Integer, Since> covering = before.ceilingEntry(commonVersion);
+          after.put(commonVersion, covering == null ? newMarkers : covering.getValue());
+          activeMarkers.put(id, after);
         }
       }
       if (members.stream().anyMatch(code -> code.fingerprint() != first.fingerprint())) {
-        return new TypeRollout(0, null, active);
+        return new TypeRollout(0, null, activeMarkers);
       }
       boolean unchanged = codeSince != null && fingerprint == first.fingerprint();
-      return new TypeRollout(first.fingerprint(), unchanged ? codeSince : now, active);
+      return new TypeRollout(first.fingerprint(), unchanged ? codeSince : now, activeMarkers);
     }
   }
 
@@ -101,7 +99,7 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
    *
    * @param members the builds of the members that have announced one, in the order of their node
    *     IDs
-   * @param newMarkers since when the markers count that all members have for the first time
+   * @param newMarkers the activation point to record for markers that all members now have for the first time
    */
   public Rollouts update(List<Build> members, Since now, Since newMarkers) {
     SortedMap<TypeVersion, TypeRollout> updated = new TreeMap<>(Build.TYPE_ORDER);
@@ -131,7 +129,7 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
     return present.size() == members.size() || present.stream().allMatch(Build.Code::limited);
   }
 
-  /** Members with different limited types have different builds, so one rollout may add several. */
+  /** Returns the recent build IDs with the members' current ones last. Members with different node-restricted types have different builds, so one rollout may add several. */
   private List<String> buildsWith(List<Build> members) {
     List<String> current =
         members.stream().map(Build::id).filter(id -> !id.isEmpty()).distinct().toList();

@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
  *     code ended it, and before format 3
  * @param parkedWaiters the numbers of the queue positions that its side effects have kept since it
  *     went to sleep
- * @param needsLookup whether it got records while it was open that only a scan can find when it is
- *     deleted; false before format 5
+ * @param needsLookup whether the run has extra records, such as signals, so that deleting it requires a scan of its keys; false before format 5
  */
 public record RunHead(
     RunStatus status,

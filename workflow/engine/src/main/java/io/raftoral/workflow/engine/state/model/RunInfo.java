@@ -44,8 +44,7 @@ public record RunInfo(
   private static final int COMPLETE = -1;
 
   /**
-   * Inputs up to this size stay in memory with their runs; reading them again would cost more than
-   * they take.
+   * Inputs up to this size stay in memory with their runs; reading them again would cost more than the memory is worth.
    */
   private static final int MAX_RETAINED_INPUT_BYTES = 512;
 
@@ -489,18 +488,18 @@ public record RunInfo(
 
   /** Whether {@code child} was started by the run from which this one was restarted. */
   public boolean isRestartOfParentOf(RunInfo child) {
-    long before = origin.restartOf;
+    long restartSource = origin.restartOf;
     long parent = child.origin.parent;
-    if (before == Origin.NO_RUN || parent == Origin.NO_RUN) {
+    if (restartSource == Origin.NO_RUN || parent == Origin.NO_RUN) {
       return false;
     }
     // A family has the children of several runs. Run numbers increase, so they show which run
     // started a child.
     return origin.family == Origin.NO_RUN
-        ? parent == before
+        ? parent == restartSource
         : parent == origin.family
-            && origin.previous == before
-            && child.run > before
+            && origin.previous == restartSource
+            && child.run > restartSource
             && child.run < run;
   }
 
@@ -514,10 +513,10 @@ public record RunInfo(
    * Returns the scheduled time, parsed from the workflow ID; empty if no schedule started the run.
    */
   public Optional<Instant> dueTime() {
-    String before = scheduledWorkflowId(origin.schedule(), "");
-    return origin.schedule().isEmpty() || !workflowId.startsWith(before)
+    String idPrefix = scheduledWorkflowId(origin.schedule(), "");
+    return origin.schedule().isEmpty() || !workflowId.startsWith(idPrefix)
         ? Optional.empty()
-        : Optional.of(Instant.parse(workflowId.substring(before.length())));
+        : Optional.of(Instant.parse(workflowId.substring(idPrefix.length())));
   }
 
   /** Returns the workflow ID of the run that a schedule starts for a due time. */

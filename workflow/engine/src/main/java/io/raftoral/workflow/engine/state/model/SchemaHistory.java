@@ -10,8 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The schemas of one workflow type that have been deployed on all members, oldest first. A build
- * that was stopped as a canary never enters it. Schemas are opaque to the applier. Stored since
+ * The schemas of one workflow type that have been deployed on all members, oldest first. The schema of a build that reached only some members, such as an aborted canary, is not recorded. Schemas are opaque to the applier. Stored since
  * format 5; immutable.
  */
 public record SchemaHistory(List<Deployed> entries) {
@@ -19,7 +18,7 @@ public record SchemaHistory(List<Deployed> entries) {
 
   private static final String PREFIX = "#schema ";
 
-  /** The limits on superseded schemas. Part of the state machine. */
+  /** The limits on superseded schemas. They must be the same on every node. */
   private static final int MAX_ENTRIES = 64;
 
   private static final int MAX_CHARS = 256 << 10;

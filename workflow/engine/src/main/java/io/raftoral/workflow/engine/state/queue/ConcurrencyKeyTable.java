@@ -15,7 +15,7 @@ import io.raftoral.workflow.engine.state.store.StateWriter;
  * A new key is stored under its name only while {@value #MAX_NUMBERED} numbered keys exist.
  */
 public final class ConcurrencyKeyTable {
-  /** The limit on numbered keys across all queues. Part of the state machine. */
+  /** The limit on numbered keys across all queues. Must be the same on every node. */
   public static final int MAX_NUMBERED = 2_048;
 
   private final StateWriter writer;
@@ -34,11 +34,11 @@ public final class ConcurrencyKeyTable {
   void load(LiveQueue queue) {
     writer.forEach(
         queue.keys.numberedKeys(),
-        (at, value) -> {
+        (storeKey, value) -> {
           QueueKey stored = RecordCodec.parse(QueueKey.parser(), value);
           queue.numberedKeys.put(
               stored.getName(),
-              ConcurrencyKeyState.decode(stored.getName(), QueueKeys.trailingNumber(at), stored));
+              ConcurrencyKeyState.decode(stored.getName(), QueueKeys.trailingNumber(storeKey), stored));
         });
     numberedCount += queue.numberedKeys.size();
   }
@@ -126,9 +126,9 @@ public final class ConcurrencyKeyTable {
       key.isChanged = false;
       key.isWritten = key.number != ConcurrencyKeyState.UNUSED;
       if (key.number == ConcurrencyKeyState.STORED_BY_NAME) {
-        byte[] named = queue.keys.key(key.name);
-        writer.put(named, key.encode().build().toByteArray());
-        writer.retainInCache(named);
+        byte[] nameKey = queue.keys.key(key.name);
+        writer.put(nameKey, key.encode().build().toByteArray());
+        writer.retainInCache(nameKey);
       } else if (key.isWritten) {
         writer.put(
             queue.keys.key(key.number), key.encode().setName(key.name).build().toByteArray());

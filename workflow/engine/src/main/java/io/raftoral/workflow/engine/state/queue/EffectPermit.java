@@ -69,14 +69,14 @@ public final class EffectPermit {
   }
 
   /** Returns a copy with the same ticket and grant state, for another holder. */
-  EffectPermit copyFor(Holder other, long otherNumber, Command.RunRef of) {
-    EffectPermit moved = new EffectPermit(other, otherNumber, entry, of, effect, sinceMs);
-    moved.ticket = ticket;
-    moved.granted = granted;
-    return moved;
+  EffectPermit copyFor(Holder newHolder, long newNumber, Command.RunRef newRun) {
+    EffectPermit copy = new EffectPermit(newHolder, newNumber, entry, newRun, effect, sinceMs);
+    copy.ticket = ticket;
+    copy.granted = granted;
+    return copy;
   }
 
-  /** Whether this is a parked waiter. */
+  /** Whether this request belongs to a sleeping run; see {@link ParkedWaiters}. */
   boolean isParked() {
     return holder.equals(QueueKeys.PARKED_HOLDER);
   }
@@ -89,9 +89,9 @@ public final class EffectPermit {
   }
 
   /** Assigns the permit to a side effect. */
-  void assign(LiveQueue queue, Command.RunRef by, String name, long nowMs) {
+  void assign(LiveQueue queue, Command.RunRef byRun, String name, long nowMs) {
     grantingQueue = queue;
-    usingRun = by;
+    usingRun = byRun;
     usingEffect = name;
     inUseSinceMs = nowMs;
   }

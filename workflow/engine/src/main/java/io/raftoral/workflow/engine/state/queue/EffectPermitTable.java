@@ -32,8 +32,7 @@ public final class EffectPermitTable implements StateWriter.RecordBuffer {
   private final List<EffectPermit> changed = new ArrayList<>();
 
   /**
-   * No stored request has a higher number. This saves the lookup for new requests, which nearly all
-   * are.
+   * An upper bound for the numbers of stored requests. Nearly all lookups are for new requests with higher numbers, and need not read the store.
    */
   private long highestWritten;
 
@@ -71,9 +70,9 @@ public final class EffectPermitTable implements StateWriter.RecordBuffer {
     }
     EffectPermit permit = EffectPermit.decodeRequest(holder, number, request);
     LiveQueue queue = permit.granted ? queues.find(permit.entry.queue()) : null;
-    byte[] taken = queue == null ? null : writer.get(queue.keys.permit(permit.ref()));
-    if (queue != null && taken != null) {
-      permit.decodeGrant(queue, taken);
+    byte[] storedGrant = queue == null ? null : writer.get(queue.keys.permit(permit.ref()));
+    if (queue != null && storedGrant != null) {
+      permit.decodeGrant(queue, storedGrant);
     }
     cached.put(number, permit);
     return permit;

@@ -11,7 +11,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue permits of recorded tasks. They belong to placeholder processes that send no
+ * Manages the queue permits of worker tasks that have an {@link ExecutionRecord}. These permits belong to placeholder processes that send no
  * heartbeats, so a permit outlives the process that acquired it.
  */
 public final class ExecutionPermits {
@@ -21,7 +21,7 @@ public final class ExecutionPermits {
   /** Holds the permits of deleted records, each until its {@link EffectPermit#minHeartbeatMs}. */
   static final Holder RETAINED = new Holder(0, 2);
 
-  /** The shortest interval between scans of the retained permits. Part of the state machine. */
+  /** The shortest interval between scans of the retained permits. Must be the same on every node. */
   private static final long SCAN_INTERVAL_MS = 250;
 
   private final StateWriter writer;
@@ -56,9 +56,9 @@ public final class ExecutionPermits {
     EffectPermit moved = move(record, RECORDED, RETAINED);
     if (moved != null) {
       LiveQueue queue = moved.grantingQueue;
-      long keptMs = queue == null ? 0 : queue.limits().keptFor().toMillis();
+      long retentionMs = queue == null ? 0 : queue.limits().keptFor().toMillis();
       moved.minHeartbeatMs =
-          Math.max(writer.clockMs() + record.leaseMs(), record.startedMs() + keptMs);
+          Math.max(writer.clockMs() + record.leaseMs(), record.startedMs() + retentionMs);
       holders.scheduleCheck(findOrAdd(RETAINED), moved.minHeartbeatMs);
     }
   }
@@ -81,8 +81,8 @@ public final class ExecutionPermits {
   }
 
   private HolderState findOrAdd(Holder holder) {
-    HolderState known = holders.find(holder);
-    return known != null ? known : holders.add(holder);
+    HolderState existing = holders.find(holder);
+    return existing != null ? existing : holders.add(holder);
   }
 
   /** Releases the retained permits that are due, and schedules the next check. */
@@ -100,10 +100,10 @@ public final class ExecutionPermits {
     for (EffectPermit permit : retained) {
       if (permit.minHeartbeatMs > writer.clockMs()
           || released++ == QueueState.MAX_WAITERS_PER_COMMAND) {
-        HolderState held = findOrAdd(RETAINED);
-        holders.recordUnclaimedCheck(held, false);
+        HolderState holderState = findOrAdd(RETAINED);
+        holders.recordUnclaimedCheck(holderState, false);
         holders.scheduleCheck(
-            held, Math.max(permit.minHeartbeatMs, writer.clockMs() + SCAN_INTERVAL_MS));
+            holderState, Math.max(permit.minHeartbeatMs, writer.clockMs() + SCAN_INTERVAL_MS));
         return;
       }
       permits.releaseOfPlaceholder(RETAINED, permit.number);

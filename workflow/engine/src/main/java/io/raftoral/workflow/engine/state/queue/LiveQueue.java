@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The applier's in-memory state of one queue: its counters, limits, first queue positions and some
- * of its keys. The stored fields are documented at {@code Queue} in {@code workflow.proto}.
+ * of its keys. The stored fields are documented at {@code Queue} in {@code workflow.proto}. {@link QueueScheduler} explains waiters, tickets and queue positions.
  */
 public final class LiveQueue {
   /** The due time of a queue that needs no attention until something changes it. */
@@ -72,7 +72,7 @@ public final class LiveQueue {
   /** Identifies the per-key queue that holds a queue position. */
   record KeyQueueId(String key, int priority) {}
 
-  /** The permit lending mode as of the last command. */
+  /** The permit reuse policy as of the last command. */
   PermitReuse publishedLending = PermitReuse.NONE;
 
   /** The maximum number of queue positions that are cached per priority. */
@@ -84,7 +84,7 @@ public final class LiveQueue {
    */
   private final Map<String, Integer> effectsByKey = new HashMap<>();
 
-  private long effects;
+  private long effectPermitCount;
 
   /**
    * The cached first queue positions of each priority, in order, with their keys. One scan fills
@@ -187,9 +187,9 @@ public final class LiveQueue {
    * Whether a queue, null if absent, is at the revision that the caller has seen. An empty revision
    * always matches.
    */
-  static boolean matchesRevision(String seen, @Nullable LiveQueue queue) {
-    return seen.isEmpty()
-        || seen.equals(
+  static boolean matchesRevision(String expectedRevision, @Nullable LiveQueue queue) {
+    return expectedRevision.isEmpty()
+        || expectedRevision.equals(
             queue == null
                 ? Queues.NO_QUEUE
                 : RecordCodec.queueRevision(queue.createdMs, queue.changes));
@@ -214,22 +214,22 @@ public final class LiveQueue {
   }
 
   /** Changes the limits. The used part of the burst stays used, and refills at the new rate. */
-  void updateLimits(QueueLimits changed, long nowMs) {
-    long before = limits.period().toMillis();
-    long after = changed.period().toMillis();
-    long ahead =
+  void updateLimits(QueueLimits newLimits, long nowMs) {
+    long oldPeriodMs = limits.period().toMillis();
+    long newPeriodMs = newLimits.period().toMillis();
+    long usedBurst =
         limits.rate() == 0 ? 0 : Math.max(0, theoreticalArrivalTime - nowMs * limits.rate());
-    long used = ahead / before * after + Math.ceilDiv(ahead % before * after, before);
+    long rescaledUsedBurst = usedBurst / oldPeriodMs * newPeriodMs + Math.ceilDiv(usedBurst % oldPeriodMs * newPeriodMs, oldPeriodMs);
     theoreticalArrivalTime =
-        changed.rate() == 0 ? 0 : nowMs * changed.rate() + Math.min(used, changed.burst() * after);
-    limits = changed;
+        newLimits.rate() == 0 ? 0 : nowMs * newLimits.rate() + Math.min(rescaledUsedBurst, newLimits.burst() * newPeriodMs);
+    limits = newLimits;
   }
 
   boolean isFull() {
     return limits.running() > 0 && running >= limits.running();
   }
 
-  /** Computes the permit lending mode from the queue's current state. */
+  /** Computes the permit reuse policy from the queue's current state. */
   PermitReuse lending() {
     boolean overLimit = limits.running() > 0 && running > limits.running();
     if (limits.rate() > 0 || paused || draining || overLimit || waiting > waitingEffects) {
@@ -261,7 +261,7 @@ public final class LiveQueue {
 
   /** Adjusts the number of permits that the side effects of a key hold. */
   void addEffectPermits(String key, int delta) {
-    effects += delta;
+    effectPermitCount += delta;
     if (!key.isEmpty()) {
       effectsByKey.merge(
           key, delta, (before, added) -> before + added == 0 ? null : before + added);
@@ -270,12 +270,12 @@ public final class LiveQueue {
 
   /** Whether any side effect holds a permit. */
   boolean hasEffectPermits() {
-    return effects > 0;
+    return effectPermitCount > 0;
   }
 
   /** Whether any run holds a permit. */
   boolean hasRunPermits() {
-    return running > effects;
+    return running > effectPermitCount;
   }
 
   /**
@@ -361,12 +361,12 @@ public final class LiveQueue {
    * can take more.
    */
   boolean cachePosition(int priority, long position, String key) {
-    Map<Long, String> known = cachedPositions.get(priority);
-    if (known.size() < MAX_CACHED_POSITIONS) {
-      known.put(position, key);
+    Map<Long, String> positions = cachedPositions.get(priority);
+    if (positions.size() < MAX_CACHED_POSITIONS) {
+      positions.put(position, key);
       scanPositionsFrom[priority] = position + 1;
     }
-    return known.size() < MAX_CACHED_POSITIONS;
+    return positions.size() < MAX_CACHED_POSITIONS;
   }
 
   /** Whether any per-key queue has a position, so that it is waiting only for a permit. */

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class ParkedWaiters {
   /**
    * How long a granted permit waits to be claimed. The run must first replay its journal, possibly
-   * on a new owner. Part of the state machine.
+   * on a new owner. Must be the same on every node.
    */
   static final long CLAIM_TIMEOUT_MS = 10_000;
 
@@ -35,10 +35,10 @@ public final class ParkedWaiters {
   private final PermitHolders holders;
 
   ParkedWaiters(
-      StateWriter writer, QueueState queues, QueueScheduler lines, PermitHolders holders) {
+      StateWriter writer, QueueState queues, QueueScheduler queueScheduler, PermitHolders holders) {
     this.writer = writer;
     this.queues = queues;
-    this.scheduler = lines;
+    this.scheduler = queueScheduler;
     this.holders = holders;
   }
 
@@ -47,14 +47,14 @@ public final class ParkedWaiters {
    * parked waiters.
    */
   void park(OpenRun run, HolderState requester, List<EffectPermit> waiting) {
-    HolderState known = holders.find(QueueKeys.PARKED_HOLDER);
-    HolderState sleepers = known != null ? known : holders.add(QueueKeys.PARKED_HOLDER);
+    HolderState existing = holders.find(QueueKeys.PARKED_HOLDER);
+    HolderState parkedHolder = existing != null ? existing : holders.add(QueueKeys.PARKED_HOLDER);
     // Use this run's reference: another run may have made the request and passed it on.
     Command.RunRef ref = new Command.RunRef(run.info.run(), run.info.slot());
     List<Long> numbers = new ArrayList<>(waiting.size());
-    for (EffectPermit place : waiting) {
-      long number = holders.allocateParkedNumber(sleepers);
-      move(place, requester, place.copyFor(QueueKeys.PARKED_HOLDER, number, ref), sleepers);
+    for (EffectPermit permit : waiting) {
+      long number = holders.allocateParkedNumber(parkedHolder);
+      move(permit, requester, permit.copyFor(QueueKeys.PARKED_HOLDER, number, ref), parkedHolder);
       numbers.add(number);
     }
     run.parkedWaiters(numbers);
@@ -65,15 +65,15 @@ public final class ParkedWaiters {
    * effect.
    */
   @Nullable EffectPermit find(Command.RequestPermit request) {
-    HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
+    HolderState parkedHolder = holders.find(QueueKeys.PARKED_HOLDER);
     OpenRun run =
-        sleepers == null ? null : writer.openRun(request.run().slot(), request.run().run());
+        parkedHolder == null ? null : writer.openRun(request.run().slot(), request.run().run());
     // A request from a sleeping run is stale: nothing is waiting for the response.
-    if (sleepers == null || run == null || run.isAsleep()) {
+    if (parkedHolder == null || run == null || run.isAsleep()) {
       return null;
     }
     for (long number : run.parkedWaiters()) {
-      EffectPermit parked = sleepers.permits.find(number);
+      EffectPermit parked = parkedHolder.permits.find(number);
       if (parked != null
           && parked.entry.equals(request.entry())
           && parked.effect.equals(request.effect())
@@ -89,14 +89,14 @@ public final class ParkedWaiters {
    * transferred permit.
    */
   EffectPermit claim(EffectPermit parked, HolderState requester, long number) {
-    HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
-    if (sleepers == null) {
+    HolderState parkedHolder = holders.find(QueueKeys.PARKED_HOLDER);
+    if (parkedHolder == null) {
       throw new IllegalStateException(
           "cannot claim parked waiter " + parked.number + ": no waiters are parked");
     }
     detachFromRun(parked);
     EffectPermit claimed = parked.copyFor(requester.holder, number, parked.run);
-    move(parked, sleepers, claimed, requester);
+    move(parked, parkedHolder, claimed, requester);
     return claimed;
   }
 

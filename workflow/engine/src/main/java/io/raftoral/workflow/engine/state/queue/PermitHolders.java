@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class PermitHolders {
   private final StateWriter writer;
   private final QueueState queues;
-  private final Map<Holder, HolderState> all = new HashMap<>();
+  private final Map<Holder, HolderState> statesByHolder = new HashMap<>();
   private final List<HolderState> changed = new ArrayList<>();
 
   /**
@@ -41,9 +41,9 @@ final class PermitHolders {
 
     private boolean isChanged;
 
-    private HolderState(Holder holder, EffectPermitTable places) {
+    private HolderState(Holder holder, EffectPermitTable permitTable) {
       this.holder = holder;
-      this.permits = places;
+      this.permits = permitTable;
     }
 
     /** Whether the process has failed to confirm a granted permit with a heartbeat in time. */
@@ -67,27 +67,27 @@ final class PermitHolders {
 
   /** Reloads all holders from the store. */
   void load() {
-    all.clear();
+    statesByHolder.clear();
     writer.forEach(
         writer.keys.permitHolders(),
         (key, value) -> {
           WorkflowProto.PlaceHolder stored =
               RecordCodec.parse(WorkflowProto.PlaceHolder.parser(), value);
-          HolderState held =
+          HolderState state =
               add(
                   KeyLayout.holder(key),
                   stored.getNumbers() > 0 ? stored.getNumbers() : EffectPermitTable.UNKNOWN);
-          held.lastParkedNumber = stored.getNumbers();
-          held.requestCount = stored.getAsked();
-          held.lastHeartbeatMs = stored.getSeenMs();
-          held.timeoutMs = stored.getKeptMs();
-          held.unconfirmedSinceMs = stored.hasDoubtedMs() ? stored.getDoubtedMs() : LiveQueue.NEVER;
+          state.lastParkedNumber = stored.getNumbers();
+          state.requestCount = stored.getAsked();
+          state.lastHeartbeatMs = stored.getSeenMs();
+          state.timeoutMs = stored.getKeptMs();
+          state.unconfirmedSinceMs = stored.hasDoubtedMs() ? stored.getDoubtedMs() : LiveQueue.NEVER;
         });
   }
 
   /** Returns the state of a process, or null if it neither holds nor waits for a permit. */
   @Nullable HolderState find(Holder holder) {
-    return all.get(holder);
+    return statesByHolder.get(holder);
   }
 
   /** Adds a process that is about to make its first {@linkplain #recordRequest request}. */
@@ -96,127 +96,127 @@ final class PermitHolders {
   }
 
   private HolderState add(Holder holder, long highestWritten) {
-    HolderState held =
+    HolderState state =
         new HolderState(holder, new EffectPermitTable(writer, queues, holder, highestWritten));
-    all.put(holder, held);
-    return held;
+    statesByHolder.put(holder, state);
+    return state;
   }
 
   /**
    * Counts a new permit request, which also serves as a heartbeat.
    *
-   * @param keptMs the heartbeat timeout of the requested permit's queue
+   * @param newTimeoutMs the heartbeat timeout of the requested permit's queue
    */
-  void recordRequest(HolderState held, long keptMs) {
+  void recordRequest(HolderState state, long newTimeoutMs) {
     update(
-        held,
-        held.requestCount + 1,
+        state,
+        state.requestCount + 1,
         writer.clockMs(),
-        Math.min(keptMs, held.timeoutMs),
+        Math.min(newTimeoutMs, state.timeoutMs),
         LiveQueue.NEVER);
   }
 
   /** Counts a new parked waiter and returns its number. */
-  long allocateParkedNumber(HolderState sleepers) {
+  long allocateParkedNumber(HolderState placeholder) {
     update(
-        sleepers,
-        sleepers.requestCount + 1,
-        sleepers.lastHeartbeatMs,
-        sleepers.timeoutMs,
-        sleepers.unconfirmedSinceMs);
-    return ++sleepers.lastParkedNumber;
+        placeholder,
+        placeholder.requestCount + 1,
+        placeholder.lastHeartbeatMs,
+        placeholder.timeoutMs,
+        placeholder.unconfirmedSinceMs);
+    return ++placeholder.lastParkedNumber;
   }
 
-  /** Has the leader check a placeholder's permits no later than {@code dueMs}. */
-  void scheduleCheck(HolderState held, long dueMs) {
+  /** Has the leader check the permits of a placeholder process (see {@link ExecutionPermits}) no later than {@code dueMs}. */
+  void scheduleCheck(HolderState state, long dueMs) {
     long sinceMs = dueMs - Applied.HolderHeartbeat.UNCONFIRMED_TIMEOUT_MS;
     update(
-        held,
-        held.requestCount,
-        held.lastHeartbeatMs,
-        held.timeoutMs,
-        Math.min(held.unconfirmedSinceMs, sinceMs));
+        state,
+        state.requestCount,
+        state.lastHeartbeatMs,
+        state.timeoutMs,
+        Math.min(state.unconfirmedSinceMs, sinceMs));
   }
 
   /** Records a check for unclaimed permits, and schedules another one if some remain. */
-  void recordUnclaimedCheck(HolderState sleepers, boolean unclaimed) {
+  void recordUnclaimedCheck(HolderState placeholder, boolean unclaimed) {
     update(
-        sleepers,
-        sleepers.requestCount,
-        sleepers.lastHeartbeatMs,
-        sleepers.timeoutMs,
+        placeholder,
+        placeholder.requestCount,
+        placeholder.lastHeartbeatMs,
+        placeholder.timeoutMs,
         unclaimed ? writer.clockMs() : LiveQueue.NEVER);
   }
 
   /**
-   * Records a heartbeat that releases {@code reduceRequestCount} permits. Returns whether the
+   * Records a heartbeat that releases {@code released} permits. Returns whether the
    * process has permits or requests left.
    */
-  boolean recordHeartbeat(HolderState held, int released) {
+  boolean recordHeartbeat(HolderState state, int released) {
     return update(
-        held, held.requestCount - released, writer.clockMs(), held.timeoutMs, LiveQueue.NEVER);
+        state, state.requestCount - released, writer.clockMs(), state.timeoutMs, LiveQueue.NEVER);
   }
 
   /**
    * Records that a process was granted a permit that it must confirm with a heartbeat before use.
    */
-  void markUnconfirmed(HolderState held) {
+  void markUnconfirmed(HolderState state) {
     update(
-        held,
-        held.requestCount,
-        held.lastHeartbeatMs,
-        held.timeoutMs,
-        Math.min(held.unconfirmedSinceMs, writer.clockMs()));
+        state,
+        state.requestCount,
+        state.lastHeartbeatMs,
+        state.timeoutMs,
+        Math.min(state.unconfirmedSinceMs, writer.clockMs()));
   }
 
   /**
    * Records the number of requests, and the timeout, that remain for an unresponsive process after
    * a revocation.
    */
-  void recordRemaining(HolderState held, long requestCount, long keptMs) {
-    held.isPublished = false;
+  void recordRemaining(HolderState state, long requestCount, long newTimeoutMs) {
+    state.isPublished = false;
     update(
-        held,
+        state,
         requestCount,
-        held.lastHeartbeatMs,
-        keptMs,
-        held.isConfirmationOverdue(writer.clockMs()) ? LiveQueue.NEVER : held.unconfirmedSinceMs);
+        state.lastHeartbeatMs,
+        newTimeoutMs,
+        state.isConfirmationOverdue(writer.clockMs()) ? LiveQueue.NEVER : state.unconfirmedSinceMs);
   }
 
   /** Reduces a process's request count without recording a heartbeat. */
-  void reduceRequestCount(HolderState held, int released) {
-    held.isPublished = false;
+  void reduceRequestCount(HolderState state, int released) {
+    state.isPublished = false;
     update(
-        held,
-        held.requestCount - released,
-        held.lastHeartbeatMs,
-        held.timeoutMs,
-        held.unconfirmedSinceMs);
+        state,
+        state.requestCount - released,
+        state.lastHeartbeatMs,
+        state.timeoutMs,
+        state.unconfirmedSinceMs);
   }
 
   private boolean update(
-      HolderState held, long requestCount, long seenMs, long keptMs, long doubtedMs) {
-    if (!held.isChanged) {
-      held.isChanged = true;
-      changed.add(held);
+      HolderState state, long requestCount, long heartbeatMs, long newTimeoutMs, long newUnconfirmedSinceMs) {
+    if (!state.isChanged) {
+      state.isChanged = true;
+      changed.add(state);
     }
-    held.requestCount = requestCount;
+    state.requestCount = requestCount;
     if (requestCount == 0) {
-      all.remove(held.holder);
+      statesByHolder.remove(state.holder);
       writer.events.add(
-          Applied.HolderHeartbeat.of(held.holder, seenMs, LiveQueue.NEVER, LiveQueue.NEVER));
+          Applied.HolderHeartbeat.of(state.holder, heartbeatMs, LiveQueue.NEVER, LiveQueue.NEVER));
       return false;
     }
-    if (!held.isPublished
-        || held.lastHeartbeatMs != seenMs
-        || held.timeoutMs != keptMs
-        || held.unconfirmedSinceMs != doubtedMs) {
-      writer.events.add(Applied.HolderHeartbeat.of(held.holder, seenMs, keptMs, doubtedMs));
+    if (!state.isPublished
+        || state.lastHeartbeatMs != heartbeatMs
+        || state.timeoutMs != newTimeoutMs
+        || state.unconfirmedSinceMs != newUnconfirmedSinceMs) {
+      writer.events.add(Applied.HolderHeartbeat.of(state.holder, heartbeatMs, newTimeoutMs, newUnconfirmedSinceMs));
     }
-    held.isPublished = true;
-    held.lastHeartbeatMs = seenMs;
-    held.timeoutMs = keptMs;
-    held.unconfirmedSinceMs = doubtedMs;
+    state.isPublished = true;
+    state.lastHeartbeatMs = heartbeatMs;
+    state.timeoutMs = newTimeoutMs;
+    state.unconfirmedSinceMs = newUnconfirmedSinceMs;
     return true;
   }
 
@@ -225,28 +225,28 @@ final class PermitHolders {
    * newer state is written last.
    */
   void write() {
-    for (HolderState held : changed) {
-      held.isChanged = false;
-      byte[] key = writer.keys.permitHolder(held.holder);
-      if (held.requestCount == 0) {
+    for (HolderState state : changed) {
+      state.isChanged = false;
+      byte[] key = writer.keys.permitHolder(state.holder);
+      if (state.requestCount == 0) {
         writer.delete(key);
       } else {
         WorkflowProto.PlaceHolder.Builder out =
             WorkflowProto.PlaceHolder.newBuilder()
-                .setAsked(held.requestCount)
-                .setNumbers(held.lastParkedNumber)
-                .setSeenMs(held.lastHeartbeatMs)
-                .setKeptMs(held.timeoutMs);
+                .setAsked(state.requestCount)
+                .setNumbers(state.lastParkedNumber)
+                .setSeenMs(state.lastHeartbeatMs)
+                .setKeptMs(state.timeoutMs);
         writer.put(
             key,
-            (held.unconfirmedSinceMs == LiveQueue.NEVER
+            (state.unconfirmedSinceMs == LiveQueue.NEVER
                     ? out
-                    : out.setDoubtedMs(held.unconfirmedSinceMs))
+                    : out.setDoubtedMs(state.unconfirmedSinceMs))
                 .build()
                 .toByteArray());
       }
     }
     changed.clear();
-    all.values().forEach(held -> held.permits.trimCache());
+    statesByHolder.values().forEach(state -> state.permits.trimCache());
   }
 }

@@ -32,8 +32,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PermitState {
   /**
-   * A permit granted within this time of a heartbeat needs no confirmation, which saves a busy
-   * process a command. Part of the state machine.
+   * A permit granted within this time of a heartbeat needs no confirmation, which saves a busy process a command. Must be the same on every node.
    */
   static final long RECENT_HEARTBEAT_MS = 100;
 
@@ -50,12 +49,12 @@ public final class PermitState {
   private final ParkedWaiters parked;
   private final ExecutionPermits executions;
 
-  PermitState(StateWriter writer, QueueState queues, QueueScheduler lines) {
+  PermitState(StateWriter writer, QueueState queues, QueueScheduler queueScheduler) {
     this.writer = writer;
     this.queues = queues;
-    this.scheduler = lines;
+    this.scheduler = queueScheduler;
     holders = new PermitHolders(writer, queues);
-    parked = new ParkedWaiters(writer, queues, lines, holders);
+    parked = new ParkedWaiters(writer, queues, queueScheduler, holders);
     executions = new ExecutionPermits(writer, this, holders);
   }
 
@@ -84,9 +83,9 @@ public final class PermitState {
   }
 
   public void applyHeartbeat(Command.RenewPermits k) {
-    HolderState held = holders.find(k.holder());
-    if (held != null) {
-      holders.recordHeartbeat(held, 0);
+    HolderState holderState = holders.find(k.holder());
+    if (holderState != null) {
+      holders.recordHeartbeat(holderState, 0);
     } else {
       writer.events.add(new Applied.PermitsRevoked(k.holder(), List.of()));
     }
@@ -110,9 +109,9 @@ public final class PermitState {
     List<ParkedWaiters.Unclaimed> overdue =
         all.stream().filter(ParkedWaiters.Unclaimed::isOverdue).toList();
     overdue.forEach(permit -> releaseParked(permit.number()));
-    HolderState sleepers = holders.find(QueueKeys.PARKED_HOLDER);
-    if (sleepers != null && overdue.size() < QueueState.MAX_WAITERS_PER_COMMAND) {
-      holders.recordUnclaimedCheck(sleepers, overdue.size() < all.size());
+    HolderState parkedHolder = holders.find(QueueKeys.PARKED_HOLDER);
+    if (parkedHolder != null && overdue.size() < QueueState.MAX_WAITERS_PER_COMMAND) {
+      holders.recordUnclaimedCheck(parkedHolder, overdue.size() < all.size());
     }
   }
 
@@ -121,52 +120,52 @@ public final class PermitState {
    * meantime. One command revokes a limited number, since it delays all other commands.
    */
   private void revokeExpired(Holder holder) {
-    HolderState held = holders.find(holder);
-    if (held == null) {
+    HolderState holderState = holders.find(holder);
+    if (holderState == null) {
       return;
     }
-    long sinceHeartbeatMs = writer.clockMs() - held.lastHeartbeatMs();
-    boolean unconfirmed = held.isConfirmationOverdue(writer.clockMs());
-    boolean timedOut = sinceHeartbeatMs >= held.timeoutMs();
+    long sinceHeartbeatMs = writer.clockMs() - holderState.lastHeartbeatMs();
+    boolean unconfirmed = holderState.isConfirmationOverdue(writer.clockMs());
+    boolean timedOut = sinceHeartbeatMs >= holderState.timeoutMs();
     if (!timedOut && !unconfirmed) {
       return;
     }
-    List<Long> lost = new ArrayList<>();
-    long[] left = {0, LiveQueue.NEVER};
+    List<Long> revokedNumbers = new ArrayList<>();
+    long[] remainingCountAndTimeout = {0, LiveQueue.NEVER};
     writer.scan(
         writer.keys.permitRequests(holder),
         (key, value) -> {
           EffectPermit permit =
               EffectPermit.decodeRequest(holder, QueueKeys.trailingNumber(key), value);
           LiveQueue queue = queues.find(permit.entry.queue());
-          long keptMs = queue == null ? 0 : heartbeatTimeoutMs(queue);
-          if (timedOut && sinceHeartbeatMs >= keptMs
+          long timeoutMs = queue == null ? 0 : heartbeatTimeoutMs(queue);
+          if (timedOut && sinceHeartbeatMs >= timeoutMs
               || unconfirmed
-                  && (!permit.granted || held.lastHeartbeatMs() < permit.minHeartbeatMs)) {
-            lost.add(permit.number);
+                  && (!permit.granted || holderState.lastHeartbeatMs() < permit.minHeartbeatMs)) {
+            revokedNumbers.add(permit.number);
           } else {
-            left[0]++;
-            left[1] = Math.min(left[1], keptMs);
+            remainingCountAndTimeout[0]++;
+            remainingCountAndTimeout[1] = Math.min(remainingCountAndTimeout[1], timeoutMs);
           }
-          return lost.size() < QueueState.MAX_WAITERS_PER_COMMAND;
+          return revokedNumbers.size() < QueueState.MAX_WAITERS_PER_COMMAND;
         });
-    lost.forEach(number -> release(held, number));
-    if (!lost.isEmpty()) {
-      writer.events.add(new Applied.PermitsRevoked(holder, lost));
+    revokedNumbers.forEach(number -> release(holderState, number));
+    if (!revokedNumbers.isEmpty()) {
+      writer.events.add(new Applied.PermitsRevoked(holder, revokedNumbers));
     }
-    if (lost.size() == QueueState.MAX_WAITERS_PER_COMMAND) {
-      holders.reduceRequestCount(held, lost.size());
+    if (revokedNumbers.size() == QueueState.MAX_WAITERS_PER_COMMAND) {
+      holders.reduceRequestCount(holderState, revokedNumbers.size());
     } else {
       // Until its timeout expires, the process relies on the timeout it was given, even if a
       // queue's is shorter by
       // now.
-      holders.recordRemaining(held, left[0], timedOut ? left[1] : held.timeoutMs());
+      holders.recordRemaining(holderState, remainingCountAndTimeout[0], timedOut ? remainingCountAndTimeout[1] : holderState.timeoutMs());
     }
   }
 
   public void applyRequest(Command.RequestPermit request) {
-    HolderState known = releaseAll(holders.find(request.holder()), request.released());
-    if (known != null && known.permits.find(request.number()) != null) {
+    HolderState existing = releaseAll(holders.find(request.holder()), request.released());
+    if (existing != null && existing.permits.find(request.number()) != null) {
       return;
     }
     QueueEntry entry = request.entry();
@@ -176,10 +175,10 @@ public final class PermitState {
       writer.events.add(Applied.PermitDecision.refused(request.holder(), request.number()));
       return;
     }
-    HolderState held = known != null ? known : holders.add(request.holder());
-    holders.recordRequest(held, heartbeatTimeoutMs(queue));
+    HolderState holderState = existing != null ? existing : holders.add(request.holder());
+    holders.recordRequest(holderState, heartbeatTimeoutMs(queue));
     if (parkedWaiter != null) {
-      EffectPermit claimed = parked.claim(parkedWaiter, held, request.number());
+      EffectPermit claimed = parked.claim(parkedWaiter, holderState, request.number());
       if (claimed.granted) {
         grant(queue, claimed, NOT_REUSABLE);
       }
@@ -187,13 +186,13 @@ public final class PermitState {
     }
     EffectPermit permit =
         new EffectPermit(
-            held.holder,
+            holderState.holder,
             request.number(),
             entry,
             request.run(),
             request.effect(),
             writer.clockMs());
-    held.permits.add(permit);
+    holderState.permits.add(permit);
     if (scheduler.tryGrantImmediately(queue, entry.key())) {
       grant(queue, permit, 0);
     } else {
@@ -209,10 +208,10 @@ public final class PermitState {
    * queue positions. Returns false, and changes nothing, unless all of them are still waiting.
    */
   public boolean tryPark(OpenRun run, Holder holder, List<Long> numbers) {
-    HolderState held = holders.find(holder);
+    HolderState holderState = holders.find(holder);
     List<EffectPermit> waiting = new ArrayList<>();
     for (long number : numbers) {
-      EffectPermit permit = held == null ? null : held.permits.find(number);
+      EffectPermit permit = holderState == null ? null : holderState.permits.find(number);
       if (permit == null || permit.granted) {
         return false;
       }
@@ -223,8 +222,8 @@ public final class PermitState {
     List<Long> unused = run.parkedWaiters();
     run.parkedWaiters(List.of());
     unused.forEach(this::releaseParked);
-    if (held != null && !waiting.isEmpty()) {
-      parked.park(run, held, waiting);
+    if (holderState != null && !waiting.isEmpty()) {
+      parked.park(run, holderState, waiting);
     }
     return true;
   }
@@ -234,11 +233,11 @@ public final class PermitState {
     releaseOfPlaceholder(QueueKeys.PARKED_HOLDER, number);
   }
 
-  /** Releases a permit or request of a holder that is no process, and so sends no heartbeats. */
+  /** Releases a permit or request of a holder that is not a real process, and so sends no heartbeats. */
   void releaseOfPlaceholder(Holder placeholder, long number) {
-    HolderState held = holders.find(placeholder);
-    if (held != null && release(held, number)) {
-      holders.reduceRequestCount(held, 1);
+    HolderState holderState = holders.find(placeholder);
+    if (holderState != null && release(holderState, number)) {
+      holders.reduceRequestCount(holderState, 1);
     }
   }
 
@@ -247,9 +246,9 @@ public final class PermitState {
     queue.waitingEffects--;
     Holder holder = EffectPermit.holder(next.ref());
     long number = QueueKeys.trailingNumber(next.ref());
-    HolderState held = holders.find(holder);
-    EffectPermit permit = held == null ? null : held.permits.find(number);
-    if (held == null || permit == null) {
+    HolderState holderState = holders.find(holder);
+    EffectPermit permit = holderState == null ? null : holderState.permits.find(number);
+    if (holderState == null || permit == null) {
       throw new IllegalStateException(
           "permit "
               + number
@@ -262,29 +261,29 @@ public final class PermitState {
     if (permit.isParked()) {
       parked.wakeToClaim(permit);
     }
-    held.permits.markChanged(permit);
+    holderState.permits.markChanged(permit);
     grant(queue, permit, next.behind());
-    if (held.lastHeartbeatMs() < permit.minHeartbeatMs) {
-      holders.markUnconfirmed(held);
+    if (holderState.lastHeartbeatMs() < permit.minHeartbeatMs) {
+      holders.markUnconfirmed(holderState);
     }
   }
 
   /**
-   * Grants a permit that the queue has already counted. {@code behind} waiters remain in the
+   * Grants a permit that the queue has already counted. {@code waitersBehind} waiters remain in the
    * effect's per-key queue.
    */
-  private void grant(LiveQueue queue, EffectPermit permit, long behind) {
+  private void grant(LiveQueue queue, EffectPermit permit, long waitersBehind) {
     permit.granted = true;
     permit.minHeartbeatMs = writer.clockMs() - RECENT_HEARTBEAT_MS;
     permit.assign(queue, permit.run, permit.effect, writer.clockMs());
     // Local reuse of the permit must not override the order that keys and priorities impose.
-    PermitReuse lending =
-        behind == queue.waiting && permit.entry.key().isEmpty()
+    PermitReuse reuse =
+        waitersBehind == queue.waiting && permit.entry.key().isEmpty()
             ? queue.lending()
             : PermitReuse.NONE;
     writer.events.add(
         new Applied.PermitDecision(
-            permit.holder, permit.number, true, lending, permit.minHeartbeatMs));
+            permit.holder, permit.number, true, reuse, permit.minHeartbeatMs));
   }
 
   /**
@@ -293,21 +292,21 @@ public final class PermitState {
    * it names are updated.
    */
   public void recordReuse(Command.TransferPermit p) {
-    HolderState held = holders.find(p.holder());
-    EffectPermit permit = held == null ? null : held.permits.find(p.number());
-    if (held == null || permit == null) {
+    HolderState holderState = holders.find(p.holder());
+    EffectPermit permit = holderState == null ? null : holderState.permits.find(p.number());
+    if (holderState == null || permit == null) {
       return;
     }
     LiveQueue queue = permit.grantingQueue;
     if (!permit.granted) {
       permit.run = p.run();
       permit.effect = p.effect();
-      held.permits.markChanged(permit);
+      holderState.permits.markChanged(permit);
     } else if (queue != null && !queue.isDeleted && p.transfers() >= permit.reuseCount) {
       queue.recordStarts(p.transfers() - permit.reuseCount, writer.clockMs());
       permit.reuseCount = p.transfers();
       permit.assign(queue, p.run(), p.effect(), writer.clockMs());
-      held.permits.markChanged(permit);
+      holderState.permits.markChanged(permit);
       queues.scheduleDispatch(queue);
     }
   }
@@ -317,13 +316,13 @@ public final class PermitState {
   }
 
   /** Releases permits. Returns the holder, or null if it has no permits or requests left. */
-  private @Nullable HolderState releaseAll(@Nullable HolderState held, List<Long> numbers) {
-    for (int i = 0; held != null && i < numbers.size(); i++) {
-      if (release(held, numbers.get(i)) && !holders.recordHeartbeat(held, 1)) {
+  private @Nullable HolderState releaseAll(@Nullable HolderState holderState, List<Long> numbers) {
+    for (int i = 0; holderState != null && i < numbers.size(); i++) {
+      if (release(holderState, numbers.get(i)) && !holders.recordHeartbeat(holderState, 1)) {
         return null;
       }
     }
-    return held;
+    return holderState;
   }
 
   /**
@@ -331,21 +330,21 @@ public final class PermitState {
    * permit again.
    */
   void rejectPurged(byte[] ref) {
-    HolderState held = holders.find(EffectPermit.holder(ref));
+    HolderState holderState = holders.find(EffectPermit.holder(ref));
     long number = QueueKeys.trailingNumber(ref);
-    if (held != null && release(held, number)) {
-      holders.reduceRequestCount(held, 1);
-      writer.events.add(Applied.PermitDecision.refused(held.holder, number));
+    if (holderState != null && release(holderState, number)) {
+      holders.reduceRequestCount(holderState, 1);
+      writer.events.add(Applied.PermitDecision.refused(holderState.holder, number));
     }
   }
 
   /** Releases a permit or cancels a waiting request. Returns whether it existed. */
-  private boolean release(HolderState held, long number) {
-    EffectPermit permit = held.permits.find(number);
+  private boolean release(HolderState holderState, long number) {
+    EffectPermit permit = holderState.permits.find(number);
     if (permit == null) {
       return false;
     }
-    held.permits.remove(permit);
+    holderState.permits.remove(permit);
     if (permit.isParked()) {
       parked.detachFromRun(permit);
     }

@@ -15,7 +15,7 @@ import java.util.Set;
 
 /**
  * Tracks the waiters of all queues and decides which one gets the next permit. A waiter is an
- * opaque reference to a run or side effect.
+ * opaque reference to a run or side effect, and its <i>ticket</i> is its sequence number in the queue.
  *
  * <p>Waiters form <i>per-key queues</i>: one FIFO queue, in log order, for each key and priority.
  * Permits go to the per-key queues in round-robin order, in which each has a <i>queue position</i>.
@@ -124,9 +124,9 @@ final class QueueScheduler {
   private byte[] takeTicket(LiveQueue queue, long ticket) {
     byte[] ref = queue.unflushedTickets.take(ticket);
     if (ref == null) {
-      byte[] at = queue.keys.ticket(ticket);
-      ref = Objects.requireNonNull(writer.get(at));
-      writer.delete(at);
+      byte[] storeKey = queue.keys.ticket(ticket);
+      ref = Objects.requireNonNull(writer.get(storeKey));
+      writer.delete(storeKey);
     }
     return ref;
   }
@@ -222,8 +222,8 @@ final class QueueScheduler {
       writer.scan(
           queue.keys.keyQueue(
               key.name, keyQueue.priority, keyQueue.firstTicket, queue.endOfTickets()),
-          (at, value) -> {
-            keyQueue.inlineTickets.addLast(QueueKeys.trailingNumber(at));
+          (storeKey, value) -> {
+            keyQueue.inlineTickets.addLast(QueueKeys.trailingNumber(storeKey));
             return keyQueue.inlineTickets.size() < ConcurrencyKeyState.MAX_INLINE_TICKETS;
           });
     }

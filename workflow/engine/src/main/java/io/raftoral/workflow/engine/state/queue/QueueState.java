@@ -141,16 +141,16 @@ public final class QueueState {
 
   public void put(Command.PutQueue c) {
     Request.PutQueue request = c.request();
-    Applied.RequestStatus reception = put(queues.get(request.name()), request);
+    Applied.RequestStatus status = put(queues.get(request.name()), request);
     LiveQueue queue = queues.get(request.name());
     if (queue != null
         && request.declared()
-        && (reception == Applied.RequestStatus.ACCEPTED
-            || reception == Applied.RequestStatus.KNOWN)) {
+        && (status == Applied.RequestStatus.ACCEPTED
+            || status == Applied.RequestStatus.KNOWN)) {
       queue.declare(request.limits());
       markDirty(queue);
     }
-    writer.events.add(new Applied.RequestHandled(request.name(), request.requestId(), reception));
+    writer.events.add(new Applied.RequestHandled(request.name(), request.requestId(), status));
   }
 
   private Applied.RequestStatus put(@Nullable LiveQueue queue, Request.PutQueue request) {
@@ -176,14 +176,14 @@ public final class QueueState {
       queues.put(target.name, target);
       writer.events.add(new Applied.QueueDue(target.name, LiveQueue.NEVER));
     } else {
-      boolean keys = target.limits().runningPerKey() != request.limits().runningPerKey();
+      boolean perKeyLimitChanged = target.limits().runningPerKey() != request.limits().runningPerKey();
       if (!target.limits().keptFor().equals(request.limits().keptFor())) {
         // Revoke cached permits: a process learns the new retention time only when it requests a
         // permit.
-        setLending(target, PermitReuse.NONE);
+        publishReusePolicy(target, PermitReuse.NONE);
       }
       target.updateLimits(request.limits(), writer.clockMs());
-      if (keys) {
+      if (perKeyLimitChanged) {
         scheduler.applyPerKeyLimit(target);
       }
     }
@@ -230,7 +230,7 @@ public final class QueueState {
         writer.delete(writer.keys.queue(queue.name));
         deletePermits(queue);
         queue.isDeleted = true;
-        setLending(queue, PermitReuse.NONE);
+        publishReusePolicy(queue, PermitReuse.NONE);
         writer.events.add(new Applied.QueueDue(queue.name, LiveQueue.NEVER));
         return Applied.RequestStatus.ACCEPTED;
       }
@@ -254,9 +254,9 @@ public final class QueueState {
   /** Deletes a queue's permit records. Their holders continue without permits. */
   private void deletePermits(LiveQueue queue) {
     scheduler.keysWithPermits(queue).forEach(key -> keys.remove(queue, keys.get(queue, key)));
-    List<byte[]> held = new ArrayList<>();
-    writer.forEach(queue.keys.permits(), (key, value) -> held.add(key));
-    held.forEach(writer::delete);
+    List<byte[]> permitKeys = new ArrayList<>();
+    writer.forEach(queue.keys.permits(), (key, value) -> permitKeys.add(key));
+    permitKeys.forEach(writer::delete);
   }
 
   /** Schedules a dispatch attempt for each named queue whose due time has passed. */
@@ -282,10 +282,10 @@ public final class QueueState {
     if (queue.waiting >= queue.limits().waiting()) {
       return Applied.RequestStatus.QUEUE_FULL;
     }
-    boolean taken =
+    boolean isDuplicate =
         !entry.deduplicationKey().isEmpty()
             && writer.get(queue.keys.deduplication(entry.deduplicationKey())) != null;
-    return taken ? Applied.RequestStatus.DUPLICATE : null;
+    return isDuplicate ? Applied.RequestStatus.DUPLICATE : null;
   }
 
   /** Returns the queued run that holds an entry's deduplication key, or null if there is none. */
@@ -386,11 +386,11 @@ public final class QueueState {
         queue.dueMs = dueMs;
         writer.events.add(new Applied.QueueDue(queue.name, dueMs));
       }
-      setLending(queue, queue.lending());
+      publishReusePolicy(queue, queue.lending());
     }
   }
 
-  private void setLending(LiveQueue queue, PermitReuse lending) {
+  private void publishReusePolicy(LiveQueue queue, PermitReuse lending) {
     if (queue.publishedLending != lending) {
       queue.publishedLending = lending;
       writer.events.add(new Applied.PermitReuseChanged(queue.name, lending));
@@ -498,21 +498,21 @@ public final class QueueState {
   public void releasePermitIfLongSleep(RunInfo run, long wakeMs, List<RunActivity> waits) {
     RunInfo.Queued queued = run.origin().queued();
     LiveQueue queue = queued == null ? null : queues.get(queued.entry().queue());
-    long longMs = queue == null ? 0 : queue.limits().longSleep().toMillis();
+    long longSleepMs = queue == null ? 0 : queue.limits().longSleep().toMillis();
     if (queue == null
-        || longMs == 0
-        || wakeMs - longMs
+        || longSleepMs == 0
+        || wakeMs - longSleepMs
             < waits.stream()
                 .mapToLong(wait -> wait.since().toEpochMilli())
                 .max()
                 .orElse(writer.clockMs())) {
       return;
     }
-    byte[] held = writer.get(queue.keys.permit(run.run()));
-    if (held != null) {
+    byte[] storedPermit = writer.get(queue.keys.permit(run.run()));
+    if (storedPermit != null) {
       writer.delete(queue.keys.permit(run.run()));
       scheduler.releaseRunPermit(
-          queue, RecordCodec.parse(WorkflowProto.QueuePlace.parser(), held).getKey());
+          queue, RecordCodec.parse(WorkflowProto.QueuePlace.parser(), storedPermit).getKey());
       scheduleDispatch(queue);
     }
   }
@@ -534,14 +534,14 @@ public final class QueueState {
       scheduleDispatch(queue);
       return;
     }
-    byte[] held = writer.get(queue.keys.permit(run.run()));
-    if (held == null) {
+    byte[] storedPermit = writer.get(queue.keys.permit(run.run()));
+    if (storedPermit == null) {
       // The run released its permit before a long sleep, or the queue has been deleted and
       // recreated.
       return;
     }
     writer.delete(queue.keys.permit(run.run()));
-    WorkflowProto.QueuePlace before = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), held);
+    WorkflowProto.QueuePlace before = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), storedPermit);
     RunInfo next = end.continuedAsNew() ? writer.info(run.workflowId()) : null;
     if (next != null
         && next.origin().previous() == run.run()

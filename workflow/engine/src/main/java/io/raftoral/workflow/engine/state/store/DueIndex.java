@@ -38,8 +38,7 @@ public final class DueIndex {
   }
 
   /**
-   * Whether a finished run must be kept: its parent is open, or the latest run of its ID finds its
-   * children through it.
+   * Whether a finished run must be kept: its parent is open, or the latest run of its ID has inherited its children.
    */
   public boolean mustRetain(RunInfo info) {
     RunInfo successor = reader.isNewest(info) ? null : reader.info(info.workflowId());
@@ -88,11 +87,11 @@ public final class DueIndex {
     for (int slot = 0;
         slot < KeyLayout.SLOTS && due.size() < limit;
         slot = reader.slotAfter(slot)) {
-      int of = slot;
+      int currentSlot = slot;
       reader.scan(
           keys.asleepBefore(slot, beforeMs),
           (key, value) -> {
-            due.add(new SleepingRun(of, KeyLayout.runOfTimeIndex(key), KeyLayout.timeMs(key)));
+            due.add(new SleepingRun(currentSlot, KeyLayout.runOfTimeIndex(key), KeyLayout.timeMs(key)));
             return due.size() < limit;
           });
     }

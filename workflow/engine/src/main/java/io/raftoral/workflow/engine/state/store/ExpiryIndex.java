@@ -23,7 +23,7 @@ import java.util.Objects;
  * The applier's index of finished runs, ordered by end time within each {@link ExpiryPartition}.
  *
  * <p>An entry's <em>manifest</em> names all keys of its run, so the run is deleted without reading
- * it. A run has a manifest only while it has no other records, and no other run can depend on it.
+ * it. A run has a manifest only while it has no auxiliary records, such as signals or request IDs, and no other run can depend on it.
  * The remaining runs are looked up when they expire.
  *
  * <p>Below format 5, each slot has its own index without values instead.
@@ -37,7 +37,7 @@ public final class ExpiryIndex {
   private final ExpiryKeys keys;
 
   /**
-   * Mirrors the stored watermarks. Scans start there, so that they skip the tombstones of expired
+   * Mirrors the stored watermarks: a lower bound for the end times in each partition. Scans start there, so that they skip the tombstones of expired
    * entries.
    */
   private Map<ExpiryPartition, Long> watermarks = new HashMap<>();
@@ -153,12 +153,12 @@ public final class ExpiryIndex {
         writer.firstInRange(keys.entriesFrom(partition, watermark), command.maxRuns() + 1);
     List<Long> removed = new ArrayList<>();
     int lookups = 0;
-    for (int left = command.maxRuns();
-        left > 0
+    for (int remainingRuns = command.maxRuns();
+        remainingRuns > 0
             && lookups < command.maxLookups()
             && !entries.isEmpty()
             && isExpired(entries.firstKey(), command);
-        left--) {
+        remainingRuns--) {
       Map.Entry<byte[], byte[]> oldest = entries.pollFirstEntry();
       FinishedRun entry = decode(oldest.getValue());
       Command.RunRef run = new Command.RunRef(ExpiryKeys.run(oldest.getKey()), entry.getSlot());
@@ -259,18 +259,18 @@ public final class ExpiryIndex {
     int slot = cursor.getInt();
     long fromMs = cursor.getLong();
     int endSlot = Math.min(KeyLayout.SLOTS, slot + MAX_MIGRATED_SLOTS);
-    int left = command.maxRuns();
-    while (left > 0 && slot < endSlot) {
+    int remainingRuns = command.maxRuns();
+    while (remainingRuns > 0 && slot < endSlot) {
       KeyLayout.Range range =
           new KeyLayout.Range(writer.keys.ended(slot, fromMs, 0), writer.keys.ended(slot, -1, -1));
-      for (byte[] key : writer.firstInRange(range, left).keySet()) {
+      for (byte[] key : writer.firstInRange(range, remainingRuns).keySet()) {
         RunInfo info = Objects.requireNonNull(writer.info(slot, KeyLayout.runOfTimeIndex(key)));
         insert(info, writer.head(info), withoutManifest(info));
         writer.delete(key);
         fromMs = KeyLayout.timeMs(key);
-        left--;
+        remainingRuns--;
       }
-      if (left > 0) {
+      if (remainingRuns > 0) {
         slot++;
         fromMs = 0;
       }

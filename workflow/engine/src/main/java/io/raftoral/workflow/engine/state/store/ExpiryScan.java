@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  * format 5. One thread at a time may use it.
  *
  * <p>Each slot lists its finished runs by end time. A pass resumes where the previous one found the
- * slot's first expired run. It therefore finds again what was not deleted after all, but does not
+ * slot's first expired run. It therefore finds a run again if its deletion did not happen, but does not
  * revisit old tombstones, or runs that have another retention period.
  */
 public final class ExpiryScan {
   private final StateReader reader;
   private final BiPredicate<String, RunStatus> applies;
 
-  /** For each slot: no run that this scan is responsible for ended earlier. */
+  /** For each slot, a lower bound for the end times of the runs that this scan is responsible for. */
   private final long[] fromMs = new long[KeyLayout.SLOTS];
 
   private int slot;
@@ -37,7 +37,7 @@ public final class ExpiryScan {
   /**
    * A part of a pass.
    *
-   * @param runs those that can be deleted
+   * @param runs the runs that can be deleted
    * @param examined how many runs were read
    * @param endsPass whether the next batch starts again with the first slot
    */

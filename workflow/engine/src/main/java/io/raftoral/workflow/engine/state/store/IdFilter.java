@@ -42,8 +42,8 @@ public final class IdFilter {
 
   /** False if the store certainly lacks the {@linkplain KeyLayout#id key of an id}. */
   boolean mightContain(byte[] key) {
-    short[] known = hashes.get(KeyLayout.slotOf(key));
-    return known == null || Arrays.binarySearch(known, hash(key)) >= 0;
+    short[] slotHashes = hashes.get(KeyLayout.slotOf(key));
+    return slotHashes == null || Arrays.binarySearch(slotHashes, hash(key)) >= 0;
   }
 
   /**
@@ -53,28 +53,28 @@ public final class IdFilter {
    */
   void add(byte[] key, long runs) {
     int slot = KeyLayout.slotOf(key);
-    short[] known = hashes.get(slot);
-    if (known == null) {
-      long expected = runs / KeyLayout.SLOTS;
-      if (expected < MAX_IDS_PER_SLOT && ++changes[slot] > expected / SCANNED_IDS_PER_MISS) {
+    short[] slotHashes = hashes.get(slot);
+    if (slotHashes == null) {
+      long expectedIds = runs / KeyLayout.SLOTS;
+      if (expectedIds < MAX_IDS_PER_SLOT && ++changes[slot] > expectedIds / SCANNED_IDS_PER_MISS) {
         slotsToLoad.set(slot);
       }
       return;
     }
     short hash = hash(key);
-    int at = -Arrays.binarySearch(known, hash) - 1;
-    if (at < 0) {
+    int insertionIndex = -Arrays.binarySearch(slotHashes, hash) - 1;
+    if (insertionIndex < 0) {
       return;
     }
-    if (known.length == MAX_IDS_PER_SLOT) {
+    if (slotHashes.length == MAX_IDS_PER_SLOT) {
       unloadOversizedSlot(slot);
       return;
     }
-    short[] more = new short[known.length + 1];
-    System.arraycopy(known, 0, more, 0, at);
-    more[at] = hash;
-    System.arraycopy(known, at, more, at + 1, known.length - at);
-    hashes.set(slot, more);
+    short[] newHashes = new short[slotHashes.length + 1];
+    System.arraycopy(slotHashes, 0, newHashes, 0, insertionIndex);
+    newHashes[insertionIndex] = hash;
+    System.arraycopy(slotHashes, insertionIndex, newHashes, insertionIndex + 1, slotHashes.length - insertionIndex);
+    hashes.set(slot, newHashes);
   }
 
   /**
@@ -83,8 +83,8 @@ public final class IdFilter {
    */
   void remove(byte[] key) {
     int slot = KeyLayout.slotOf(key);
-    short[] known = hashes.get(slot);
-    if (known != null && ++changes[slot] > SCANNED_IDS_PER_MISS + known.length / 2) {
+    short[] slotHashes = hashes.get(slot);
+    if (slotHashes != null && ++changes[slot] > SCANNED_IDS_PER_MISS + slotHashes.length / 2) {
       slotsToLoad.set(slot);
     }
   }
@@ -117,9 +117,9 @@ public final class IdFilter {
       unloadOversizedSlot(slot);
       return;
     }
-    short[] known = Arrays.copyOf(found[0], count[0]);
-    Arrays.sort(known);
-    hashes.set(slot, known);
+    short[] slotHashes = Arrays.copyOf(found[0], count[0]);
+    Arrays.sort(slotHashes);
+    hashes.set(slot, slotHashes);
     changes[slot] = 0;
   }
 

@@ -18,7 +18,7 @@ import java.util.TreeMap;
  * Finds the encryption keys that a {@link StateImage} depends on. It needs no key and is not
  * thread-safe.
  *
- * <p>It searches the raw bytes of every record for envelopes, so that no kind of record, present or
+ * <p>It searches the raw bytes of every record for {@linkplain Envelopes envelopes} (encrypted values), so that no kind of record, present or
  * future, can be overlooked. The price is that a plaintext value that looks like an envelope is
  * counted too.
  */
@@ -29,7 +29,7 @@ public final class KeyUsage {
   private static final int MAX_KEYS = 10_000;
   private static final byte PART_VERSION = 1;
 
-  /** The records of an image have no group number, so any will do. */
+  /** The records of an image have no group number, so the layout's group number does not matter. */
   private final KeyLayout layout = new KeyLayout(0);
 
   private final Map<String, Usage> usages = new TreeMap<>();
@@ -52,12 +52,12 @@ public final class KeyUsage {
       }
     }
 
-    /** How many there are. */
+    /** The number of runs or schedules that need the key. */
     public long count() {
       return count;
     }
 
-    /** The IDs of the first few. */
+    /** The workflow or schedule IDs of the first few holders. */
     public List<String> examples() {
       return List.copyOf(examples);
     }

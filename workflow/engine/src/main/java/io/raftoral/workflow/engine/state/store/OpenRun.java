@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The applier's cached, mutable state of an open run. All of it can be reloaded from the store. */
+/** The applier's cached, mutable state of an open run. All of it can be reloaded from the store. <p>A <em>step</em> here is a checkpoint that only appends to the main journal, such as an assignment or an effect's result. Unlike other changes, it does not rewrite the stored {@link RunHead}. */
 public final class OpenRun implements StepCodec.RunCounters {
   private static final long NOT_INDEXED = -2;
   private static final long BASE_BYTES = 512;
@@ -63,7 +63,7 @@ public final class OpenRun implements StepCodec.RunCounters {
    */
   private long indexedWakeMs = NOT_INDEXED;
 
-  private RunHead.Requests asks = RunHead.Requests.NONE;
+  private RunHead.Requests requests = RunHead.Requests.NONE;
 
   /** What the run is waiting for while it sleeps. */
   private List<RunActivity> activities = List.of();
@@ -130,7 +130,7 @@ public final class OpenRun implements StepCodec.RunCounters {
     revision = head.revision();
     wakeMs = head.wakeMs();
     indexedWakeMs = wakeMs;
-    asks = head.requests();
+    requests = head.requests();
     activities = head.activities();
     parkedWaiters = head.parkedWaiters();
     needsLookup = head.needsLookup();
@@ -227,7 +227,7 @@ public final class OpenRun implements StepCodec.RunCounters {
     return parkedWaiters;
   }
 
-  /** Replaces those numbers. Does not mark the head as changed; the calling command must do so. */
+  /** Replaces the numbers of the run's parked waiters. Does not mark the head as changed; the calling command must do so. */
   public void parkedWaiters(List<Long> changed) {
     parkedWaiters = changed;
   }
@@ -301,8 +301,7 @@ public final class OpenRun implements StepCodec.RunCounters {
   }
 
   /**
-   * Records forked branches. Each one starts with the forking outcome's author, whom its first
-   * outcome continues.
+   * Records forked branches. The author of the fork becomes each new branch's last author, so that the applier accepts the branch's first outcome from it.
    */
   public void recordFork(Outcome.Forked outcome, BranchPath branch, long position, Author author) {
     if (info.cooperative()) {
@@ -336,7 +335,7 @@ public final class OpenRun implements StepCodec.RunCounters {
         main,
         revision,
         wakeMs,
-        asks,
+        requests,
         activities,
         release,
         parkedWaiters,
@@ -353,12 +352,13 @@ public final class OpenRun implements StepCodec.RunCounters {
         : location.branch().path().getFirst().position();
   }
 
+/** Returns the run's signal counts and cancellation state. */
   public RunHead.Requests asks() {
-    return asks;
+    return requests;
   }
 
   public void asks(RunHead.Requests changed) {
-    asks = changed;
+    requests = changed;
   }
 
   /** Removes the run from the index of awake runs or of sleeping runs, whichever contains it. */

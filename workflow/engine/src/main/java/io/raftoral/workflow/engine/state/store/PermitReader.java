@@ -46,13 +46,13 @@ public final class PermitReader {
     reader.scan(
         reader.keys.queueKeys(queue).permits(),
         (key, value) -> {
-          WorkflowProto.QueuePlace place =
+          WorkflowProto.QueuePlace permit =
               RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value);
-          if (place.getEffect().isEmpty()) {
+          if (permit.getEffect().isEmpty()) {
             permits.add(
                 new RunPermit(
-                    new Command.RunRef(place.getRun().getRun(), place.getRun().getSlot()),
-                    place.getKey()));
+                    new Command.RunRef(permit.getRun().getRun(), permit.getRun().getSlot()),
+                    permit.getKey()));
           }
           return ++examined[0] < max;
         });
@@ -71,8 +71,8 @@ public final class PermitReader {
   /** The queue entries of the side effects that a suspended run is waiting to start. */
   public List<QueueEntry> effectEntries(RunHead head) {
     List<QueueEntry> entries = new ArrayList<>();
-    for (long turn : head.parkedWaiters()) {
-      byte[] stored = reader.get(reader.keys.permitRequest(QueueKeys.PARKED_HOLDER, turn));
+    for (long waiterNumber : head.parkedWaiters()) {
+      byte[] stored = reader.get(reader.keys.permitRequest(QueueKeys.PARKED_HOLDER, waiterNumber));
       if (stored != null) {
         entries.add(
             QueueCodec.decode(

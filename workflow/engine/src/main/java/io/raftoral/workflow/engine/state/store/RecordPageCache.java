@@ -23,7 +23,7 @@ final class RecordPageCache {
   private final StateStore store;
 
   /** In insertion order, oldest first. */
-  private final LinkedHashMap<WriteBuffer.Key, CachedPage> open = new LinkedHashMap<>();
+  private final LinkedHashMap<WriteBuffer.Key, CachedPage> cachedPages = new LinkedHashMap<>();
 
   private final List<CachedPage> changed = new ArrayList<>();
 
@@ -44,13 +44,13 @@ final class RecordPageCache {
 
   private CachedPage load(byte[] recordKey) {
     byte[] key = RecordPage.keyOf(recordKey);
-    return open.computeIfAbsent(new WriteBuffer.Key(key), _ -> new CachedPage(key, store.get(key)));
+    return cachedPages.computeIfAbsent(new WriteBuffer.Key(key), _ -> new CachedPage(key, store.get(key)));
   }
 
   /** Declares that the store has no page for this record, which saves a read. */
   void markPageEmpty(byte[] recordKey) {
     byte[] key = RecordPage.keyOf(recordKey);
-    open.computeIfAbsent(new WriteBuffer.Key(key), _ -> new CachedPage(key, null));
+    cachedPages.computeIfAbsent(new WriteBuffer.Key(key), _ -> new CachedPage(key, null));
   }
 
   byte @Nullable [] get(byte[] recordKey) {
@@ -59,18 +59,18 @@ final class RecordPageCache {
 
   /** Puts a record, or deletes it if {@code record} is null. */
   void set(byte[] recordKey, byte @Nullable [] record) {
-    CachedPage one = load(recordKey);
-    one.page.set(recordKey, record);
-    if (!one.isChanged) {
-      one.isChanged = true;
-      changed.add(one);
+    CachedPage cachedPage = load(recordKey);
+    cachedPage.page.set(recordKey, record);
+    if (!cachedPage.isChanged) {
+      cachedPage.isChanged = true;
+      changed.add(cachedPage);
     }
   }
 
   /** Visits the records of a range in page order, including the batch's changes. */
   void scan(Range range, StateStore.Visitor visitor) {
     byte[] from = RecordPage.keyOf(range.from());
-    Deque<RecordPage> newer =
+    Deque<RecordPage> changedPages =
         new ArrayDeque<>(
             changed.stream()
                 .map(each -> each.page)
@@ -80,25 +80,25 @@ final class RecordPageCache {
                             && Arrays.compareUnsigned(page.key(), range.to()) < 0)
                 .sorted(Comparator.comparing(RecordPage::key, Arrays::compareUnsigned))
                 .toList());
-    boolean[] more = {true};
+    boolean[] keepScanning = {true};
     store.scan(
         from,
         range.to(),
         (key, stored) -> {
-          while (more[0]
-              && !newer.isEmpty()
-              && Arrays.compareUnsigned(newer.getFirst().key(), key) < 0) {
-            more[0] = newer.removeFirst().visit(range, visitor);
+          while (keepScanning[0]
+              && !changedPages.isEmpty()
+              && Arrays.compareUnsigned(changedPages.getFirst().key(), key) < 0) {
+            keepScanning[0] = changedPages.removeFirst().visit(range, visitor);
           }
-          boolean isOutdated = !newer.isEmpty() && Arrays.equals(newer.getFirst().key(), key);
-          more[0] =
-              more[0]
-                  && (isOutdated ? newer.removeFirst() : new RecordPage(key, stored))
+          boolean isOutdated = !changedPages.isEmpty() && Arrays.equals(changedPages.getFirst().key(), key);
+          keepScanning[0] =
+              keepScanning[0]
+                  && (isOutdated ? changedPages.removeFirst() : new RecordPage(key, stored))
                       .visit(range, visitor);
-          return more[0];
+          return keepScanning[0];
         });
-    while (more[0] && !newer.isEmpty()) {
-      more[0] = newer.removeFirst().visit(range, visitor);
+    while (keepScanning[0] && !changedPages.isEmpty()) {
+      keepScanning[0] = changedPages.removeFirst().visit(range, visitor);
     }
   }
 
@@ -123,13 +123,13 @@ final class RecordPageCache {
       each.isChanged = false;
     }
     changed.clear();
-    while (open.size() > MAX_CACHED_PAGES) {
-      open.pollFirstEntry();
+    while (cachedPages.size() > MAX_CACHED_PAGES) {
+      cachedPages.pollFirstEntry();
     }
   }
 
   /** Clears the cache after the store's state was replaced. */
   void clear() {
-    open.clear();
+    cachedPages.clear();
   }
 }

@@ -86,7 +86,7 @@ public final class RunImage {
     return references.poll();
   }
 
-  /** Returns the error for a run that was released for deletion while an exporter still had it. */
+  /** Returns the error for a run that was deleted while an exporter was still reading it. */
   public static IllegalStateException deleted(long run) {
     return new IllegalStateException(
         "run " + run + " has been deleted; an exporter must read a run before it returns");

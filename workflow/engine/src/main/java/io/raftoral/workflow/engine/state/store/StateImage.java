@@ -73,12 +73,12 @@ public final class StateImage {
 
   /** Appends a record to a part, and returns its key without the group. */
   static byte[] append(ByteArrayOutputStream part, byte[] key, byte[] value) {
-    byte[] own = Arrays.copyOfRange(key, Long.BYTES, key.length);
+    byte[] keyWithoutGroup = Arrays.copyOfRange(key, Long.BYTES, key.length);
     part.writeBytes(
-        ByteBuffer.allocate(2 * Integer.BYTES).putInt(own.length).putInt(value.length).array());
-    part.writeBytes(own);
+        ByteBuffer.allocate(2 * Integer.BYTES).putInt(keyWithoutGroup.length).putInt(value.length).array());
+    part.writeBytes(keyWithoutGroup);
     part.writeBytes(value);
-    return own;
+    return keyWithoutGroup;
   }
 
   private record View(KeyLayout keys, StateStore.View held, SnapshotMetadata metadata)
@@ -141,7 +141,7 @@ public final class StateImage {
     private final byte[] roster;
     private final byte[] owners;
     private final StateStore.Replacement replacement;
-    private @Nullable SnapshotMetadata found;
+    private @Nullable SnapshotMetadata stagedMetadata;
 
     /**
      * The settings of the new cluster, or null if the state is restored into the cluster it came
@@ -217,12 +217,12 @@ public final class StateImage {
                     .toByteArray();
           }
           if (Arrays.equals(key, meta)) {
-            GroupMetadata own = RecordCodec.meta(value);
+            GroupMetadata groupMetadata = RecordCodec.meta(value);
             if (newCluster != null) {
-              own = own.forRestoredCluster(newCluster.members(), newCluster.clusterId());
-              value = RecordCodec.meta(own);
+              groupMetadata = groupMetadata.forRestoredCluster(newCluster.members(), newCluster.clusterId());
+              value = RecordCodec.meta(groupMetadata);
             }
-            found = own.applied();
+            stagedMetadata = groupMetadata.applied();
           }
           replacement.put(key, value);
         }
@@ -245,7 +245,7 @@ public final class StateImage {
      * yet.
      */
     public SnapshotMetadata stagedMetadata() {
-      return found == null ? SnapshotMetadata.EMPTY : found;
+      return stagedMetadata == null ? SnapshotMetadata.EMPTY : stagedMetadata;
     }
 
     /**
@@ -256,9 +256,9 @@ public final class StateImage {
      *     nothing is changed
      */
     public void install() {
-      if (expected != null && !expected.equals(found)) {
+      if (expected != null && !expected.equals(stagedMetadata)) {
         throw new IllegalStateException(
-            "a state that claims to be at " + expected + " is at " + found);
+            "a state that claims to be at " + expected + " is at " + stagedMetadata);
       }
       replacement.install();
     }

@@ -231,12 +231,12 @@ public sealed class StateReader permits StateWriter {
   }
 
   /**
-   * Brings the stored head {@code read} up to date with the last journal record, because steps do
+   * Brings the stored head {@code storedHead} up to date with the last journal record, because steps do
    * not rewrite the head.
    */
-  private RunHead withLatestStep(int slot, long run, RunHead read) {
-    if (read.status().ended() || read.isAsleep()) {
-      return read;
+  private RunHead withLatestStep(int slot, long run, RunHead storedHead) {
+    if (storedHead.status().ended() || storedHead.isAsleep()) {
+      return storedHead;
     }
     long[] last = {0};
     byte[][] record = {null};
@@ -250,13 +250,13 @@ public sealed class StateReader permits StateWriter {
           return false;
         });
     if (record[0] == null) {
-      return read;
+      return storedHead;
     }
     // Read the head again after the record, so that it includes every change up to that record that
     // was not a step.
     byte[] stored = get(keys.head(slot, run));
     return RecordCodec.advanceHead(
-        stored == null ? read : RecordCodec.head(stored), last[0], record[0]);
+        stored == null ? storedHead : RecordCodec.head(stored), last[0], record[0]);
   }
 
   /**
@@ -657,8 +657,8 @@ public sealed class StateReader permits StateWriter {
       found = request(info.slot(), info.origin().previous(), requestId);
     }
     if (found != null && found.run() != RecordCodec.RequestRecord.THIS_RUN) {
-      RecordCodec.RequestRecord held = request(info.slot(), found.run(), requestId);
-      found = held == null ? found : held;
+      RecordCodec.RequestRecord originalRecord = request(info.slot(), found.run(), requestId);
+      found = originalRecord == null ? found : originalRecord;
     }
     return new RequestState(
         found != null,
@@ -674,14 +674,14 @@ public sealed class StateReader permits StateWriter {
         keys.requests(info.slot(), info.run()),
         (key, value) -> {
           RecordCodec.RequestRecord request = RecordCodec.request(value);
-          RecordCodec.AuditEntry deed = request.audit();
-          if (deed != null) {
+          RecordCodec.AuditEntry audit = request.audit();
+          if (audit != null) {
             newest.add(
                 new RunAction(
                     Instant.ofEpochMilli(request.appliedMs()),
-                    deed.kind(),
-                    deed.subject(),
-                    deed.requester()));
+                    audit.kind(),
+                    audit.subject(),
+                    audit.requester()));
             if (newest.size() > limit) {
               newest.remove();
             }
@@ -834,30 +834,30 @@ public sealed class StateReader permits StateWriter {
     if (stored == null) {
       return null;
     }
-    List<QueuePlace> places = new ArrayList<>();
+    List<QueuePlace> permitHolders = new ArrayList<>();
     scan(
         keys.queueKeys(name).permits(),
         (key, value) -> {
-          WorkflowProto.QueuePlace place =
+          WorkflowProto.QueuePlace permit =
               RecordCodec.parse(WorkflowProto.QueuePlace.parser(), value);
-          RunInfo run = info(place.getRun().getSlot(), place.getRun().getRun());
+          RunInfo run = info(permit.getRun().getSlot(), permit.getRun().getRun());
           if (run != null) {
-            places.add(
+            permitHolders.add(
                 new QueuePlace(
                     run.workflowId(),
                     run.run(),
-                    place.getEffect(),
-                    place.getKey(),
-                    Instant.ofEpochMilli(place.getSinceMs())));
+                    permit.getEffect(),
+                    permit.getKey(),
+                    Instant.ofEpochMilli(permit.getSinceMs())));
           }
-          return places.size() < QueueDescription.MAX_PLACES;
+          return permitHolders.size() < QueueDescription.MAX_PLACES;
         });
     WorkflowProto.Queue queue = RecordCodec.parse(WorkflowProto.Queue.parser(), stored);
-    return describe(queue, places, firstWaiters(queue, QueueDescription.MAX_PLACES), nowMs);
+    return describe(queue, permitHolders, firstWaiters(queue, QueueDescription.MAX_PLACES), nowMs);
   }
 
   private QueueDescription describe(
-      WorkflowProto.Queue queue, List<QueuePlace> places, List<QueueWait> waits, long nowMs) {
+      WorkflowProto.Queue queue, List<QueuePlace> permitHolders, List<QueueWait> waits, long nowMs) {
     List<QueueWait> first = waits.isEmpty() ? firstWaiters(queue, 1) : waits;
     return new QueueDescription(
         queue.getName(),
@@ -870,7 +870,7 @@ public sealed class StateReader permits StateWriter {
         queue.getBegun(),
         RecentStarts.decode(queue).perSecond(queue.getCreatedMs(), nowMs),
         first.isEmpty() ? null : first.getFirst().since(),
-        places,
+        permitHolders,
         waits,
         RecordCodec.queueRevision(queue.getCreatedMs(), queue.getChanges()));
   }
@@ -915,18 +915,18 @@ public sealed class StateReader permits StateWriter {
     if (stored == null) {
       return null;
     }
-    WorkflowProto.AskedPlace asked = RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored);
-    RunInfo run = info(asked.getRun().getSlot(), asked.getRun().getRun());
-    QueueEntry entry = QueueCodec.decode(asked.getEntry());
+    WorkflowProto.AskedPlace request = RecordCodec.parse(WorkflowProto.AskedPlace.parser(), stored);
+    RunInfo run = info(request.getRun().getSlot(), request.getRun().getRun());
+    QueueEntry entry = QueueCodec.decode(request.getEntry());
     return run == null
         ? null
         : new QueueWait(
             run.workflowId(),
             run.run(),
-            asked.getEffect(),
+            request.getEffect(),
             entry.key(),
             entry.priority(),
-            Instant.ofEpochMilli(asked.getSinceMs()));
+            Instant.ofEpochMilli(request.getSinceMs()));
   }
 
   /**
@@ -950,34 +950,34 @@ public sealed class StateReader permits StateWriter {
     forEach(
         keys.permitHolders(),
         (key, value) -> {
-          WorkflowProto.PlaceHolder held =
+          WorkflowProto.PlaceHolder holderRecord =
               RecordCodec.parse(WorkflowProto.PlaceHolder.parser(), value);
-          long doubtedMs = held.hasDoubtedMs() ? held.getDoubtedMs() : RunHead.NEVER;
+          long unconfirmedSinceMs = holderRecord.hasDoubtedMs() ? holderRecord.getDoubtedMs() : RunHead.NEVER;
           holders.add(
               Applied.HolderHeartbeat.of(
-                  KeyLayout.holder(key), held.getSeenMs(), held.getKeptMs(), doubtedMs));
+                  KeyLayout.holder(key), holderRecord.getSeenMs(), holderRecord.getKeptMs(), unconfirmedSinceMs));
         });
     return holders;
   }
 
   /**
-   * Returns a process's permit requests by number. {@code given} is false for those that are still
+   * Returns a process's permit requests by number. {@code granted} is false for those that are still
    * waiting.
    */
   public Map<Long, Applied.PermitDecision> permitsRequestedBy(Holder holder) {
-    Map<Long, Applied.PermitDecision> asked = new LinkedHashMap<>();
+    Map<Long, Applied.PermitDecision> decisions = new LinkedHashMap<>();
     forEach(
         keys.permitRequests(holder),
         (key, value) -> {
           long number = QueueKeys.trailingNumber(key);
           WorkflowProto.AskedPlace request =
               RecordCodec.parse(WorkflowProto.AskedPlace.parser(), value);
-          asked.put(
+          decisions.put(
               number,
               new Applied.PermitDecision(
                   holder, number, request.getGiven(), PermitReuse.NONE, request.getHeardFromMs()));
         });
-    return asked;
+    return decisions;
   }
 
   /** Visits all queues in name order. */

@@ -90,19 +90,19 @@ public final class StateWriter extends StateReader {
   /** A run with more keys is deleted with a range tombstone. */
   private static final int MAX_POINT_DELETES = 128;
 
-  /** So is a run with more bytes, because listing its keys also reads their values from disk. */
+  /** A run with more bytes is also deleted with a range tombstone, because listing its keys also reads their values from disk. */
   private static final int MAX_POINT_DELETE_BYTES = 64 << 10;
 
   /**
    * Open runs by number, least recently used first. A changed run is not evicted before the batch
    * is written.
    */
-  private final Map<Long, OpenRun> cached = new LinkedHashMap<>(16, 0.75f, true);
+  private final Map<Long, OpenRun> cachedRuns = new LinkedHashMap<>(16, 0.75f, true);
 
   private long cachedBytes;
 
   /** Runs that the batch has changed, by number. */
-  private final Map<Long, OpenRun> changed = new LinkedHashMap<>();
+  private final Map<Long, OpenRun> changedRuns = new LinkedHashMap<>();
 
   /** The runs that have changed since the last call of {@link #takeRevised}. */
   private List<OpenRun> revised = new ArrayList<>();
@@ -160,7 +160,7 @@ public final class StateWriter extends StateReader {
     written.clearCache();
     unflushed.clear();
     pages.clear();
-    cached.clear();
+    cachedRuns.clear();
     cachedBytes = 0;
     expiry.load();
     exporters.load();
@@ -239,7 +239,7 @@ public final class StateWriter extends StateReader {
     return first;
   }
 
-  /** Checked on every put, so that no kind of record can outlive its run. */
+  /** Calls {@link #requireLookup} for a record that its run's {@linkplain ExpiryIndex manifest} would not list. This runs on every put, so that no kind of record can outlive its run. */
   private void noteAuxiliaryRecord(byte[] key) {
     if (expiry.isTimeOrdered() && KeyLayout.isAuxiliaryRunRecord(key)) {
       requireLookup(KeyLayout.slotOf(key), KeyLayout.runNumber(key));
@@ -247,7 +247,7 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Keeps the current run of an ID from deleting the ID's record, which a new run is about to take.
+   * Called before a new run takes over a workflow ID. Ensures that the expiry of the previous run does not delete the ID's record.
    */
   private void noteIdReused(int slot, String workflowId) {
     long replaced = expiry.isTimeOrdered() ? newestRun(workflowId) : RunInfo.Origin.NO_RUN;
@@ -337,12 +337,12 @@ public final class StateWriter extends StateReader {
    * sort all others in its write buffer again at the next read, which is quadratic under a steady
    * load of deletions.
    *
-   * @param unwritten whether the open batch may hold keys of the range that a scan does not see
+   * @param hasPendingWrites whether the open batch may hold keys of the range that a scan does not see
    */
-  private void deleteRange(KeyLayout.Range range, boolean unwritten) {
-    List<byte[]> few = unwritten ? null : keysIfSmall(range);
-    if (few != null) {
-      few.forEach(this::delete);
+  private void deleteRange(KeyLayout.Range range, boolean hasPendingWrites) {
+    List<byte[]> rangeKeys = hasPendingWrites ? null : keysIfSmall(range);
+    if (rangeKeys != null) {
+      rangeKeys.forEach(this::delete);
       return;
     }
     written.removeAll(range);
@@ -368,7 +368,7 @@ public final class StateWriter extends StateReader {
 
   /** Whether the batch should be written now, to bound its memory use and write latency. */
   public boolean isBatchFull() {
-    return written.size() + changed.size() + pages.changedCount() >= MAX_BATCH_CHANGES
+    return written.size() + changedRuns.size() + pages.changedCount() >= MAX_BATCH_CHANGES
         || written.bytes() >= MAX_BATCH_BYTES
         || cachedBytes > MAX_CACHED_BYTES;
   }
@@ -386,7 +386,7 @@ public final class StateWriter extends StateReader {
           }
         });
     pages.write(batch);
-    for (OpenRun run : changed.values()) {
+    for (OpenRun run : changedRuns.values()) {
       run.write(keys, batch);
       run.isDirty = false;
       if (!run.isEnded()) {
@@ -397,11 +397,11 @@ public final class StateWriter extends StateReader {
     batch.put(keys.meta(), RecordCodec.meta(meta));
     store.write(batch);
     ids.loadPendingSlots(keys, store);
-    changed.clear();
+    changedRuns.clear();
     written.clear();
     deletedRanges.clear();
-    while (cachedBytes > MAX_CACHED_BYTES && cached.size() > 1) {
-      uncache(cached.values().iterator().next());
+    while (cachedBytes > MAX_CACHED_BYTES && cachedRuns.size() > 1) {
+      uncache(cachedRuns.values().iterator().next());
     }
   }
 
@@ -475,8 +475,8 @@ public final class StateWriter extends StateReader {
   /** May lack a large input; see {@link #withInput}. */
   @Override
   public @Nullable RunInfo info(int slot, long run) {
-    OpenRun known = cached.get(run);
-    return known != null && known.info.slot() == slot ? known.info : super.info(slot, run);
+    OpenRun cachedRun = cachedRuns.get(run);
+    return cachedRun != null && cachedRun.info.slot() == slot ? cachedRun.info : super.info(slot, run);
   }
 
   /** Returns the run with its input. */
@@ -490,9 +490,9 @@ public final class StateWriter extends StateReader {
    * Returns an open run, loading it into the cache, or null if it has finished or does not exist.
    */
   public @Nullable OpenRun openRun(int slot, long run) {
-    OpenRun known = cached.get(run);
-    if (known != null) {
-      return known.info.slot() == slot ? known : null;
+    OpenRun cachedRun = cachedRuns.get(run);
+    if (cachedRun != null) {
+      return cachedRun.info.slot() == slot ? cachedRun : null;
     }
     RunHead head = headOrNull(slot, run);
     if (head == null || head.status().ended()) {
@@ -524,13 +524,13 @@ public final class StateWriter extends StateReader {
   }
 
   private OpenRun cache(OpenRun run) {
-    cached.put(run.info.run(), run);
+    cachedRuns.put(run.info.run(), run);
     cachedBytes += run.updateSizeEstimate();
     return run;
   }
 
   private void uncache(OpenRun run) {
-    cached.remove(run.info.run());
+    cachedRuns.remove(run.info.run());
     cachedBytes -= run.estimatedBytes();
   }
 
@@ -588,7 +588,7 @@ public final class StateWriter extends StateReader {
     put(keys.info(slot, info.run()), RecordCodec.encodeInfo(info));
     if (origin.parent() != RunInfo.Origin.NO_RUN) {
       put(keys.child(origin.parentSlot(), origin.parent(), info), new byte[0]);
-      OpenRun parent = cached.get(origin.parent());
+      OpenRun parent = cachedRuns.get(origin.parent());
       if (parent != null) {
         parent.recordChildStart();
       }
@@ -618,16 +618,16 @@ public final class StateWriter extends StateReader {
     }
     if (!run.isDirty) {
       run.isDirty = true;
-      changed.put(run.info.run(), run);
+      changedRuns.put(run.info.run(), run);
     }
   }
 
   /** Returns the runs that have changed since the previous call. */
   public List<OpenRun> takeRevised() {
-    List<OpenRun> taken = revised;
+    List<OpenRun> runs = revised;
     revised = new ArrayList<>();
-    taken.forEach(run -> run.isRevised = false);
-    return taken;
+    runs.forEach(run -> run.isRevised = false);
+    return runs;
   }
 
   /**
@@ -738,20 +738,20 @@ public final class StateWriter extends StateReader {
 
   /** Returns the scheduled runs that have finished since the previous call. */
   public List<RunInfo> takeEndedScheduledRuns() {
-    List<RunInfo> taken = endedScheduledRuns;
-    if (!taken.isEmpty()) {
+    List<RunInfo> runs = endedScheduledRuns;
+    if (!runs.isEmpty()) {
       endedScheduledRuns = new ArrayList<>();
     }
-    return taken;
+    return runs;
   }
 
   /** Returns the runs started through a queue that have finished since the previous call. */
   public List<EndedQueuedRun> takeEndedQueuedRuns() {
-    List<EndedQueuedRun> taken = endedQueuedRuns;
-    if (!taken.isEmpty()) {
+    List<EndedQueuedRun> runs = endedQueuedRuns;
+    if (!runs.isEmpty()) {
       endedQueuedRuns = new ArrayList<>();
     }
-    return taken;
+    return runs;
   }
 
   /**
@@ -785,9 +785,9 @@ public final class StateWriter extends StateReader {
       }
       removed.add(ref.run());
       // If this batch changed the run, it may have pending writes that a scan does not see.
-      boolean unwritten = changed.remove(ref.run()) != null;
+      boolean hasPendingWrites = changedRuns.remove(ref.run()) != null;
       expiry.remove(info, head);
-      deleteRange(keys.runs(ref.slot(), ref.run(), ref.run() + 1), unwritten);
+      deleteRange(keys.runs(ref.slot(), ref.run(), ref.run() + 1), hasPendingWrites);
       meta = meta.plusRuns(0, -1, 0);
     }
     return removed;
@@ -795,7 +795,7 @@ public final class StateWriter extends StateReader {
 
   /** Deletes a finished run without reading it. */
   void deleteByManifest(Command.RunRef ref, FinishedRun.Manifest manifest) {
-    changed.remove(ref.run());
+    changedRuns.remove(ref.run());
     deleteId(manifest.getWorkflowId());
     delete(keys.info(ref.slot(), ref.run()));
     delete(keys.head(ref.slot(), ref.run()));
@@ -835,8 +835,8 @@ public final class StateWriter extends StateReader {
       return null;
     }
     OpenRun parent = openRun(child.parentSlot(), child.parent());
-    RunInfo known = parent == null ? info(child.parentSlot(), child.parent()) : null;
-    RunInfo newest = known == null ? null : info(known.workflowId());
+    RunInfo finishedParent = parent == null ? info(child.parentSlot(), child.parent()) : null;
+    RunInfo newest = finishedParent == null ? null : info(finishedParent.workflowId());
     if (newest == null
         || newest.family() != child.parent()
             && newest.origin().restartOf() == RunInfo.Origin.NO_RUN) {
