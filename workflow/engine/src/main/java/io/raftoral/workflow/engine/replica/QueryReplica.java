@@ -29,7 +29,8 @@ public final class QueryReplica {
       long position) {
     this.position = position;
     host =
-        new RunHost(services, info, RunHead.openAt(position), code, Epoch.NONE, sleepScheduler, watchdog);
+        new RunHost(
+            services, info, RunHead.openAt(position), code, Epoch.NONE, sleepScheduler, watchdog);
     host.startProbe();
   }
 
@@ -37,7 +38,10 @@ public final class QueryReplica {
     return host.info();
   }
 
-  /** Continues the replay up to a {@linkplain Settlement settled} position. A replica that is already past it stays at its current position, which is settled too. */
+  /**
+   * Continues the replay up to a {@linkplain Settlement settled} position. A replica that is
+   * already past it stays at its current position, which is settled too.
+   */
   public void advanceTo(long settledPosition) {
     try (ShortLock _ = host.hold()) {
       Incarnation current = host.incarnation();

@@ -80,7 +80,9 @@ public final class Reencryption {
   }
 
   /**
-   * Re-encrypts the original start input and the pending signals, which a run passes to its successor when it continues as new. Values that do not fit in the command keep their old key until the next continuation.
+   * Re-encrypts the original start input and the pending signals, which a run passes to its
+   * successor when it continues as new. Values that do not fit in the command keep their old key
+   * until the next continuation.
    *
    * @param nextInputBytes the size of the continuation's input before encryption
    */
@@ -120,7 +122,7 @@ public final class Reencryption {
     return orElse(() -> resealing.apply(stored), stored);
   }
 
-/** Returns the result of {@code work}, or {@code fallback} if a value cannot be decrypted. */
+  /** Returns the result of {@code work}, or {@code fallback} if a value cannot be decrypted. */
   private static <T> T orElse(Supplier<T> work, T fallback) {
     try {
       return work.get();

@@ -8,7 +8,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds code changes that harm a run although every operation matches its journal entry. For example, calls of the same side effect may have been reordered; see {@link CallAlignment}. Each {@link Incarnation} has one guard. Thread-safe.
+ * Finds code changes that harm a run although every operation matches its journal entry. For
+ * example, calls of the same side effect may have been reordered; see {@link CallAlignment}. Each
+ * {@link Incarnation} has one guard. Thread-safe.
  */
 public final class ReplayGuard {
   private final Incarnation incarnation;
@@ -26,7 +28,10 @@ public final class ReplayGuard {
    * @param action completes the sentence "the code ..."
    */
   public record Frontier(Kind kind, long positions, String action) {
-    /** The kinds of next step, in ascending order of their impact on the run. Nodes send each other the ranks. */
+    /**
+     * The kinds of next step, in ascending order of their impact on the run. Nodes send each other
+     * the ranks.
+     */
     public enum Kind {
       WAITS(0),
       PROCEEDS(1),
@@ -90,7 +95,8 @@ public final class ReplayGuard {
           branch,
           RunProblem.of(
               RunProblem.Kind.DIVERGED,
-              "an accepted message is pending: " + changes.checkMessageName(retiredMessage.name())));
+              "an accepted message is pending: "
+                  + changes.checkMessageName(retiredMessage.name())));
     }
   }
 

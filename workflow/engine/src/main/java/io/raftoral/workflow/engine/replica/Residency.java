@@ -39,10 +39,16 @@ public final class Residency {
   /** How many times as large as its JSON a decoded value is assumed to be. */
   static final int DECODED_FACTOR = 2;
 
-  /** The estimated size of a {@link RunHost} with all that it refers to, except strings and the input. */
+  /**
+   * The estimated size of a {@link RunHost} with all that it refers to, except strings and the
+   * input.
+   */
   static final long DESCRIPTOR_BYTES = 704;
 
-  /** The estimated size of a header or of a suspended run's {@link RunActivity}, without the characters of its strings. */
+  /**
+   * The estimated size of a header or of a suspended run's {@link RunActivity}, without the
+   * characters of its strings.
+   */
   private static final long ENTRY_BYTES = 256;
 
   /** How long a proposal to let the run sleep may take before it is repeated. */
@@ -52,7 +58,10 @@ public final class Residency {
   private final RunServices services;
   private final SleepScheduler sleepScheduler;
 
-  /** The run's entry in the memory budget. Null before the replica starts, and always for a {@linkplain RunHost#startProbe probe}. */
+  /**
+   * The run's entry in the memory budget. Null before the replica starts, and always for a
+   * {@linkplain RunHost#startProbe probe}.
+   */
   @GuardedByRun private RunMemory.@Nullable Account account;
 
   /** The estimated size of the present incarnation. */
@@ -129,7 +138,8 @@ public final class Residency {
   }
 
   /**
-   * Reserves memory for a new incarnation. If that fails, {@link #load} is called once memory is available.
+   * Reserves memory for a new incarnation. If that fails, {@link #load} is called once memory is
+   * available.
    */
   boolean reserve() {
     endSuspension();
@@ -146,7 +156,10 @@ public final class Residency {
     return reserved;
   }
 
-  /** Releases the memory of the run's threads. Called when it has no threads and needs none at present. */
+  /**
+   * Releases the memory of the run's threads. Called when it has no threads and needs none at
+   * present.
+   */
   void release() {
     dropEvictedTasks();
     endSuspension();
@@ -165,8 +178,8 @@ public final class Residency {
   }
 
   /**
-   * Records that the current incarnation has grown or shrunk. A replay that turns out not to fit is abandoned,
-   * and queued with its real size.
+   * Records that the current incarnation has grown or shrunk. A replay that turns out not to fit is
+   * abandoned, and queued with its real size.
    */
   void resized(Incarnation incarnation, long growthBytes) {
     sizeBytes += growthBytes;

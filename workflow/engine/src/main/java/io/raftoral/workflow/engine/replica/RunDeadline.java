@@ -52,7 +52,9 @@ final class RunDeadline {
    */
   @GuardedByRun private long delayedUntilMs;
 
-  /** Whether a replica that a {@link Suspension} blocks has been replayed since the run timed out. */
+  /**
+   * Whether a replica that a {@link Suspension} blocks has been replayed since the run timed out.
+   */
   @GuardedByRun private boolean resumed;
 
   @GuardedByRun private EngineRuntime.@Nullable Cancellable nextCheck;
@@ -145,14 +147,18 @@ final class RunDeadline {
   }
 
   /**
-   * Whether the run may have a saga to compensate, which requires a recorded outcome. Also true if a {@link Suspension} blocks the run, because {@link #awaitWorkingCode} can end such a run at once.
+   * Whether the run may have a saga to compensate, which requires a recorded outcome. Also true if
+   * a {@link Suspension} blocks the run, because {@link #awaitWorkingCode} can end such a run at
+   * once.
    */
   private boolean mayNeedCompensation() {
     return host.head(BranchPath.MAIN).next() > 1 || Suspension.isCauseOf(host.blockage().problem());
   }
 
   /**
-   * Handles a blocked replica after its deadline. It cannot tell whether a saga is open, so its run stays open. A replica that a {@link Suspension} blocks is replayed once the timeout is recorded, and its exception then unwinds its sagas.
+   * Handles a blocked replica after its deadline. It cannot tell whether a saga is open, so its run
+   * stays open. A replica that a {@link Suspension} blocks is replayed once the timeout is
+   * recorded, and its exception then unwinds its sagas.
    */
   private void awaitWorkingCode(long nowMs) {
     boolean suspended = Suspension.isCauseOf(host.blockage().problem());

@@ -216,8 +216,9 @@ public final class RunHost implements GuardedRun {
   }
 
   /**
-   * Starts this replica as a <em>probe</em>, which replays the journal only so that the code's calls or state can be inspected. The threads stay at
-   * the end of the journal: such a replica receives no notifications and never becomes active.
+   * Starts this replica as a <em>probe</em>, which replays the journal only so that the code's
+   * calls or state can be inspected. The threads stay at the end of the journal: such a replica
+   * receives no notifications and never becomes active.
    */
   public void startProbe() {
     isProbe = true;
@@ -253,7 +254,8 @@ public final class RunHost implements GuardedRun {
    * can.
    */
   private void updateNoOwnerProblem() {
-    boolean hasNoOwner = Holder.NOBODY.equals(services.ownership().owners().owner(info.ownerSlot()));
+    boolean hasNoOwner =
+        Holder.NOBODY.equals(services.ownership().owners().owner(info.ownerSlot()));
     if (hasNoOwner && !blockage.isBlocked() && !closed) {
       noOwnerProblem =
           RunProblem.of(
@@ -351,7 +353,8 @@ public final class RunHost implements GuardedRun {
         current.onUnknownBranchAdvanced(path, newHead);
       }
       long first = entries.getFirst().position();
-      if (current != null && current.hasAuthor(author) || draining != null && draining.hasAuthor(author)) {
+      if (current != null && current.hasAuthor(author)
+          || draining != null && draining.hasAuthor(author)) {
         // The run has made progress, so reset the rebuild backoff.
         rebuilds = 0;
       }
@@ -682,7 +685,9 @@ public final class RunHost implements GuardedRun {
   private void rebuildIfResolved() {
     Incarnation discardedIncarnation = draining;
     if (discardedIncarnation != null && discardedIncarnation.isResolved()) {
-      services.runtime().schedule(services.backoffMs(rebuilds++), () -> rebuild(discardedIncarnation));
+      services
+          .runtime()
+          .schedule(services.backoffMs(rebuilds++), () -> rebuild(discardedIncarnation));
     }
   }
 

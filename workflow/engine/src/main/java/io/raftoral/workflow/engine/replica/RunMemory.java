@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
  * have threads and the values that their code holds. Sizes are estimates; see {@link Residency}.
  *
  * <p>Every awake run has a small <em>descriptor</em>, its {@link RunHost}, which tracks what is
- * applied to the run. Descriptors cannot be evicted. The rest of the budget is the <em>capacity</em> for loaded runs, which is never less than a quarter of the budget. As memory fills up:
+ * applied to the run. Descriptors cannot be evicted. The rest of the budget is the
+ * <em>capacity</em> for loaded runs, which is never less than a quarter of the budget. As memory
+ * fills up:
  *
  * <ol>
  *   <li>Above 3/4 of the capacity no shadow is loaded. Evicted shadows are loaded again below 1/2.
@@ -35,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RunMemory {
   /**
-   * The maximum number of runs that one {@link #pass} examines or loads. A pass delays all other timer tasks.
+   * The maximum number of runs that one {@link #pass} examines or loads. A pass delays all other
+   * timer tasks.
    */
   private static final int MAX_PER_PASS = 256;
 
@@ -171,7 +174,10 @@ public final class RunMemory {
     private Stage stage = Stage.CLOSED;
     private long descriptor;
 
-    /** The size that counts against the budget while the run is loaded. Reloading the run requires this much memory. */
+    /**
+     * The size that counts against the budget while the run is loaded. Reloading the run requires
+     * this much memory.
+     */
     private long bytes;
 
     /** The value of {@link #bytes} when the run was loaded. */
@@ -228,7 +234,8 @@ public final class RunMemory {
      * Charges the run's present size. Growth within the reservation changes nothing: a replay needs
      * the rest of it.
      *
-     * @return whether the run should be evicted if it is only replaying. An owned run is evicted only if it has grown to over twice its reservation, which bounds the number of replays
+     * @return whether the run should be evicted if it is only replaying. An owned run is evicted
+     *     only if it has grown to over twice its reservation, which bounds the number of replays
      */
     boolean resize(long sizeBytes, boolean shrunk) {
       boolean outgrown;
@@ -253,7 +260,9 @@ public final class RunMemory {
     boolean tryReserveDownload(Transfer transfer, int jsonBytes) {
       try (ShortLock _ = lock.hold()) {
         if (!fitsDownload(jsonBytes)) {
-          if (loadedBytes > capacityBytes() && type.overdrawnAccount != null && type.overdrawnAccount != this) {
+          if (loadedBytes > capacityBytes()
+              && type.overdrawnAccount != null
+              && type.overdrawnAccount != this) {
             return false;
           }
           type.overdrawnAccount = this;
@@ -398,8 +407,8 @@ public final class RunMemory {
   }
 
   /**
-   * Returns a message for operators if the budget delays or rejects work, otherwise null.
-   * Evictions alone are no problem.
+   * Returns a message for operators if the budget delays or rejects work, otherwise null. Evictions
+   * alone are no problem.
    */
   public @Nullable String healthProblem() {
     String rejection = startRejection();
@@ -424,7 +433,8 @@ public final class RunMemory {
   }
 
   /**
-   * Returns how many of {@code requestedCount} runs may be woken at once: at least one, and at most as many as have descriptors that fit in an eighth of the budget.
+   * Returns how many of {@code requestedCount} runs may be woken at once: at least one, and at most
+   * as many as have descriptors that fit in an eighth of the budget.
    */
   public int limitWaking(int requestedCount) {
     return Math.clamp(budgetBytes / 8 / Residency.DESCRIPTOR_BYTES, 1, requestedCount);
@@ -553,11 +563,14 @@ public final class RunMemory {
   }
 
   /**
-   * Examines up to {@code count} runs in turn until {@code wantedBytes} are evicted. Returns the number of evicted bytes.
+   * Examines up to {@code count} runs in turn until {@code wantedBytes} are evicted. Returns the
+   * number of evicted bytes.
    */
   private long evict(SequencedSet<Account> candidates, int count, long wantedBytes) {
     long evictedBytes = 0;
-    for (int remaining = Math.min(count, MAX_PER_PASS); remaining > 0 && evictedBytes < wantedBytes; remaining--) {
+    for (int remaining = Math.min(count, MAX_PER_PASS);
+        remaining > 0 && evictedBytes < wantedBytes;
+        remaining--) {
       Account candidate;
       long bytes;
       try (ShortLock _ = lock.hold()) {
@@ -586,7 +599,9 @@ public final class RunMemory {
           }
         }
       }
-      for (int remaining = MAX_PER_PASS - admitted.size(); remaining > 0 && mayReloadShadows(); remaining--) {
+      for (int remaining = MAX_PER_PASS - admitted.size();
+          remaining > 0 && mayReloadShadows();
+          remaining--) {
         Account shadow = evictedShadows.getFirst();
         if (loadedBytes + shadow.bytes <= lowWaterBytes()) {
           shadow.moveTo(Stage.LOADED_SHADOW);

@@ -64,7 +64,10 @@ public record RunServices(
   private static final int MAX_DOUBLINGS = 7;
   private static final String REDACTED = "a secret value";
 
-  /** Returns a copy for a {@linkplain RunHost#startProbe probe}, which notifies the given listener and no other. */
+  /**
+   * Returns a copy for a {@linkplain RunHost#startProbe probe}, which notifies the given listener
+   * and no other.
+   */
   public RunServices withOnlyListener(ChangeListener changeListener) {
     return new RunServices(
         config,
@@ -95,8 +98,8 @@ public record RunServices(
   }
 
   /**
-   * Seals (encrypts) an outcome's values for the journal, if the cluster's format allows it: older releases cannot read
-   * sealed values.
+   * Seals (encrypts) an outcome's values for the journal, if the cluster's format allows it: older
+   * releases cannot read sealed values.
    */
   Outcome seal(Outcome outcome) {
     Envelopes envelopes = config.envelopes();

@@ -11,8 +11,8 @@ import io.raftoral.workflow.wire.SealedResults;
 import java.util.function.UnaryOperator;
 
 /**
- * Converts outcomes between their stored form, whose values are <em>sealed</em> (encrypted) by {@link Envelopes}, and the plaintext
- * form that a run's threads compare with their own outcomes.
+ * Converts outcomes between their stored form, whose values are <em>sealed</em> (encrypted) by
+ * {@link Envelopes}, and the plaintext form that a run's threads compare with their own outcomes.
  */
 final class SealedOutcomes {
   private SealedOutcomes() {}
@@ -44,7 +44,8 @@ final class SealedOutcomes {
 
   /**
    * Returns the plaintext form, which is the same instance if nothing is sealed. Signals stay
-   * sealed; they are opened where they are read. References to the payload store are not resolved either; see {@link #mapLarge}.
+   * sealed; they are opened where they are read. References to the payload store are not resolved
+   * either; see {@link #mapLarge}.
    *
    * @throws PayloadException if this node cannot decrypt a value
    */
@@ -119,8 +120,11 @@ final class SealedOutcomes {
       case Outcome.EffectDone e -> {
         Result result = results.apply(e.result());
         byte[] arguments =
-            e.arguments().length == 0 ? ArgumentFingerprints.UNKNOWN : otherValues.apply(e.arguments());
-        byte[] input = e.input().length == 0 ? Outcome.EffectDone.NO_INPUT : otherValues.apply(e.input());
+            e.arguments().length == 0
+                ? ArgumentFingerprints.UNKNOWN
+                : otherValues.apply(e.arguments());
+        byte[] input =
+            e.input().length == 0 ? Outcome.EffectDone.NO_INPUT : otherValues.apply(e.input());
         yield result == e.result() && arguments == e.arguments() && input == e.input()
             ? e
             : new Outcome.EffectDone(

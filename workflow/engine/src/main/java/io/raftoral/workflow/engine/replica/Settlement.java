@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  * a committed {@link YieldPoint} that follows everything applied so far, and at which the code
  * accepts none of the messages that preceded the query.
  *
- * <p>Neither later messages nor later outcomes are awaited, so a busy run settles too. The caller polls, so workflow threads only have to publish their yield points. Polling proceeds in <em>rounds</em>, each of which waits until every relevant branch has yielded. Not
- * thread-safe.
+ * <p>Neither later messages nor later outcomes are awaited, so a busy run settles too. The caller
+ * polls, so workflow threads only have to publish their yield points. Polling proceeds in
+ * <em>rounds</em>, each of which waits until every relevant branch has yielded. Not thread-safe.
  */
 public final class Settlement {
   /** The result of a poll while the run has not settled. */
@@ -29,7 +30,9 @@ public final class Settlement {
   public static final long NOT_STARTED = -1;
 
   /**
-   * The maximum number of rounds. A message to a forked branch can decide a join, which cancels other branches and resumes their parent. Each such transfer of control needs another round, and in a large fan-out they happen continuously.
+   * The maximum number of rounds. A message to a forked branch can decide a join, which cancels
+   * other branches and resumes their parent. Each such transfer of control needs another round, and
+   * in a large fan-out they happen continuously.
    */
   private static final int MAX_ROUNDS = 16;
 
@@ -251,7 +254,9 @@ public final class Settlement {
     boolean committed =
         yieldPoints.entrySet().stream()
             .allMatch(each -> each.getValue().position() <= applied(each.getKey()));
-    return committed ? Objects.requireNonNull(yieldPoints.get(main(current))).position() : UNSETTLED;
+    return committed
+        ? Objects.requireNonNull(yieldPoints.get(main(current))).position()
+        : UNSETTLED;
   }
 
   private static long applied(Branch branch) {

@@ -26,8 +26,8 @@ public final class Suspension {
   private final List<Class<? extends Throwable>> types;
 
   /**
-   * Exceptions that never block the replica: recorded failures of effects, and exceptions whose handling is already
-   * recorded.
+   * Exceptions that never block the replica: recorded failures of effects, and exceptions whose
+   * handling is already recorded.
    */
   private final Set<Throwable> exempt =
       Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
@@ -61,7 +61,10 @@ public final class Suspension {
   }
 
   /**
-   * Checks an exception that leaves a signal handler. Unlike {@link #check}, this does not exempt the exception from later checks. The next journal entry may be the outcome of an effect that was in flight, which does not prove that the handler also failed on the node that wrote the journal.
+   * Checks an exception that leaves a signal handler. Unlike {@link #check}, this does not exempt
+   * the exception from later checks. The next journal entry may be the outcome of an effect that
+   * was in flight, which does not prove that the handler also failed on the node that wrote the
+   * journal.
    */
   public void checkHandler(Branch branch, Throwable thrown) {
     if (suspends(branch, thrown)) {
@@ -106,7 +109,8 @@ public final class Suspension {
   }
 
   /**
-   * Whether {@code suspendOn} lists the exception. The engine's own exceptions never count, because they report recorded outcomes, such as a cancellation or a failed child.
+   * Whether {@code suspendOn} lists the exception. The engine's own exceptions never count, because
+   * they report recorded outcomes, such as a cancellation or a failed child.
    */
   private boolean isListed(Throwable thrown) {
     if (types.isEmpty() || thrown instanceof RaftoralException) {

@@ -35,7 +35,8 @@ public final class ThreadFork {
   @GuardedByRun private int successCount;
 
   /**
-   * Whether all branches are being cancelled. The concurrency limit then no longer applies, so that waiting branches start and see the cancellation.
+   * Whether all branches are being cancelled. The concurrency limit then no longer applies, so that
+   * waiting branches start and see the cancellation.
    */
   @GuardedByRun private boolean limitLifted;
 
@@ -99,7 +100,8 @@ public final class ThreadFork {
         Branch branch = branches.get(i);
         if (!branch.isFinished() || !branch.journal().allConfirmed()) {
           allCommitted = false;
-        } else if (join == Outcome.Join.RACE || failedIndexes.get(i) == (join == Outcome.Join.ALL)) {
+        } else if (join == Outcome.Join.RACE
+            || failedIndexes.get(i) == (join == Outcome.Join.ALL)) {
           return new Outcome.Joined(i);
         }
       }

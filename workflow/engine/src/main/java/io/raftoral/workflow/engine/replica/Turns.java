@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * the holder runs workflow code, and only it replays or appends an entry.
  *
  * <p>When the holder yields, the turn goes to the first ready branch, else to the first branch
- * whose condition is true, else to the first deferred branch. Otherwise it is free, and the next <em>event</em> in the journal (an outcome that a branch waits for, such as an effect's result) gives it to the branch that the entry names. While a signal or update handler is <em>exclusive</em>, only its own branches count as ready or have their conditions evaluated.
+ * whose condition is true, else to the first deferred branch. Otherwise it is free, and the next
+ * <em>event</em> in the journal (an outcome that a branch waits for, such as an effect's result)
+ * gives it to the branch that the entry names. While a signal or update handler is
+ * <em>exclusive</em>, only its own branches count as ready or have their conditions evaluated.
  *
  * <p>This order is part of the journal format: changing it breaks the replay of open runs. See
  * {@code docs/spec/scheduling.md}.

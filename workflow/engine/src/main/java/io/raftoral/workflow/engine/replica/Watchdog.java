@@ -120,7 +120,8 @@ public final class Watchdog {
     @GuardedByRun private @Nullable RunProblem blockingProblem;
 
     /**
-     * Why branches are waiting for an encryption key or the payload store; null if none is. They keep their threads, and resume without an operator.
+     * Why branches are waiting for an encryption key or the payload store; null if none is. They
+     * keep their threads, and resume without an operator.
      */
     @GuardedByRun private @Nullable RunProblem keyWait;
 
@@ -136,7 +137,8 @@ public final class Watchdog {
     @GuardedByRun private boolean divergenceReported;
 
     /**
-     * Whether the run or this replica has ended. Later problems are not counted, since the counts would never be decremented.
+     * Whether the run or this replica has ended. Later problems are not counted, since the counts
+     * would never be decremented.
      */
     @GuardedByRun private boolean ended;
 
@@ -157,7 +159,10 @@ public final class Watchdog {
       return blockingProblem != null || keyWait != null;
     }
 
-    /** Records that a branch starts to wait for an encryption key or the payload store. Must be followed by {@link #endKeyWait}. */
+    /**
+     * Records that a branch starts to wait for an encryption key or the payload store. Must be
+     * followed by {@link #endKeyWait}.
+     */
     public void beginKeyWait(PayloadException cause) {
       if (branchesInKeyWait++ == 0 && !ended) {
         keyWait =
@@ -327,8 +332,8 @@ public final class Watchdog {
   }
 
   /**
-   * Asks the leader to store a divergence with the run. Otherwise a run that finishes on other nodes would leave
-   * no trace of it.
+   * Asks the leader to store a divergence with the run. Otherwise a run that finishes on other
+   * nodes would leave no trace of it.
    */
   private void reportDivergence(RunInfo info, RunProblem problem) {
     divergenceCount.incrementAndGet();

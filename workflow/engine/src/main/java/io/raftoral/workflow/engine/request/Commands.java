@@ -112,7 +112,8 @@ final class Commands {
     return switch (request) {
       case Request.Start start -> start(start, existing, false);
       case Request.StartAgain startRequest -> {
-        byte[] json = decrypt("the value of signal " + startRequest.signal(), startRequest.signalJson());
+        byte[] json =
+            decrypt("the value of signal " + startRequest.signal(), startRequest.signalJson());
         Command.StartWithOptions command = startAgain(startRequest, json, existing);
         if (!startRequest.signal().isEmpty() && !startRequest.update()) {
           checkSignalDecodable(runs, startRequest.workflowId(), startRequest.signal(), json);
@@ -409,7 +410,9 @@ final class Commands {
           Format.THIRD, "starting \"" + startRequest.workflowId() + "\" in a queue");
       if (startRequest.start().delayMs() > 0) {
         throw RequestErrors.badRequest(
-            "workflow \"" + startRequest.workflowId() + "\" cannot have both a start delay and a queue");
+            "workflow \""
+                + startRequest.workflowId()
+                + "\" cannot have both a start delay and a queue");
       }
     }
     if (startRequest.start().delayMs() < 0
@@ -427,7 +430,8 @@ final class Commands {
     if (startRequest.update()) {
       requireFormatOrFailFast(
           Format.FIFTH, "starting \"" + startRequest.workflowId() + "\" with an update");
-      checkUpdateDeclared(startRequest.workflowId(), types.find(start.type(), version), startRequest.signal());
+      checkUpdateDeclared(
+          startRequest.workflowId(), types.find(start.type(), version), startRequest.signal());
     }
     checkMessageSchema(start.type(), version, startRequest.signal(), json);
     return new Command.StartWithOptions(
@@ -440,13 +444,14 @@ final class Commands {
         startRequest.queue(),
         !startRequest.signal().isEmpty()
             && !startRequest.update()
-            && canDecodeSignal(start.type(), version, startRequest.signal(), json, startRequest.strict()),
+            && canDecodeSignal(
+                start.type(), version, startRequest.signal(), json, startRequest.strict()),
         startRequest.update());
   }
 
   /**
-   * Whether the applier is certain to replace {@code existing} with a new run. A child is kept while
-   * its parent may await it.
+   * Whether the applier is certain to replace {@code existing} with a new run. A child is kept
+   * while its parent may await it.
    */
   private boolean replacesFinishedRun(Request.StartAgain startRequest, RunInfo existing) {
     if (startRequest.reuse() == IdReuse.NEVER) {
@@ -712,7 +717,8 @@ final class Commands {
     }
   }
 
-  private Command createSchedule(Schedule definition, String requestId, boolean replace, String seen) {
+  private Command createSchedule(
+      Schedule definition, String requestId, boolean replace, String seen) {
     checkName("the id of a schedule", definition.id());
     if (definition.id().getBytes(StandardCharsets.UTF_8).length > MAX_SCHEDULE_ID_BYTES) {
       throw RequestErrors.badRequest(
@@ -726,8 +732,10 @@ final class Commands {
             : awaitedVersion;
     byte[] input =
         awaitedVersion == ClusterCapabilities.NONE
-            ? scheduleInput(requireLocalType(definition.type(), version), definition, storedSchedule, replace)
-            : awaitedScheduleInput(types.find(definition.type(), awaitedVersion), definition, storedSchedule);
+            ? scheduleInput(
+                requireLocalType(definition.type(), version), definition, storedSchedule, replace)
+            : awaitedScheduleInput(
+                types.find(definition.type(), awaitedVersion), definition, storedSchedule);
     long nowMs = clock.nowMs();
     long nextMs = Timings.next(definition.timing(), nowMs);
     if (nextMs == Schedule.NEVER) {
@@ -774,13 +782,18 @@ final class Commands {
   }
 
   private byte[] scheduleInput(
-      WorkflowType<?, ?> type, Schedule definition, @Nullable Schedule storedSchedule, boolean replace) {
+      WorkflowType<?, ?> type,
+      Schedule definition,
+      @Nullable Schedule storedSchedule,
+      boolean replace) {
     byte[] json = canonicalizeInput(type, definition.input(), config.limits().maxPayloadBytes());
     return storedSchedule == null || !storedSchedule.type().equals(definition.type())
         ? sealInput(json)
         : replace && capabilities.format() >= Format.THIRD
             ? replacementInput(type, storedSchedule.input(), json)
-            : isSameInput(type, storedSchedule.input(), json) ? storedSchedule.input() : sealInput(json);
+            : isSameInput(type, storedSchedule.input(), json)
+                ? storedSchedule.input()
+                : sealInput(json);
   }
 
   /**
@@ -916,7 +929,9 @@ final class Commands {
             ? 0
             : schedule.progress().version();
     int version =
-        newest == ClusterCapabilities.NONE ? requireStartableType(type, awaitedVersion).version() : newest;
+        newest == ClusterCapabilities.NONE
+            ? requireStartableType(type, awaitedVersion).version()
+            : newest;
     return new Command.ChangeSchedule(
         nowMs,
         change.id(),

@@ -513,7 +513,10 @@ public final class EngineRequests {
    * type or input.
    */
   private static void completeStart(
-      CompletableFuture<Answer> answer, RunInfo info, Command command, @Nullable RunInfo existingRun) {
+      CompletableFuture<Answer> answer,
+      RunInfo info,
+      Command command,
+      @Nullable RunInfo existingRun) {
     Command.Start start = Objects.requireNonNull(startOf(command));
     Envelopes.Comparison comparison = info.compareStart(start.type(), start.input());
     if (comparison == Envelopes.Comparison.UNKNOWN

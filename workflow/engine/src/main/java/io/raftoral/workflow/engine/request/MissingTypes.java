@@ -5,8 +5,9 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Decides when to reject a start permanently because some members lack its workflow type. A member that has just
- * restarted announces its types a moment later, so the first rejections are retryable. Thread-safe.
+ * Decides when to reject a start permanently because some members lack its workflow type. A member
+ * that has just restarted announces its types a moment later, so the first rejections are
+ * retryable. Thread-safe.
  */
 final class MissingTypes {
   /** How long a reachable member has to announce a type. */
@@ -20,7 +21,10 @@ final class MissingTypes {
 
   private final GroupClock clock;
 
-  /** The times of recent rejections, by workflow type. Contains only types that are registered on this node. */
+  /**
+   * The times of recent rejections, by workflow type. Contains only types that are registered on
+   * this node.
+   */
   private final Map<String, Rejections> rejections = new ConcurrentHashMap<>();
 
   private record Rejections(long firstMs, long lastMs) {}

@@ -57,7 +57,7 @@ final class RestartCommands {
      */
     private final TreeMap<Long, InboxEntry> signals = new TreeMap<>();
 
-/** The value of {@link #forkedAt} while no fork is open. */
+    /** The value of {@link #forkedAt} while no fork is open. */
     private static final long JOINED = 0;
 
     /** The position of the main branch's last fork, if its branches have not been joined yet. */
@@ -127,7 +127,9 @@ final class RestartCommands {
           (branch, list) ->
               parts.add(
                   new Command.Restart.BranchPrefix(
-                      branch, list, withTimestamps ? timesMs.getOrDefault(branch, List.of()) : List.of())));
+                      branch,
+                      list,
+                      withTimestamps ? timesMs.getOrDefault(branch, List.of()) : List.of())));
       return parts;
     }
   }
@@ -229,8 +231,8 @@ final class RestartCommands {
   }
 
   /**
-   * Checks that the queue of a finished run still exists, since the run needs a new permit. Restarting it without its queue would silently bypass the
-   * queue's limits.
+   * Checks that the queue of a finished run still exists, since the run needs a new permit.
+   * Restarting it without its queue would silently bypass the queue's limits.
    */
   private void checkQueue(RunInfo source) {
     RunInfo.Queued queued = source.origin().queued();

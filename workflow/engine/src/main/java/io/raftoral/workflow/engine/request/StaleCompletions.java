@@ -11,7 +11,10 @@ import io.raftoral.workflow.wire.Request;
 import java.util.UUID;
 
 /**
- * Refuses responses to the completions of earlier runs. A completion is a result that a run awaits from an external system, which sends it as a signal identified by a {@link CompletionToken}. A later run of the same workflow ID would never receive that response. Run numbers only grow, so a node whose state lags refuses no valid response.
+ * Refuses responses to the completions of earlier runs. A completion is a result that a run awaits
+ * from an external system, which sends it as a signal identified by a {@link CompletionToken}. A
+ * later run of the same workflow ID would never receive that response. Run numbers only grow, so a
+ * node whose state lags refuses no valid response.
  */
 final class StaleCompletions {
   private StaleCompletions() {}
@@ -35,7 +38,7 @@ final class StaleCompletions {
     return run == 0 ? current.format() >= Format.FIFTH : run < current.run();
   }
 
-/** Whether the run was restarted with a copy of the journal entry that created the completion. */
+  /** Whether the run was restarted with a copy of the journal entry that created the completion. */
   private static boolean isKeptByRestart(StateReader reader, RunInfo current, UUID id) {
     if (current.origin().restartOf() == RunInfo.Origin.NO_RUN) {
       return false;

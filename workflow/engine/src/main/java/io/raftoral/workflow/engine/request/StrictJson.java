@@ -22,11 +22,11 @@ import org.jspecify.annotations.Nullable;
  * Rejects request payloads with JSON fields that the target type does not declare, if this node
  * knows that type.
  *
- * <p>A workflow that uses the plain API reveals its payload types only while it runs. For a
- * run that is sleeping or has not reached that point, the check uses the type that other runs of
- * the same workflow type have used on this node. If the type is still unknown, the run itself
- * ignores the payload and records that in its journal. Other errors are detected when the payload
- * is decoded. May be called on any thread.
+ * <p>A workflow that uses the plain API reveals its payload types only while it runs. For a run
+ * that is sleeping or has not reached that point, the check uses the type that other runs of the
+ * same workflow type have used on this node. If the type is still unknown, the run itself ignores
+ * the payload and records that in its journal. Other errors are detected when the payload is
+ * decoded. May be called on any thread.
  */
 public final class StrictJson {
   private final StateReader reader;

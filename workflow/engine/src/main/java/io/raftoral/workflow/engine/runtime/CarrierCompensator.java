@@ -24,7 +24,9 @@ import org.slf4j.Logger;
  * decides when.
  *
  * <p>Side effects register through {@link #runCompensated}. All other code, whether a workflow's or
- * the host application's, is found by sampling the carriers when a <em>probe</em>, a trivial virtual thread, does not get to run in time. Such code therefore has no overhead. At most one probe thread exists at a time.
+ * the host application's, is found by sampling the carriers when a <em>probe</em>, a trivial
+ * virtual thread, does not get to run in time. Such code therefore has no overhead. At most one
+ * probe thread exists at a time.
  *
  * <p>Carriers belong to the process, so there is one instance. Thread-safe.
  */
@@ -212,13 +214,15 @@ final class CarrierCompensator {
     sampledThreads.addAll(effectsByThread.values());
     setExtraCarriers(
         baseParallelism,
-        demand.sample(sampledThreads, carriers.cpuNanos(), baseParallelism, anyCarrierFree, nowNanos));
+        demand.sample(
+            sampledThreads, carriers.cpuNanos(), baseParallelism, anyCarrierFree, nowNanos));
     if (extraCarriers > 0 && !anyCarrierFree) {
       carriers.activateSpare(() -> !probeRan);
     }
   }
 
-  private void updateStarvation(boolean anyCarrierFree, boolean allHeld, List<CarrierHolder> holders) {
+  private void updateStarvation(
+      boolean anyCarrierFree, boolean allHeld, List<CarrierHolder> holders) {
     if (!detector.sample(anyCarrierFree, allHeld)) {
       starvedBy = null;
     } else if (!anyCarrierFree && allHeld) {

@@ -13,8 +13,9 @@ import java.util.Map;
  * costs nothing. Replacing a CPU-bound one slows down all other threads, including the node's own,
  * until the node is considered dead. The JVM also keeps an extra carrier busy for as long as tasks
  * are queued, even when it is no longer needed. So the threshold grows by a factor of {@value
- * #BACKOFF_FACTOR} each time the number of CPU-bound carriers grows by the number of processors. This backoff does not
- * apply to code that ignores an interrupt: nothing waits for that code, and it may never finish.
+ * #BACKOFF_FACTOR} each time the number of CPU-bound carriers grows by the number of processors.
+ * This backoff does not apply to code that ignores an interrupt: nothing waits for that code, and
+ * it may never finish.
  *
  * <p>Confined to one thread.
  */
@@ -31,8 +32,8 @@ final class CarrierDemand {
   private static final int BACKOFF_FACTOR = 4;
 
   /**
-   * The minimum number of carriers that one backoff step may add. With one per step, eight CPU-bound threads would stall a
-   * single core for a quarter of an hour.
+   * The minimum number of carriers that one backoff step may add. With one per step, eight
+   * CPU-bound threads would stall a single core for a quarter of an hour.
    */
   private static final int MIN_BATCH = 2;
 
@@ -149,6 +150,8 @@ final class CarrierDemand {
         });
     int windowSamples = Math.max(1, Math.ceilDiv(busyCarriers, baseParallelism));
     return (int)
-        cpuUsage.values().stream().filter(use -> samples - use.lastActiveSample < windowSamples).count();
+        cpuUsage.values().stream()
+            .filter(use -> samples - use.lastActiveSample < windowSamples)
+            .count();
   }
 }

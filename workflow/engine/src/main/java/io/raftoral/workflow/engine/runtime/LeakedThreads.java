@@ -10,7 +10,9 @@ import org.slf4j.Logger;
 
 /**
  * Finds threads that keep running application code after the engine has discarded them, for example
- * because their run was terminated. Java cannot stop such a thread. It is interrupted once, logged, given a {@linkplain CarrierCompensator replacement carrier}, and reported until it ends. Thread-safe.
+ * because their run was terminated. Java cannot stop such a thread. It is interrupted once, logged,
+ * given a {@linkplain CarrierCompensator replacement carrier}, and reported until it ends.
+ * Thread-safe.
  */
 public final class LeakedThreads {
   private static final Logger LOG = QueuedLog.of(LeakedThreads.class);

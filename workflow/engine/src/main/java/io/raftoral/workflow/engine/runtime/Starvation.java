@@ -3,7 +3,8 @@ package io.raftoral.workflow.engine.runtime;
 import java.util.List;
 
 /**
- * Describes a state in which virtual threads get no carrier thread, so the node cannot execute workflows.
+ * Describes a state in which virtual threads get no carrier thread, so the node cannot execute
+ * workflows.
  *
  * @param cause the kind of code that holds most carriers
  * @param threads the names of the virtual threads that hold them
@@ -11,7 +12,10 @@ import java.util.List;
 public record Starvation(Cause cause, List<String> threads) {
   /** A kind of code that can hold carriers. */
   public enum Cause {
-    /** Workflow code, including handlers, interceptors and serializers. It would starve any other node too. */
+    /**
+     * Workflow code, including handlers, interceptors and serializers. It would starve any other
+     * node too.
+     */
     WORKFLOW_CODE,
     /** Side effects of this node. They would starve another node if they were retried there. */
     SIDE_EFFECTS,

@@ -183,7 +183,8 @@ public final class Scheduler {
     for (DueIndex.DueSchedule due : reader.dueIndex().nextSchedules(MAX_DUE)) {
       if (due.dueMs() > nowMs) {
         long untilDueMs = Math.min(runtime.longestWaitMs(), due.dueMs() - nowMs);
-        rescanDelayMs = rescanDelayMs == NO_RESCAN ? untilDueMs : Math.min(rescanDelayMs, untilDueMs);
+        rescanDelayMs =
+            rescanDelayMs == NO_RESCAN ? untilDueMs : Math.min(rescanDelayMs, untilDueMs);
         break;
       }
       rescanDelayMs = RETRY_MS;
@@ -290,8 +291,8 @@ public final class Scheduler {
   }
 
   /**
-   * Proposes the command for a due schedule. If that is impossible and {@code logFailure} is set, logs
-   * the reason.
+   * Proposes the command for a due schedule. If that is impossible and {@code logFailure} is set,
+   * logs the reason.
    */
   private void propose(DueIndex.DueSchedule due, long nowMs, boolean logFailure) {
     Schedule schedule = reader.schedule(due.id());

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  * Matches this node's tasks with workers, oldest task first. {@link TaskLeases} tracks the
  * executions from then on.
  *
- * <p>An attempt of a task passes through these states as an {@link Offer}:
+ * <p>A worker waits for tasks with a long <em>poll</em>, and then sends an <em>exchange</em>: one request that reports results and may ask for new tasks. An exchange that asks for tasks is a <em>take</em>. The <em>body</em> of an attempt is the side effect that runs on this node, hands over the input and waits for the worker's result. <p>An attempt of a task passes through these states as an {@link Offer}:
  *
  * <pre>
  * WAITING ──take──▶ RESERVED ──body starts──▶ READY ──response──▶ RUNNING ──result──▶ REPORTED ──▶ ENDED
@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  * An offer that takes longer goes to the next worker, ahead of all others.
  *
  * <p>A node that has lost its lease or quorum cannot start any body, and must not tie up the
- * capacity of workers. After a take has waited in vain, the board is therefore <em>stalled</em>
+ * capacity of workers. After a take has timed out without any body starting, the board is therefore <em>stalled</em>
  * until a body starts: it holds no responses, and only occasionally reserves one offer as a probe.
  *
  * <p>Thread-safe. A run's lock may be held while this lock is taken, so runs are woken and futures
@@ -192,8 +192,8 @@ public final class TaskBoard {
     final Map<String, Tasks.Receipt> rejections = new LinkedHashMap<>();
     final Set<Offer> offers = new LinkedHashSet<>();
 
-    /** How many of its results have no verdict yet. */
-    int unjudged;
+    /** The number of reported results that have been neither accepted nor rejected yet. */
+    int pendingReceipts;
 
     boolean lingering;
     boolean responded;
@@ -212,12 +212,12 @@ public final class TaskBoard {
 
     @Override
     public void hold() {
-      unjudged++;
+      pendingReceipts++;
     }
 
     @Override
     public void resume() {
-      unjudged--;
+      pendingReceipts--;
       respondIfComplete(this);
     }
   }
@@ -306,8 +306,8 @@ public final class TaskBoard {
   }
 
   /**
-   * Reserves no further tasks, and has the running ones recorded, because the node is about to
-   * close. Returns whether its successors can adopt them all.
+   * Reserves no further tasks, and requests an {@link ExecutionRecord} for each running one, because the node is about to
+   * close. Returns whether the runs' next owners can adopt them all.
    */
   public boolean tryRecordAll() {
     boolean[] done = {true};
@@ -644,10 +644,10 @@ public final class TaskBoard {
     public boolean isEvictable() {
       try (ShortLock _ = lock.hold()) {
         Long lastTakeMs = queue().lastTakeMs;
-        boolean wanted =
+        boolean hasActiveWorkers =
             !queue().polls.isEmpty()
                 || lastTakeMs != null && nowMs() - lastTakeMs < PROBE_INTERVAL_MS;
-        return state == State.WAITING && !(wanted && nowMs() - offeredMs < EVICTION_GRACE_MS);
+        return state == State.WAITING && !(hasActiveWorkers && nowMs() - offeredMs < EVICTION_GRACE_MS);
       }
     }
 
@@ -689,18 +689,18 @@ public final class TaskBoard {
 
   /** Ends an offer. It defers nothing unless the offer belongs to an exchange. */
   private void end(Offer offer, boolean resumable) {
-    State before = offer.state;
+    State previousState = offer.state;
     offer.state = State.ENDED;
-    if (before != State.ENDED && before != State.ADOPTED) {
-      dequeue(offer, before);
+    if (previousState != State.ENDED && previousState != State.ADOPTED) {
+      dequeue(offer, previousState);
     }
     offer.detach(offer.lease, resumable);
     offer.released.forEach(lease -> offer.detach(lease, false));
   }
 
-  private void dequeue(Offer offer, State before) {
+  private void dequeue(Offer offer, State previousState) {
     TaskQueue queue = offer.queue();
-    queue.running -= before == State.RUNNING ? 1 : 0;
+    queue.running -= previousState == State.RUNNING ? 1 : 0;
     queue.waiting.remove(offer);
     queue.evicted.remove(offer);
     queue.ready.remove(offer);
@@ -741,8 +741,8 @@ public final class TaskBoard {
         yield CompletableFuture.completedFuture(new Answer.Accepted());
       }
       case Request.AwaitTasks poll -> poll(poll);
-      case Request.ExchangeTasks wanted -> {
-        Exchange exchange = new Exchange(wanted);
+      case Request.ExchangeTasks exchangeRequest -> {
+        Exchange exchange = new Exchange(exchangeRequest);
         update(() -> begin(exchange));
         yield exchange.response;
       }
@@ -751,7 +751,7 @@ public final class TaskBoard {
 
   private CompletableFuture<Answer> poll(Request.AwaitTasks request) {
     Poll poll = new Poll(request.worker());
-    List<TaskQueue> watched = new ArrayList<>();
+    List<TaskQueue> watchedQueues = new ArrayList<>();
     update(
         () -> {
           onContact(request.worker(), request.names());
@@ -759,8 +759,8 @@ public final class TaskBoard {
             afterUnlock.add(poll::wake);
             return;
           }
-          request.names().forEach(name -> watched.add(queue(name)));
-          watched.forEach(queue -> queue.polls.add(poll));
+          request.names().forEach(name -> watchedQueues.add(queue(name)));
+          watchedQueues.forEach(queue -> queue.polls.add(poll));
           if (!stalled.isEmpty()) {
             scheduleWakeAll(PROBE_INTERVAL_MS);
           }
@@ -769,8 +769,8 @@ public final class TaskBoard {
         poll.response,
         () -> {
           try (ShortLock _ = lock.hold()) {
-            watched.forEach(queue -> queue.polls.remove(poll));
-            watched.forEach(this::removeIfUnused);
+            watchedQueues.forEach(queue -> queue.polls.remove(poll));
+            watchedQueues.forEach(this::removeIfUnused);
           }
         });
     return poll.response;
@@ -904,21 +904,21 @@ public final class TaskBoard {
     int max = take.request.max();
     String worker = take.request.worker();
     long nowMs = nowMs();
-    List<TaskQueue> wanted =
+    List<TaskQueue> requestedQueues =
         take.request.names().stream().map(queues::get).filter(Objects::nonNull).toList();
-    wanted.forEach(queue -> queue.lastTakeMs = nowMs);
+    requestedQueues.forEach(queue -> queue.lastTakeMs = nowMs);
     for (Offer offer;
         take.offers.size() < max
-            && (offer = pollOldest(wanted, worker, queue -> queue.ready)) != null; ) {
+            && (offer = pollOldest(requestedQueues, worker, queue -> queue.ready)) != null; ) {
       join(take, offer);
     }
-    wanted = wanted.stream().filter(queue -> mayReserve(queue, worker)).toList();
+    requestedQueues = requestedQueues.stream().filter(queue -> mayReserve(queue, worker)).toList();
     if (!stalled.isEmpty()) {
       if (nowMs < nextProbeMs || max == 0) {
         return;
       }
       nextProbeMs = nowMs + PROBE_INTERVAL_MS;
-      Offer probe = pollOldest(wanted, worker, queue -> queue.waiting);
+      Offer probe = pollOldest(requestedQueues, worker, queue -> queue.waiting);
       if (probe != null) {
         markReserved(probe);
         stalled.add(probe);
@@ -927,11 +927,11 @@ public final class TaskBoard {
     }
     for (Offer offer;
         take.offers.size() < max
-            && (offer = pollOldest(wanted, worker, queue -> queue.waiting)) != null; ) {
+            && (offer = pollOldest(requestedQueues, worker, queue -> queue.waiting)) != null; ) {
       markReserved(offer);
       join(take, offer);
     }
-    for (TaskQueue queue : wanted) {
+    for (TaskQueue queue : requestedQueues) {
       while (queue.loading < max && !queue.evicted.isEmpty()) {
         Offer offer = queue.evicted.removeFirst();
         offer.state = State.LOADING;
@@ -982,7 +982,7 @@ public final class TaskBoard {
   }
 
   private static boolean isComplete(Exchange exchange) {
-    return exchange.unjudged == 0 && exchange.offers.stream().noneMatch(Offer::isReserved);
+    return exchange.pendingReceipts == 0 && exchange.offers.stream().noneMatch(Offer::isReserved);
   }
 
   private void respondIfComplete(Exchange exchange) {
@@ -1015,12 +1015,12 @@ public final class TaskBoard {
       exchange.timer.cancel();
     }
     List<TaskExecution> leased = new ArrayList<>();
-    List<Offer> late = new ArrayList<>();
+    List<Offer> unstartedOffers = new ArrayList<>();
     long bytes = 0;
     for (Offer offer : List.copyOf(exchange.offers)) {
       if (offer.isReserved()) {
         leaveTake(offer);
-        late.add(offer);
+        unstartedOffers.add(offer);
         continue;
       }
       long size = offer.execution().maxBytes();
@@ -1034,8 +1034,8 @@ public final class TaskBoard {
         leased.add(lease(offer, exchange.request));
       }
     }
-    if (leased.isEmpty() && !late.isEmpty()) {
-      stalled.addAll(late);
+    if (leased.isEmpty() && !unstartedOffers.isEmpty()) {
+      stalled.addAll(unstartedOffers);
       nextProbeMs = nowMs() + PROBE_INTERVAL_MS;
     }
     forgetIfDone(exchange);

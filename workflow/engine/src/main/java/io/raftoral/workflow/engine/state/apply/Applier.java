@@ -46,8 +46,10 @@ import org.jspecify.annotations.Nullable;
  * events. The same entries produce the same state on every node, independent of clocks, node
  * configuration and thread scheduling.
  *
- * <p>It enforces three protocol rules: {@linkplain #fence Fence}, {@linkplain #chain Chain}, and {@linkplain #intentFree At most once}, of which it checks that a journal position has only one intent (the record that precedes an at-most-once effect). A command
- * that violates a rule changes nothing and is reported as rejected.
+ * <p>It enforces three protocol rules: {@linkplain #fence Fence}, {@linkplain #chain Chain}, and
+ * {@linkplain #intentFree At most once}, of which it checks that a journal position has only one
+ * intent (the record that precedes an at-most-once effect). A command that violates a rule changes
+ * nothing and is reported as rejected.
  *
  * <p>Changes are written in batches, each of which includes the applied index. The class is
  * confined to the apply thread, except that {@link OpenBatch} lets other threads write the pending
@@ -527,7 +529,10 @@ public final class Applier {
     }
   }
 
-  /** Whether the progress belongs to the effect at the branch's next position. Always true for a cooperative run, whose other branches advance the shared journal while an effect runs. */
+  /**
+   * Whether the progress belongs to the effect at the branch's next position. Always true for a
+   * cooperative run, whose other branches advance the shared journal while an effect runs.
+   */
   private static boolean isCurrent(OpenRun run, Command.Progress p) {
     return run.info.cooperative()
         || run.hasBranch(p.branch()) && run.branch(p.branch()).next() == p.position();

@@ -26,7 +26,9 @@ public final class DeploymentState {
   private ConfState configuration = ConfState.EMPTY;
 
   /**
-   * Replaced as soon as a command is applied, not at the end of its batch. Otherwise a workflow thread could read a later journal entry but still see the previous snapshot. It would treat a version marker as inactive that a later replay finds active.
+   * Replaced as soon as a command is applied, not at the end of its batch. Otherwise a workflow
+   * thread could read a later journal entry but still see the previous snapshot. It would treat a
+   * version marker as inactive that a later replay finds active.
    */
   private volatile Snapshot snapshot = new Snapshot(List.of(), null, SchemaState.Schemas.NONE);
 

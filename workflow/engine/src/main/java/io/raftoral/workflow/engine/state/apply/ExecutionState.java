@@ -12,10 +12,14 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.queue.ExecutionPermits;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 
-/** The part of the state machine that keeps an {@link ExecutionRecord} for tasks that are running on workers, so that a run's next owner can adopt them. */
+/**
+ * The part of the state machine that keeps an {@link ExecutionRecord} for tasks that are running on
+ * workers, so that a run's next owner can adopt them.
+ */
 final class ExecutionState {
   /**
-   * The maximum number of records, since every node keeps them all in memory. Further tasks run without a record. Must be the same on every node.
+   * The maximum number of records, since every node keeps them all in memory. Further tasks run
+   * without a record. Must be the same on every node.
    */
   private static final int MAX_RECORDS = 100_000;
 

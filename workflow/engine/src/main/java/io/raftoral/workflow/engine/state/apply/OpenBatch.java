@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Defers the applier's writes across many entries, until the batch is large or another thread needs
- * the store. This is possible because workflow threads learn of most changes through {@link Applied} events, and a follower's store may not be
- * read for seconds. A record that changes with every entry is therefore written once, a short-lived
- * record is never written, and no step waits for the store.
+ * the store. This is possible because workflow threads learn of most changes through {@link
+ * Applied} events, and a follower's store may not be read for seconds. A record that changes with
+ * every entry is therefore written once, a short-lived record is never written, and no step waits
+ * for the store.
  *
  * <p>The delay is invisible to readers: a thread that reads, views or flushes {@linkplain #store()
  * the store} first writes the batch itself. A crash loses the batch like any other unflushed data,
@@ -44,8 +45,8 @@ public final class OpenBatch {
   private final AtomicBoolean writeFailureReported = new AtomicBoolean();
 
   /**
-   * A {@link ShortLock}, although it is held for longer than most: a virtual thread that queued for it and then waited for
-   * a carrier would stall the apply thread.
+   * A {@link ShortLock}, although it is held for longer than most: a virtual thread that queued for
+   * it and then waited for a carrier would stall the apply thread.
    */
   private final ShortLock lock = ShortLock.outer();
 

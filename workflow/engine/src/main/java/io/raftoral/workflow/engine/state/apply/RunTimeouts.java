@@ -11,12 +11,14 @@ import io.raftoral.workflow.wire.Format;
 import java.util.List;
 
 /**
- * Preserves a run's original timeout for restarts. The stored deadline is not enough, because a restarted run gets the full timeout again. Older formats drop the timeout at a restart, and replicas must keep
- * doing so until every member has format 4.
+ * Preserves a run's original timeout for restarts. The stored deadline is not enough, because a
+ * restarted run gets the full timeout again. Older formats drop the timeout at a restart, and
+ * replicas must keep doing so until every member has format 4.
  */
 final class RunTimeouts {
   /**
-   * How many earlier runs are read to recover a timeout that an older format did not store. Must be the same on every node.
+   * How many earlier runs are read to recover a timeout that an older format did not store. Must be
+   * the same on every node.
    */
   private static final int MAX_PREDECESSORS = 100;
 
@@ -44,7 +46,8 @@ final class RunTimeouts {
   }
 
   /**
-   * Derives the timeout from the deadline and the start time of the oldest predecessor that is still stored. The result may be shorter than the original timeout, but is never longer.
+   * Derives the timeout from the deadline and the start time of the oldest predecessor that is
+   * still stored. The result may be shorter than the original timeout, but is never longer.
    */
   private long recoverTimeoutMs(RunInfo run) {
     RunInfo oldest = run;

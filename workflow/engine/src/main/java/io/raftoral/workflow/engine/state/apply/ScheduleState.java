@@ -104,7 +104,8 @@ final class ScheduleState {
     Schedule.Progress after = before.versioned(definition.progress().version());
     boolean keepsTimes =
         before.paused()
-            || existing.timing().equals(definition.timing()) && existing.type().equals(definition.type());
+            || existing.timing().equals(definition.timing())
+                && existing.type().equals(definition.type());
     if (!keepsTimes) {
       after = after.due(definition.progress().nextMs()).passed(definition.progress().passedMs());
     }

@@ -96,7 +96,8 @@ public final class Signals {
   /** Records that a request was applied to a run. {@code audit} is its audit entry, or null. */
   void recordRequest(
       RunInfo info, String requestId, RecordCodec.@Nullable AuditEntry audit, int fingerprint) {
-    int storedFingerprint = writer.meta.format() >= Format.THIRD ? fingerprint : RequestFingerprint.UNKNOWN;
+    int storedFingerprint =
+        writer.meta.format() >= Format.THIRD ? fingerprint : RequestFingerprint.UNKNOWN;
     put(
         info,
         requestId,
@@ -115,8 +116,10 @@ public final class Signals {
     writer.forEach(
         writer.keys.requests(from.slot(), from.run()),
         (key, value) ->
-            requestsById.put(KeyLayout.name(key), RecordCodec.request(value).inheritedFrom(from.run())));
-    List<Map.Entry<String, RecordCodec.RequestRecord>> recent = new ArrayList<>(requestsById.entrySet());
+            requestsById.put(
+                KeyLayout.name(key), RecordCodec.request(value).inheritedFrom(from.run())));
+    List<Map.Entry<String, RecordCodec.RequestRecord>> recent =
+        new ArrayList<>(requestsById.entrySet());
     recent.removeIf(
         request -> request.getValue().appliedMs() < writer.clockMs() - REQUEST_CARRY_OVER_MS);
     recent.sort(Comparator.comparingLong(request -> -request.getValue().appliedMs()));
@@ -163,7 +166,8 @@ public final class Signals {
 
   /**
    * Delivers a message atomically with the sender's checkpoint. The sender has checked the target.
-   * If the target has ended since, the message is dropped, like one that was still in its inbox when it ended.
+   * If the target has ended since, the message is dropped, like one that was still in its inbox
+   * when it ended.
    *
    * @param position identifies the message in the sender's journal
    */
@@ -217,7 +221,7 @@ public final class Signals {
 
   /** Stores the response to an update. */
   void recordAnswer(OpenRun run, Outcome.Answered answer) {
-    RecordCodec.RequestRecord asked =
+    RecordCodec.RequestRecord requestRecord =
         writer.request(run.info.slot(), run.info.run(), answer.requestId());
     put(
         run.info,
@@ -226,8 +230,8 @@ public final class Signals {
             writer.clockMs(),
             RecordCodec.RequestRecord.THIS_RUN,
             answer.result(),
-            asked == null ? null : asked.audit(),
-            asked == null ? RequestFingerprint.UNKNOWN : asked.fingerprint()));
+            requestRecord == null ? null : requestRecord.audit(),
+            requestRecord == null ? RequestFingerprint.UNKNOWN : requestRecord.fingerprint()));
     writer.events.add(new Applied.UpdateAnswered(run.info, answer.requestId(), answer.result()));
   }
 
@@ -355,7 +359,8 @@ public final class Signals {
         writer.batch,
         writer.keys.journal(info.slot(), info.run(), BranchPath.MAIN, position),
         StepCodec.journalRecord(systemAuthor, writer.clockMs(), List.of(outcome), null));
-    run.setBranch(BranchPath.MAIN, new BranchHead(position + 1, systemAuthor, null, BranchHead.NO_TIMER));
+    run.setBranch(
+        BranchPath.MAIN, new BranchHead(position + 1, systemAuthor, null, BranchHead.NO_TIMER));
     run.addCheckpoints(1);
     writer.endRun(run, status, result, "");
   }

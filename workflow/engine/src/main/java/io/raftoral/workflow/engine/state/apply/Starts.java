@@ -59,7 +59,8 @@ final class Starts {
   void startWithOptions(Command.StartWithOptions command) {
     Command.Start start = command.start();
     RunInfo existingRun = withInput(writer.info(start.workflowId()));
-    boolean isKnownRequest = existingRun != null && signals.isKnownRequest(existingRun, command.requestId());
+    boolean isKnownRequest =
+        existingRun != null && signals.isKnownRequest(existingRun, command.requestId());
     if (existingRun == null || !isKnownRequest && isReplaceable(existingRun, command.reuse())) {
       Applied.RequestStatus refusal =
           command.queue() == null ? null : queues.rejectionReason(command.queue());
@@ -171,7 +172,9 @@ final class Starts {
    */
   void startChild(OpenRun parent, Outcome.ChildStart child) {
     RunInfo runWithSameId = writer.info(child.workflowId());
-    if (runWithSameId == null || parent.info.isRestartOfParentOf(runWithSameId) && writer.openRun(runWithSameId) == null) {
+    if (runWithSameId == null
+        || parent.info.isRestartOfParentOf(runWithSameId)
+            && writer.openRun(runWithSameId) == null) {
       RunInfo.Origin origin =
           new RunInfo.Origin(
               writer.deadlineMs(child.timeoutMs(), 0),
@@ -329,7 +332,10 @@ final class Starts {
     }
   }
 
-  /** Whether the new run uses the cooperative scheduler. Copied entries can only be replayed by the scheduler that wrote them. */
+  /**
+   * Whether the new run uses the cooperative scheduler. Copied entries can only be replayed by the
+   * scheduler that wrote them.
+   */
   private boolean isCooperative(Command.Restart r, RunInfo source) {
     return r.prefixes().stream().allMatch(prefix -> prefix.outcomes().isEmpty())
         ? writer.isCooperative(source.type(), r.version())

@@ -24,7 +24,11 @@ import java.util.List;
  * Encodes and decodes the commands in the Raft log.
  *
  * <p>Every command carries the oldest applier version that understands it. An older node stops with
- * {@link UnknownCommandException}; it never skips a command. <p>The protobuf schema uses older names for some commands: {@code Rest} is {@link Command.Sleep}, {@code Forget} is {@link Command.RemoveFinished}, {@code StartAgain} is {@link Command.StartWithOptions}, and a "place" is a queue permit.
+ * {@link UnknownCommandException}; it never skips a command.
+ *
+ * <p>The protobuf schema uses older names for some commands: {@code Rest} is {@link Command.Sleep},
+ * {@code Forget} is {@link Command.RemoveFinished}, {@code StartAgain} is {@link
+ * Command.StartWithOptions}, and a "place" is a queue permit.
  */
 public final class CommandCodec {
   /** The newest command version that this release can apply. */
@@ -37,7 +41,8 @@ public final class CommandCodec {
     return switch (command) {
       case Command.Checkpoint checkpoint ->
           StepCodec.encode(requiredApplierVersion(command), checkpoint);
-      case Command.RequestPermit request -> StepCodec.encode(requiredApplierVersion(command), request);
+      case Command.RequestPermit request ->
+          StepCodec.encode(requiredApplierVersion(command), request);
       default -> toProto(command).toByteArray();
     };
   }

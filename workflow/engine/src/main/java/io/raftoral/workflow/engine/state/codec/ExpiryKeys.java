@@ -9,7 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 
 /**
- * The keys of the expiry index, which lists finished runs from format 5 on. Each row shows a key without the common prefix, and then its value. {@code name:N} is a field of N bytes.
+ * The keys of the expiry index, which lists finished runs from format 5 on. Each row shows a key
+ * without the common prefix, and then its value. {@code name:N} is a field of N bytes.
  *
  * <pre>
  * 0                                        slot:4 ended:8, where the migration of the per-slot indexes continues

@@ -12,7 +12,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The layout of a group's keys in the state store. Each row shows a key and then its value. {@code name:N} is a field of N bytes, and all numbers are big-endian.
+ * The layout of a group's keys in the state store. Each row shows a key and then its value. {@code
+ * name:N} is a field of N bytes, and all numbers are big-endian.
  *
  * <pre>
  * group:8 slot:2 'I' workflow id                               the run's number:8

@@ -6,7 +6,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The layout of one queue's keys in the state store, below the queue's prefix; see {@link KeyLayout} for the notation. A <em>waiter</em> is a run or side effect that waits for a permit, and its <em>ticket</em> is its sequence number in the queue.
+ * The layout of one queue's keys in the state store, below the queue's prefix; see {@link
+ * KeyLayout} for the notation. A <em>waiter</em> is a run or side effect that waits for a permit,
+ * and its <em>ticket</em> is its sequence number in the queue.
  *
  * <pre>
  * 1 ticket:8                          run:8 slot:2, or node:8 generation:8 number:8: the waiters, in log order
@@ -25,8 +27,8 @@ import java.nio.charset.StandardCharsets;
  */
 public final class QueueKeys {
   /**
-   * The placeholder process that holds all parked waiters, which are the waiting side effects of sleeping runs. It sends no heartbeats and never times
-   * out.
+   * The placeholder process that holds all parked waiters, which are the waiting side effects of
+   * sleeping runs. It sends no heartbeats and never times out.
    */
   public static final Holder PARKED_HOLDER = Holder.NOBODY;
 

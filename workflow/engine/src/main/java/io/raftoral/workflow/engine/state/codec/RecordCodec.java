@@ -465,9 +465,9 @@ public final class RecordCodec {
             .setAppliedMs(request.appliedMs())
             .setRun(request.run())
             .setPrint(request.fingerprint());
-    AuditEntry deed = request.audit();
-    if (deed != null) {
-      builder.setKind(deed.kind()).setAbout(deed.subject()).setBy(deed.requester());
+    AuditEntry auditEntry = request.audit();
+    if (auditEntry != null) {
+      builder.setKind(auditEntry.kind()).setAbout(auditEntry.subject()).setBy(auditEntry.requester());
     }
     Result answer = request.answer();
     return (answer == null ? builder : builder.setAnswer(Result.encode(answer)))

@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Finds the references to the payload store in one stored record of a run. Unlike {@link ValueReference#forEachIn}, it ignores
- * references that a user's string merely quotes, which may name a missing object or an object of another run.
+ * Finds the references to the payload store in one stored record of a run. Unlike {@link
+ * ValueReference#forEachIn}, it ignores references that a user's string merely quotes, which may
+ * name a missing object or an object of another run.
  */
 public final class RecordReferences {
   private RecordReferences() {}

@@ -54,7 +54,8 @@ public final class StepCodec {
     return OrderedFieldWriter.encode(
         out -> {
           int commandToken =
-              beginCommand(out, version, request.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
+              beginCommand(
+                  out, version, request.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
           int holder = out.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
           out.writeNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER, request.holder().node());
           out.writeNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER, request.holder().life());
@@ -63,7 +64,8 @@ public final class StepCodec {
           int entry = out.beginMessage(AskPlace.ENTRY_FIELD_NUMBER);
           out.writeString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER, request.entry().queue());
           out.writeString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER, request.entry().key());
-          out.writeNumber(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER, request.entry().priority());
+          out.writeNumber(
+              WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER, request.entry().priority());
           out.writeString(
               WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER,
               request.entry().deduplicationKey());
@@ -234,8 +236,8 @@ public final class StepCodec {
   /**
    * Prepares a journal record: outcomes at consecutive positions, by one author.
    *
-   * @param runCounters the run after these outcomes if they are a plain step, which does not rewrite
-   *     its head; otherwise null
+   * @param runCounters the run after these outcomes if they are a plain step, which does not
+   *     rewrite its head; otherwise null
    */
   public static OrderedFieldWriter journalRecord(
       Author author, long timeMs, List<ByteString> outcomes, @Nullable RunCounters runCounters) {

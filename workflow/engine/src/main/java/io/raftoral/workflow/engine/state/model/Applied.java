@@ -141,8 +141,8 @@ public sealed interface Applied {
     }
 
     /**
-     * Returns the expiry time under a leader that was elected at {@code leaderSinceMs}. No heartbeat could
-     * be committed without a leader, so every process gets additional time.
+     * Returns the expiry time under a leader that was elected at {@code leaderSinceMs}. No
+     * heartbeat could be committed without a leader, so every process gets additional time.
      */
     public long expiryMs(long leaderSinceMs) {
       return Math.max(
@@ -213,7 +213,8 @@ public sealed interface Applied {
     /** The run cannot be deleted, because its parent is open. */
     AWAITED,
     /**
-     * The run cannot be deleted, because the latest run of its ID has inherited its children, which are stored under this run's number.
+     * The run cannot be deleted, because the latest run of its ID has inherited its children, which
+     * are stored under this run's number.
      */
     HOLDS_CHILDREN,
     /** An attached exporter has yet to export the run. */

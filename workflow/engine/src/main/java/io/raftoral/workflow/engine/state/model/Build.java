@@ -15,7 +15,9 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * Describes the workflow code that is deployed on one node. The node encodes its build as extra entries in the list of workflow types that it announces. Their names start with {@code #}, which no real type's name can, so older releases replicate them without understanding them.
+ * Describes the workflow code that is deployed on one node. The node encodes its build as extra
+ * entries in the list of workflow types that it announces. Their names start with {@code #}, which
+ * no real type's name can, so older releases replicate them without understanding them.
  */
 public record Build(SortedMap<TypeVersion, Code> types) {
   /** Orders types by name, then by version. */
@@ -33,7 +35,8 @@ public record Build(SortedMap<TypeVersion, Code> types) {
    * @param fingerprint a hash of its class files
    * @param signature a hash of the names of its input and result types
    * @param limited whether only some nodes need to have it
-   * @param markers the version markers in the code: the newest version for each change ID that is a constant
+   * @param markers the version markers in the code: the newest version for each change ID that is a
+   *     constant
    */
   public record Code(
       int fingerprint, int signature, boolean limited, SortedMap<String, Integer> markers) {

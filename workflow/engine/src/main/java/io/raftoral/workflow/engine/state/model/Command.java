@@ -341,7 +341,8 @@ public sealed interface Command {
    * @param signalCount the source run's signal count when it was read, or {@link #SOURCE_ENDED};
    *     the command has no effect if this has changed
    * @param input the source run's input, re-encrypted; empty to keep it. Needs format 4
-   * @param startInput like {@code input}, for the input of the ID's first run, if the source run continues another run
+   * @param startInput like {@code input}, for the input of the ID's first run, if the source run
+   *     continues another run
    */
   record Restart(
       long timeMs,

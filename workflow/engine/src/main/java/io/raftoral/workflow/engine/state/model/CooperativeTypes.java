@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Determines which workflow types use the cooperative scheduler for new runs. Each node announces the types for which it selects that scheduler, and all members that have a type must agree.
+ * Determines which workflow types use the cooperative scheduler for new runs. Each node announces
+ * the types for which it selects that scheduler, and all members that have a type must agree.
  */
 public final class CooperativeTypes {
   private static final String PREFIX = "#cooperative ";

@@ -41,8 +41,8 @@ public sealed interface Outcome {
   /**
    * Relates an entry of a cooperative run to one of the branches that share its journal.
    *
-   * @param keyPosition for the outcome of a side effect, the position in its operation key; 0 if that is the
-   *     entry's own
+   * @param keyPosition for the outcome of a side effect, the position in its operation key; 0 if
+   *     that is the entry's own
    * @param outOfTurn whether the entry was recorded in the middle of another branch's turn
    */
   record EntryTag(BranchPath branch, long keyPosition, boolean outOfTurn) {
@@ -58,7 +58,8 @@ public sealed interface Outcome {
    * @param value JSON; must not be modified
    * @param update whether a client waits for the run's response
    * @param strict whether the run ignores a value with a field that its type does not declare
-   * @param validated whether the node that accepted the signal could decode it. If so, a build that cannot decode the signal must not ignore it
+   * @param validated whether the node that accepted the signal could decode it. If so, a build that
+   *     cannot decode the signal must not ignore it
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   record InboxEntry(
@@ -144,11 +145,13 @@ public sealed interface Outcome {
   }
 
   /**
-   * The retry decision that was recorded with a failed attempt. Replay follows this decision, even if the code has changed since.
+   * The retry decision that was recorded with a failed attempt. Replay follows this decision, even
+   * if the code has changed since.
    *
    * @param backoffMs the delay before the next attempt, or {@link #NO_RETRY}
    * @param deadlineMs the deadline for all attempts, on the group's clock, or {@link #NO_DEADLINE}
-   * @param rebuildable whether the build that recorded the failure could recreate the exception for the workflow code
+   * @param rebuildable whether the build that recorded the failure could recreate the exception for
+   *     the workflow code
    */
   record FailureHandling(long backoffMs, long deadlineMs, boolean rebuildable) {
     /** The retry policy allowed no further attempt. */
@@ -300,7 +303,8 @@ public sealed interface Outcome {
   }
 
   /**
-   * The entry's author may run an at-most-once effect. Cooperative runs, whose branches share one journal, record this entry instead of setting {@link RunHead.BranchHead#intent}.
+   * The entry's author may run an at-most-once effect. Cooperative runs, whose branches share one
+   * journal, record this entry instead of setting {@link RunHead.BranchHead#intent}.
    */
   record EffectIntent(String name) implements Outcome {}
 

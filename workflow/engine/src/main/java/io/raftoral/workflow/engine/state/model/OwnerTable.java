@@ -18,9 +18,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The immutable table that maps each slot (a partition of the workflow IDs) to its owner and epoch. The epoch is the version of the
- * table that assigned the slot to that owner. A process's outcomes are accepted only under the
- * slot's current epoch (rule <b>Fence</b>).
+ * The immutable table that maps each slot (a partition of the workflow IDs) to its owner and epoch.
+ * The epoch is the version of the table that assigned the slot to that owner. A process's outcomes
+ * are accepted only under the slot's current epoch (rule <b>Fence</b>).
  *
  * <p>A slot belongs to a process, not to a node (rule <b>One life</b>). A restarted node owns
  * nothing, and commands from its previous process generation can be distinguished from its own.
@@ -214,7 +214,8 @@ public final class OwnerTable {
         }
       }
     }
-    boolean allSlotsAssigned = isInEffect() || Arrays.stream(changedHolders).noneMatch(Objects::isNull);
+    boolean allSlotsAssigned =
+        isInEffect() || Arrays.stream(changedHolders).noneMatch(Objects::isNull);
     return changed && allSlotsAssigned
         ? new OwnerTable(nextVersion, changedHolders, changedEpochs, types, marked)
         : this;

@@ -22,7 +22,9 @@ public final class RecentStarts {
   public static RecentStarts decode(WorkflowProto.Queue in) {
     RecentStarts starts = new RecentStarts();
     starts.second = in.getLastSecond();
-    for (int secondsAgo = 0; secondsAgo < Math.min(in.getBegunBySecondCount(), starts.counts.length); secondsAgo++) {
+    for (int secondsAgo = 0;
+        secondsAgo < Math.min(in.getBegunBySecondCount(), starts.counts.length);
+        secondsAgo++) {
       starts.counts[secondsAgo] = in.getBegunBySecond(secondsAgo);
     }
     return starts;
@@ -44,7 +46,8 @@ public final class RecentStarts {
     long elapsedSeconds = Math.floorDiv(nowMs, SECOND_MS) - second;
     if (elapsedSeconds > 0) {
       for (int secondsAgo = SECONDS; secondsAgo >= 0; secondsAgo--) {
-        counts[secondsAgo] = secondsAgo >= elapsedSeconds ? counts[(int) (secondsAgo - elapsedSeconds)] : 0;
+        counts[secondsAgo] =
+            secondsAgo >= elapsedSeconds ? counts[(int) (secondsAgo - elapsedSeconds)] : 0;
       }
       second += elapsedSeconds;
     }

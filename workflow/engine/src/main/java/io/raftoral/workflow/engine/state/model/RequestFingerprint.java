@@ -53,7 +53,9 @@ public final class RequestFingerprint {
    */
   public static boolean differ(int one, int other) {
     boolean bothHaveValueHash = (one & VALUE_MASK) != 0 && (other & VALUE_MASK) != 0;
-    return one != UNKNOWN && other != UNKNOWN && ((one ^ other) & (bothHaveValueHash ? ~0 : ~VALUE_MASK)) != 0;
+    return one != UNKNOWN
+        && other != UNKNOWN
+        && ((one ^ other) & (bothHaveValueHash ? ~0 : ~VALUE_MASK)) != 0;
   }
 
   private static int withoutValue(int kindHash) {

@@ -14,8 +14,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated record of completed rollouts: since when all members have continuously had each code fingerprint (see {@link Build}) and each version marker. A rollout also waits for members that are down. It does not wait for members that have never announced a build, or for members that lack the workflow type, because
- * they cannot execute its runs.
+ * The replicated record of completed rollouts: since when all members have continuously had each
+ * code fingerprint (see {@link Build}) and each version marker. A rollout also waits for members
+ * that are down. It does not wait for members that have never announced a build, or for members
+ * that lack the workflow type, because they cannot execute its runs.
  *
  * <p>Journal entries already carry the group clock at which they were applied. That clock never
  * decreases, so comparing it with a {@link Since} shows whether an entry was applied after a
@@ -42,8 +44,8 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
     public static final Since ALWAYS = new Since(0, 0);
 
     /**
-     * Whether an event of a run certainly happened after this point. An event in the same millisecond may have
-     * been earlier.
+     * Whether an event of a run certainly happened after this point. An event in the same
+     * millisecond may have been earlier.
      */
     public boolean precedes(long run, long eventMs) {
       return run >= firstRun || eventMs > timeMs;
@@ -99,7 +101,8 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
    *
    * @param members the builds of the members that have announced one, in the order of their node
    *     IDs
-   * @param newMarkers the activation point to record for markers that all members now have for the first time
+   * @param newMarkers the activation point to record for markers that all members now have for the
+   *     first time
    */
   public Rollouts update(List<Build> members, Since now, Since newMarkers) {
     SortedMap<TypeVersion, TypeRollout> updated = new TreeMap<>(Build.TYPE_ORDER);
@@ -129,7 +132,10 @@ public record Rollouts(SortedMap<TypeVersion, TypeRollout> types, List<String> b
     return present.size() == members.size() || present.stream().allMatch(Build.Code::limited);
   }
 
-  /** Returns the recent build IDs with the members' current ones last. Members with different node-restricted types have different builds, so one rollout may add several. */
+  /**
+   * Returns the recent build IDs with the members' current ones last. Members with different
+   * node-restricted types have different builds, so one rollout may add several.
+   */
   private List<String> buildsWith(List<Build> members) {
     List<String> current =
         members.stream().map(Build::id).filter(id -> !id.isEmpty()).distinct().toList();

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *     code ended it, and before format 3
  * @param parkedWaiters the numbers of the queue positions that its side effects have kept since it
  *     went to sleep
- * @param needsLookup whether the run has extra records, such as signals, so that deleting it requires a scan of its keys; false before format 5
+ * @param needsLookup whether the run has extra records, such as signals, so that deleting it
+ *     requires a scan of its keys; false before format 5
  */
 public record RunHead(
     RunStatus status,

@@ -44,7 +44,8 @@ public record RunInfo(
   private static final int COMPLETE = -1;
 
   /**
-   * Inputs up to this size stay in memory with their runs; reading them again would cost more than the memory is worth.
+   * Inputs up to this size stay in memory with their runs; reading them again would cost more than
+   * the memory is worth.
    */
   private static final int MAX_RETAINED_INPUT_BYTES = 512;
 

@@ -10,8 +10,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The schemas of one workflow type that have been deployed on all members, oldest first. The schema of a build that reached only some members, such as an aborted canary, is not recorded. Schemas are opaque to the applier. Stored since
- * format 5; immutable.
+ * The schemas of one workflow type that have been deployed on all members, oldest first. The schema
+ * of a build that reached only some members, such as an aborted canary, is not recorded. Schemas
+ * are opaque to the applier. Stored since format 5; immutable.
  */
 public record SchemaHistory(List<Deployed> entries) {
   public static final SchemaHistory EMPTY = new SchemaHistory(List.of());

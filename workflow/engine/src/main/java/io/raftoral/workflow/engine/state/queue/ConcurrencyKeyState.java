@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The in-memory state of one concurrency key of a queue. The stored fields are documented at {@code
- * QueueKey} in {@code workflow.proto}. {@link QueueScheduler} explains waiters, tickets and per-key queues.
+ * QueueKey} in {@code workflow.proto}. {@link QueueScheduler} explains waiters, tickets and per-key
+ * queues.
  */
 public final class ConcurrencyKeyState {
   /**
@@ -17,12 +18,10 @@ public final class ConcurrencyKeyState {
    */
   public static final int MAX_INLINE_TICKETS = 32;
 
-  /**
-   * The {@link #number} of a key that is not in use.
-   */
+  /** The {@link #number} of a key that is not in use. */
   static final long UNUSED = 0;
 
-/** The {@link #number} of a key that is stored under its name. */
+  /** The {@link #number} of a key that is stored under its name. */
   static final long STORED_BY_NAME = -1;
 
   final String name;

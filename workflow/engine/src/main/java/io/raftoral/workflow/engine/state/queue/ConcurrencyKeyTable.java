@@ -38,7 +38,8 @@ public final class ConcurrencyKeyTable {
           QueueKey stored = RecordCodec.parse(QueueKey.parser(), value);
           queue.numberedKeys.put(
               stored.getName(),
-              ConcurrencyKeyState.decode(stored.getName(), QueueKeys.trailingNumber(storeKey), stored));
+              ConcurrencyKeyState.decode(
+                  stored.getName(), QueueKeys.trailingNumber(storeKey), stored));
         });
     numberedCount += queue.numberedKeys.size();
   }

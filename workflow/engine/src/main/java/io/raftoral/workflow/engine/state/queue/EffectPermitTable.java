@@ -32,7 +32,8 @@ public final class EffectPermitTable implements StateWriter.RecordBuffer {
   private final List<EffectPermit> changed = new ArrayList<>();
 
   /**
-   * An upper bound for the numbers of stored requests. Nearly all lookups are for new requests with higher numbers, and need not read the store.
+   * An upper bound for the numbers of stored requests. Nearly all lookups are for new requests with
+   * higher numbers, and need not read the store.
    */
   private long highestWritten;
 

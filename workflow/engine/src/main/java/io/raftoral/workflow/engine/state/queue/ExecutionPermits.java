@@ -11,8 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the queue permits of worker tasks that have an {@link ExecutionRecord}. These permits belong to placeholder processes that send no
- * heartbeats, so a permit outlives the process that acquired it.
+ * Manages the queue permits of worker tasks that have an {@link ExecutionRecord}. These permits
+ * belong to placeholder processes that send no heartbeats, so a permit outlives the process that
+ * acquired it.
  */
 public final class ExecutionPermits {
   /** Holds the permits that execution records name. */
@@ -21,7 +22,9 @@ public final class ExecutionPermits {
   /** Holds the permits of deleted records, each until its {@link EffectPermit#minHeartbeatMs}. */
   static final Holder RETAINED = new Holder(0, 2);
 
-  /** The shortest interval between scans of the retained permits. Must be the same on every node. */
+  /**
+   * The shortest interval between scans of the retained permits. Must be the same on every node.
+   */
   private static final long SCAN_INTERVAL_MS = 250;
 
   private final StateWriter writer;

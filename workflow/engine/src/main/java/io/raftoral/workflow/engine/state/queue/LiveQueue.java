@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The applier's in-memory state of one queue: its counters, limits, first queue positions and some
- * of its keys. The stored fields are documented at {@code Queue} in {@code workflow.proto}. {@link QueueScheduler} explains waiters, tickets and queue positions.
+ * of its keys. The stored fields are documented at {@code Queue} in {@code workflow.proto}. {@link
+ * QueueScheduler} explains waiters, tickets and queue positions.
  */
 public final class LiveQueue {
   /** The due time of a queue that needs no attention until something changes it. */
@@ -205,12 +206,12 @@ public final class LiveQueue {
   }
 
   /** Whether these limits equal the ones that application code last declared. */
-  boolean isDeclared(QueueLimits wanted) {
-    return wanted.equals(declared);
+  boolean isDeclared(QueueLimits declaredLimits) {
+    return declaredLimits.equals(declared);
   }
 
-  void declare(QueueLimits wanted) {
-    declared = wanted;
+  void declare(QueueLimits declaredLimits) {
+    declared = declaredLimits;
   }
 
   /** Changes the limits. The used part of the burst stays used, and refills at the new rate. */
@@ -219,9 +220,14 @@ public final class LiveQueue {
     long newPeriodMs = newLimits.period().toMillis();
     long usedBurst =
         limits.rate() == 0 ? 0 : Math.max(0, theoreticalArrivalTime - nowMs * limits.rate());
-    long rescaledUsedBurst = usedBurst / oldPeriodMs * newPeriodMs + Math.ceilDiv(usedBurst % oldPeriodMs * newPeriodMs, oldPeriodMs);
+    long rescaledUsedBurst =
+        usedBurst / oldPeriodMs * newPeriodMs
+            + Math.ceilDiv(usedBurst % oldPeriodMs * newPeriodMs, oldPeriodMs);
     theoreticalArrivalTime =
-        newLimits.rate() == 0 ? 0 : nowMs * newLimits.rate() + Math.min(rescaledUsedBurst, newLimits.burst() * newPeriodMs);
+        newLimits.rate() == 0
+            ? 0
+            : nowMs * newLimits.rate()
+                + Math.min(rescaledUsedBurst, newLimits.burst() * newPeriodMs);
     limits = newLimits;
   }
 

@@ -81,7 +81,8 @@ final class PermitHolders {
           state.requestCount = stored.getAsked();
           state.lastHeartbeatMs = stored.getSeenMs();
           state.timeoutMs = stored.getKeptMs();
-          state.unconfirmedSinceMs = stored.hasDoubtedMs() ? stored.getDoubtedMs() : LiveQueue.NEVER;
+          state.unconfirmedSinceMs =
+              stored.hasDoubtedMs() ? stored.getDoubtedMs() : LiveQueue.NEVER;
         });
   }
 
@@ -127,7 +128,10 @@ final class PermitHolders {
     return ++placeholder.lastParkedNumber;
   }
 
-  /** Has the leader check the permits of a placeholder process (see {@link ExecutionPermits}) no later than {@code dueMs}. */
+  /**
+   * Has the leader check the permits of a placeholder process (see {@link ExecutionPermits}) no
+   * later than {@code dueMs}.
+   */
   void scheduleCheck(HolderState state, long dueMs) {
     long sinceMs = dueMs - Applied.HolderHeartbeat.UNCONFIRMED_TIMEOUT_MS;
     update(
@@ -149,8 +153,8 @@ final class PermitHolders {
   }
 
   /**
-   * Records a heartbeat that releases {@code released} permits. Returns whether the
-   * process has permits or requests left.
+   * Records a heartbeat that releases {@code released} permits. Returns whether the process has
+   * permits or requests left.
    */
   boolean recordHeartbeat(HolderState state, int released) {
     return update(
@@ -195,7 +199,11 @@ final class PermitHolders {
   }
 
   private boolean update(
-      HolderState state, long requestCount, long heartbeatMs, long newTimeoutMs, long newUnconfirmedSinceMs) {
+      HolderState state,
+      long requestCount,
+      long heartbeatMs,
+      long newTimeoutMs,
+      long newUnconfirmedSinceMs) {
     if (!state.isChanged) {
       state.isChanged = true;
       changed.add(state);
@@ -211,7 +219,9 @@ final class PermitHolders {
         || state.lastHeartbeatMs != heartbeatMs
         || state.timeoutMs != newTimeoutMs
         || state.unconfirmedSinceMs != newUnconfirmedSinceMs) {
-      writer.events.add(Applied.HolderHeartbeat.of(state.holder, heartbeatMs, newTimeoutMs, newUnconfirmedSinceMs));
+      writer.events.add(
+          Applied.HolderHeartbeat.of(
+              state.holder, heartbeatMs, newTimeoutMs, newUnconfirmedSinceMs));
     }
     state.isPublished = true;
     state.lastHeartbeatMs = heartbeatMs;

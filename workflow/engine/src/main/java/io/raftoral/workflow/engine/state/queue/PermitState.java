@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class PermitState {
   /**
-   * A permit granted within this time of a heartbeat needs no confirmation, which saves a busy process a command. Must be the same on every node.
+   * A permit granted within this time of a heartbeat needs no confirmation, which saves a busy
+   * process a command. Must be the same on every node.
    */
   static final long RECENT_HEARTBEAT_MS = 100;
 
@@ -159,7 +160,10 @@ public final class PermitState {
       // Until its timeout expires, the process relies on the timeout it was given, even if a
       // queue's is shorter by
       // now.
-      holders.recordRemaining(holderState, remainingCountAndTimeout[0], timedOut ? remainingCountAndTimeout[1] : holderState.timeoutMs());
+      holders.recordRemaining(
+          holderState,
+          remainingCountAndTimeout[0],
+          timedOut ? remainingCountAndTimeout[1] : holderState.timeoutMs());
     }
   }
 
@@ -233,7 +237,10 @@ public final class PermitState {
     releaseOfPlaceholder(QueueKeys.PARKED_HOLDER, number);
   }
 
-  /** Releases a permit or request of a holder that is not a real process, and so sends no heartbeats. */
+  /**
+   * Releases a permit or request of a holder that is not a real process, and so sends no
+   * heartbeats.
+   */
   void releaseOfPlaceholder(Holder placeholder, long number) {
     HolderState holderState = holders.find(placeholder);
     if (holderState != null && release(holderState, number)) {

@@ -15,7 +15,8 @@ import java.util.Set;
 
 /**
  * Tracks the waiters of all queues and decides which one gets the next permit. A waiter is an
- * opaque reference to a run or side effect, and its <i>ticket</i> is its sequence number in the queue.
+ * opaque reference to a run or side effect, and its <i>ticket</i> is its sequence number in the
+ * queue.
  *
  * <p>Waiters form <i>per-key queues</i>: one FIFO queue, in log order, for each key and priority.
  * Permits go to the per-key queues in round-robin order, in which each has a <i>queue position</i>.

@@ -145,8 +145,7 @@ public final class QueueState {
     LiveQueue queue = queues.get(request.name());
     if (queue != null
         && request.declared()
-        && (status == Applied.RequestStatus.ACCEPTED
-            || status == Applied.RequestStatus.KNOWN)) {
+        && (status == Applied.RequestStatus.ACCEPTED || status == Applied.RequestStatus.KNOWN)) {
       queue.declare(request.limits());
       markDirty(queue);
     }
@@ -176,7 +175,8 @@ public final class QueueState {
       queues.put(target.name, target);
       writer.events.add(new Applied.QueueDue(target.name, LiveQueue.NEVER));
     } else {
-      boolean perKeyLimitChanged = target.limits().runningPerKey() != request.limits().runningPerKey();
+      boolean perKeyLimitChanged =
+          target.limits().runningPerKey() != request.limits().runningPerKey();
       if (!target.limits().keptFor().equals(request.limits().keptFor())) {
         // Revoke cached permits: a process learns the new retention time only when it requests a
         // permit.
@@ -541,7 +541,8 @@ public final class QueueState {
       return;
     }
     writer.delete(queue.keys.permit(run.run()));
-    WorkflowProto.QueuePlace before = RecordCodec.parse(WorkflowProto.QueuePlace.parser(), storedPermit);
+    WorkflowProto.QueuePlace before =
+        RecordCodec.parse(WorkflowProto.QueuePlace.parser(), storedPermit);
     RunInfo next = end.continuedAsNew() ? writer.info(run.workflowId()) : null;
     if (next != null
         && next.origin().previous() == run.run()

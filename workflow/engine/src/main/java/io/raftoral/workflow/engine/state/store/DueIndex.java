@@ -38,7 +38,8 @@ public final class DueIndex {
   }
 
   /**
-   * Whether a finished run must be kept: its parent is open, or the latest run of its ID has inherited its children.
+   * Whether a finished run must be kept: its parent is open, or the latest run of its ID has
+   * inherited its children.
    */
   public boolean mustRetain(RunInfo info) {
     RunInfo successor = reader.isNewest(info) ? null : reader.info(info.workflowId());
@@ -91,7 +92,8 @@ public final class DueIndex {
       reader.scan(
           keys.asleepBefore(slot, beforeMs),
           (key, value) -> {
-            due.add(new SleepingRun(currentSlot, KeyLayout.runOfTimeIndex(key), KeyLayout.timeMs(key)));
+            due.add(
+                new SleepingRun(currentSlot, KeyLayout.runOfTimeIndex(key), KeyLayout.timeMs(key)));
             return due.size() < limit;
           });
     }

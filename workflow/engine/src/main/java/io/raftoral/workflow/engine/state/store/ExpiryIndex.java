@@ -23,8 +23,8 @@ import java.util.Objects;
  * The applier's index of finished runs, ordered by end time within each {@link ExpiryPartition}.
  *
  * <p>An entry's <em>manifest</em> names all keys of its run, so the run is deleted without reading
- * it. A run has a manifest only while it has no auxiliary records, such as signals or request IDs, and no other run can depend on it.
- * The remaining runs are looked up when they expire.
+ * it. A run has a manifest only while it has no auxiliary records, such as signals or request IDs,
+ * and no other run can depend on it. The remaining runs are looked up when they expire.
  *
  * <p>Below format 5, each slot has its own index without values instead.
  */
@@ -37,8 +37,8 @@ public final class ExpiryIndex {
   private final ExpiryKeys keys;
 
   /**
-   * Mirrors the stored watermarks: a lower bound for the end times in each partition. Scans start there, so that they skip the tombstones of expired
-   * entries.
+   * Mirrors the stored watermarks: a lower bound for the end times in each partition. Scans start
+   * there, so that they skip the tombstones of expired entries.
    */
   private Map<ExpiryPartition, Long> watermarks = new HashMap<>();
 

@@ -16,14 +16,16 @@ import org.jspecify.annotations.Nullable;
  * format 5. One thread at a time may use it.
  *
  * <p>Each slot lists its finished runs by end time. A pass resumes where the previous one found the
- * slot's first expired run. It therefore finds a run again if its deletion did not happen, but does not
- * revisit old tombstones, or runs that have another retention period.
+ * slot's first expired run. It therefore finds a run again if its deletion did not happen, but does
+ * not revisit old tombstones, or runs that have another retention period.
  */
 public final class ExpiryScan {
   private final StateReader reader;
   private final BiPredicate<String, RunStatus> applies;
 
-  /** For each slot, a lower bound for the end times of the runs that this scan is responsible for. */
+  /**
+   * For each slot, a lower bound for the end times of the runs that this scan is responsible for.
+   */
   private final long[] fromMs = new long[KeyLayout.SLOTS];
 
   private int slot;

@@ -34,7 +34,9 @@ public final class ExporterTable {
   }
 
   /**
-   * Attaches new exporters, and forgets detached ones that no member has. An exporter stays attached even if no member configures it any more, so that a faulty deployment loses no history.
+   * Attaches new exporters, and forgets detached ones that no member has. An exporter stays
+   * attached even if no member configures it any more, so that a faulty deployment loses no
+   * history.
    */
   public void onAnnounced(List<String> names) {
     SortedMap<String, ExportProgress> changed = new TreeMap<>(exporters);

@@ -73,7 +73,12 @@ public final class IdFilter {
     short[] newHashes = new short[slotHashes.length + 1];
     System.arraycopy(slotHashes, 0, newHashes, 0, insertionIndex);
     newHashes[insertionIndex] = hash;
-    System.arraycopy(slotHashes, insertionIndex, newHashes, insertionIndex + 1, slotHashes.length - insertionIndex);
+    System.arraycopy(
+        slotHashes,
+        insertionIndex,
+        newHashes,
+        insertionIndex + 1,
+        slotHashes.length - insertionIndex);
     hashes.set(slot, newHashes);
   }
 

@@ -18,9 +18,9 @@ import java.util.TreeMap;
  * Finds the encryption keys that a {@link StateImage} depends on. It needs no key and is not
  * thread-safe.
  *
- * <p>It searches the raw bytes of every record for {@linkplain Envelopes envelopes} (encrypted values), so that no kind of record, present or
- * future, can be overlooked. The price is that a plaintext value that looks like an envelope is
- * counted too.
+ * <p>It searches the raw bytes of every record for {@linkplain Envelopes envelopes} (encrypted
+ * values), so that no kind of record, present or future, can be overlooked. The price is that a
+ * plaintext value that looks like an envelope is counted too.
  */
 public final class KeyUsage {
   /** How many IDs are kept as examples for each key and kind of holder. */

@@ -20,7 +20,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The applier's cached, mutable state of an open run. All of it can be reloaded from the store. <p>A <em>step</em> here is a checkpoint that only appends to the main journal, such as an assignment or an effect's result. Unlike other changes, it does not rewrite the stored {@link RunHead}. */
+/**
+ * The applier's cached, mutable state of an open run. All of it can be reloaded from the store.
+ *
+ * <p>A <em>step</em> here is a checkpoint that only appends to the main journal, such as an
+ * assignment or an effect's result. Unlike other changes, it does not rewrite the stored {@link
+ * RunHead}.
+ */
 public final class OpenRun implements StepCodec.RunCounters {
   private static final long NOT_INDEXED = -2;
   private static final long BASE_BYTES = 512;
@@ -227,7 +233,10 @@ public final class OpenRun implements StepCodec.RunCounters {
     return parkedWaiters;
   }
 
-  /** Replaces the numbers of the run's parked waiters. Does not mark the head as changed; the calling command must do so. */
+  /**
+   * Replaces the numbers of the run's parked waiters. Does not mark the head as changed; the
+   * calling command must do so.
+   */
   public void parkedWaiters(List<Long> changed) {
     parkedWaiters = changed;
   }
@@ -301,7 +310,8 @@ public final class OpenRun implements StepCodec.RunCounters {
   }
 
   /**
-   * Records forked branches. The author of the fork becomes each new branch's last author, so that the applier accepts the branch's first outcome from it.
+   * Records forked branches. The author of the fork becomes each new branch's last author, so that
+   * the applier accepts the branch's first outcome from it.
    */
   public void recordFork(Outcome.Forked outcome, BranchPath branch, long position, Author author) {
     if (info.cooperative()) {
@@ -352,7 +362,7 @@ public final class OpenRun implements StepCodec.RunCounters {
         : location.branch().path().getFirst().position();
   }
 
-/** Returns the run's signal counts and cancellation state. */
+  /** Returns the run's signal counts and cancellation state. */
   public RunHead.Requests asks() {
     return requests;
   }

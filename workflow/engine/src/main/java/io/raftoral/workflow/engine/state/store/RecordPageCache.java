@@ -44,7 +44,8 @@ final class RecordPageCache {
 
   private CachedPage load(byte[] recordKey) {
     byte[] key = RecordPage.keyOf(recordKey);
-    return cachedPages.computeIfAbsent(new WriteBuffer.Key(key), _ -> new CachedPage(key, store.get(key)));
+    return cachedPages.computeIfAbsent(
+        new WriteBuffer.Key(key), _ -> new CachedPage(key, store.get(key)));
   }
 
   /** Declares that the store has no page for this record, which saves a read. */
@@ -90,7 +91,8 @@ final class RecordPageCache {
               && Arrays.compareUnsigned(changedPages.getFirst().key(), key) < 0) {
             keepScanning[0] = changedPages.removeFirst().visit(range, visitor);
           }
-          boolean isOutdated = !changedPages.isEmpty() && Arrays.equals(changedPages.getFirst().key(), key);
+          boolean isOutdated =
+              !changedPages.isEmpty() && Arrays.equals(changedPages.getFirst().key(), key);
           keepScanning[0] =
               keepScanning[0]
                   && (isOutdated ? changedPages.removeFirst() : new RecordPage(key, stored))

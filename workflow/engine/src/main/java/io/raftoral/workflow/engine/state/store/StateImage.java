@@ -75,7 +75,10 @@ public final class StateImage {
   static byte[] append(ByteArrayOutputStream part, byte[] key, byte[] value) {
     byte[] keyWithoutGroup = Arrays.copyOfRange(key, Long.BYTES, key.length);
     part.writeBytes(
-        ByteBuffer.allocate(2 * Integer.BYTES).putInt(keyWithoutGroup.length).putInt(value.length).array());
+        ByteBuffer.allocate(2 * Integer.BYTES)
+            .putInt(keyWithoutGroup.length)
+            .putInt(value.length)
+            .array());
     part.writeBytes(keyWithoutGroup);
     part.writeBytes(value);
     return keyWithoutGroup;
@@ -219,7 +222,8 @@ public final class StateImage {
           if (Arrays.equals(key, meta)) {
             GroupMetadata groupMetadata = RecordCodec.meta(value);
             if (newCluster != null) {
-              groupMetadata = groupMetadata.forRestoredCluster(newCluster.members(), newCluster.clusterId());
+              groupMetadata =
+                  groupMetadata.forRestoredCluster(newCluster.members(), newCluster.clusterId());
               value = RecordCodec.meta(groupMetadata);
             }
             stagedMetadata = groupMetadata.applied();

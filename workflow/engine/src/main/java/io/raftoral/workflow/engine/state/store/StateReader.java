@@ -231,8 +231,8 @@ public sealed class StateReader permits StateWriter {
   }
 
   /**
-   * Brings the stored head {@code storedHead} up to date with the last journal record, because steps do
-   * not rewrite the head.
+   * Brings the stored head {@code storedHead} up to date with the last journal record, because
+   * steps do not rewrite the head.
    */
   private RunHead withLatestStep(int slot, long run, RunHead storedHead) {
     if (storedHead.status().ended() || storedHead.isAsleep()) {
@@ -857,7 +857,10 @@ public sealed class StateReader permits StateWriter {
   }
 
   private QueueDescription describe(
-      WorkflowProto.Queue queue, List<QueuePlace> permitHolders, List<QueueWait> waits, long nowMs) {
+      WorkflowProto.Queue queue,
+      List<QueuePlace> permitHolders,
+      List<QueueWait> waits,
+      long nowMs) {
     List<QueueWait> first = waits.isEmpty() ? firstWaiters(queue, 1) : waits;
     return new QueueDescription(
         queue.getName(),
@@ -895,11 +898,11 @@ public sealed class StateReader permits StateWriter {
     ByteBuffer in = ByteBuffer.wrap(ref);
     long number = in.getLong();
     RunInfo run = info(in.getShort(), number);
-    RunInfo.Queued place = run == null ? null : run.origin().queued();
-    if (run == null || place == null) {
+    RunInfo.Queued queueInfo = run == null ? null : run.origin().queued();
+    if (run == null || queueInfo == null) {
       return null;
     }
-    QueueEntry entry = place.entry();
+    QueueEntry entry = queueInfo.entry();
     return new QueueWait(
         run.workflowId(),
         number,
@@ -952,17 +955,21 @@ public sealed class StateReader permits StateWriter {
         (key, value) -> {
           WorkflowProto.PlaceHolder holderRecord =
               RecordCodec.parse(WorkflowProto.PlaceHolder.parser(), value);
-          long unconfirmedSinceMs = holderRecord.hasDoubtedMs() ? holderRecord.getDoubtedMs() : RunHead.NEVER;
+          long unconfirmedSinceMs =
+              holderRecord.hasDoubtedMs() ? holderRecord.getDoubtedMs() : RunHead.NEVER;
           holders.add(
               Applied.HolderHeartbeat.of(
-                  KeyLayout.holder(key), holderRecord.getSeenMs(), holderRecord.getKeptMs(), unconfirmedSinceMs));
+                  KeyLayout.holder(key),
+                  holderRecord.getSeenMs(),
+                  holderRecord.getKeptMs(),
+                  unconfirmedSinceMs));
         });
     return holders;
   }
 
   /**
-   * Returns a process's permit requests by number. {@code granted} is false for those that are still
-   * waiting.
+   * Returns a process's permit requests by number. {@code granted} is false for those that are
+   * still waiting.
    */
   public Map<Long, Applied.PermitDecision> permitsRequestedBy(Holder holder) {
     Map<Long, Applied.PermitDecision> decisions = new LinkedHashMap<>();
@@ -1001,9 +1008,9 @@ public sealed class StateReader permits StateWriter {
 
   /** Whether a run is waiting in a queue. */
   public final boolean isQueued(RunInfo info) {
-    RunInfo.Queued place = info.origin().queued();
+    RunInfo.Queued queueInfo = info.origin().queued();
     byte[] waiting =
-        place == null ? null : get(keys.queueKeys(place.entry().queue()).ticket(place.ticket()));
+        queueInfo == null ? null : get(keys.queueKeys(queueInfo.entry().queue()).ticket(queueInfo.ticket()));
     return waiting != null
         && QueueKeys.isRun(waiting)
         && ByteBuffer.wrap(waiting).getLong() == info.run();

@@ -90,7 +90,10 @@ public final class StateWriter extends StateReader {
   /** A run with more keys is deleted with a range tombstone. */
   private static final int MAX_POINT_DELETES = 128;
 
-  /** A run with more bytes is also deleted with a range tombstone, because listing its keys also reads their values from disk. */
+  /**
+   * A run with more bytes is also deleted with a range tombstone, because listing its keys also
+   * reads their values from disk.
+   */
   private static final int MAX_POINT_DELETE_BYTES = 64 << 10;
 
   /**
@@ -239,7 +242,10 @@ public final class StateWriter extends StateReader {
     return first;
   }
 
-  /** Calls {@link #requireLookup} for a record that its run's {@linkplain ExpiryIndex manifest} would not list. This runs on every put, so that no kind of record can outlive its run. */
+  /**
+   * Calls {@link #requireLookup} for a record that its run's {@linkplain ExpiryIndex manifest}
+   * would not list. This runs on every put, so that no kind of record can outlive its run.
+   */
   private void noteAuxiliaryRecord(byte[] key) {
     if (expiry.isTimeOrdered() && KeyLayout.isAuxiliaryRunRecord(key)) {
       requireLookup(KeyLayout.slotOf(key), KeyLayout.runNumber(key));
@@ -247,7 +253,8 @@ public final class StateWriter extends StateReader {
   }
 
   /**
-   * Called before a new run takes over a workflow ID. Ensures that the expiry of the previous run does not delete the ID's record.
+   * Called before a new run takes over a workflow ID. Ensures that the expiry of the previous run
+   * does not delete the ID's record.
    */
   private void noteIdReused(int slot, String workflowId) {
     long replaced = expiry.isTimeOrdered() ? newestRun(workflowId) : RunInfo.Origin.NO_RUN;
@@ -337,7 +344,8 @@ public final class StateWriter extends StateReader {
    * sort all others in its write buffer again at the next read, which is quadratic under a steady
    * load of deletions.
    *
-   * @param hasPendingWrites whether the open batch may hold keys of the range that a scan does not see
+   * @param hasPendingWrites whether the open batch may hold keys of the range that a scan does not
+   *     see
    */
   private void deleteRange(KeyLayout.Range range, boolean hasPendingWrites) {
     List<byte[]> rangeKeys = hasPendingWrites ? null : keysIfSmall(range);
@@ -476,7 +484,9 @@ public final class StateWriter extends StateReader {
   @Override
   public @Nullable RunInfo info(int slot, long run) {
     OpenRun cachedRun = cachedRuns.get(run);
-    return cachedRun != null && cachedRun.info.slot() == slot ? cachedRun.info : super.info(slot, run);
+    return cachedRun != null && cachedRun.info.slot() == slot
+        ? cachedRun.info
+        : super.info(slot, run);
   }
 
   /** Returns the run with its input. */
@@ -704,7 +714,7 @@ public final class StateWriter extends StateReader {
    */
   public void endRun(OpenRun run, RunStatus status, Result result, String release) {
     RunInfo info = run.info;
-    boolean waited = isQueued(run);
+    boolean wasQueued = isQueued(run);
     if (run.isAsleep()) {
       run.wake();
       meta = meta.plusRuns(0, 0, -1);
@@ -724,7 +734,7 @@ public final class StateWriter extends StateReader {
       endedScheduledRuns.add(info);
     }
     if (origin.queued() != null) {
-      endedQueuedRuns.add(new EndedQueuedRun(info, waited, status == RunStatus.CONTINUED_AS_NEW));
+      endedQueuedRuns.add(new EndedQueuedRun(info, wasQueued, status == RunStatus.CONTINUED_AS_NEW));
     }
     if (origin.parent() != RunInfo.Origin.NO_RUN) {
       delete(keys.child(origin.parentSlot(), origin.parent(), info));

@@ -19,7 +19,7 @@ public final class UnflushedRecords<V> implements StateWriter.RecordBuffer {
   private final Function<V, byte[]> encode;
 
   /**
-   * The buffered records, indexed from number {@link #firstRunOfChain}. Null marks a gap or a
+   * The buffered records, indexed from number {@link #firstNumber}. Null marks a gap or a
    * removed record.
    */
   private final List<@Nullable V> buffered = new ArrayList<>(0);
@@ -70,11 +70,11 @@ public final class UnflushedRecords<V> implements StateWriter.RecordBuffer {
       V record = buffered.get(i);
       if (record != null) {
         long number = firstNumber + i;
-        byte[] at = keyFunction.apply(number, record);
+        byte[] storeKey = keyFunction.apply(number, record);
         if (number - number % RecordPage.CAPACITY >= firstNumber) {
-          writer.markPageEmpty(at);
+          writer.markPageEmpty(storeKey);
         }
-        writer.put(at, encode.apply(record));
+        writer.put(storeKey, encode.apply(record));
       }
     }
     buffered.clear();

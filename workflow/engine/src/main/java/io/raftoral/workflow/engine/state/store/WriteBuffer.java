@@ -66,9 +66,9 @@ final class WriteBuffer {
 
   /** Returns the batch's last write to a key, or else a value cached by an earlier batch. */
   @Nullable Write getOrCached(byte[] key) {
-    Key wanted = new Key(key);
-    Write last = written.get(wanted);
-    return last != null ? last : cached.get(wanted);
+    Key mapKey = new Key(key);
+    Write write = written.get(mapKey);
+    return write != null ? write : cached.get(mapKey);
   }
 
   /**
@@ -76,28 +76,28 @@ final class WriteBuffer {
    * evicted.
    */
   void retainInCache(byte[] key) {
-    Key wanted = new Key(key);
-    cached.put(wanted, Objects.requireNonNull(written.get(wanted)));
+    Key mapKey = new Key(key);
+    cached.put(mapKey, Objects.requireNonNull(written.get(mapKey)));
     if (cached.size() > MAX_CACHED_VALUES) {
       cached.pollFirstEntry();
     }
   }
 
   /** Records a write and returns the batch's previous write to the key, if any. */
-  @Nullable Write put(byte[] key, Write last) {
+  @Nullable Write put(byte[] key, Write write) {
     if (sorted != null) {
-      sorted.put(key, last);
+      sorted.put(key, write);
     }
-    bytes += last.value() == null ? 0 : last.value().length;
-    Key changed = new Key(key);
-    cached.remove(changed);
-    return written.put(changed, last);
+    bytes += write.value() == null ? 0 : write.value().length;
+    Key changedKey = new Key(key);
+    cached.remove(changedKey);
+    return written.put(changedKey, write);
   }
 
   void remove(byte[] key) {
-    Key gone = new Key(key);
-    written.remove(gone);
-    cached.remove(gone);
+    Key removedKey = new Key(key);
+    written.remove(removedKey);
+    cached.remove(removedKey);
     if (sorted != null) {
       sorted.remove(key);
     }
@@ -128,7 +128,7 @@ final class WriteBuffer {
 
   /** Visits all writes, in no particular order. */
   void forEach(BiConsumer<byte[], Write> visitor) {
-    written.forEach((key, last) -> visitor.accept(key.bytes, last));
+    written.forEach((key, write) -> visitor.accept(key.bytes, write));
   }
 
   /** Discards the buffered writes once the batch is written. Cached values remain. */
