@@ -41,7 +41,12 @@ import org.jspecify.annotations.Nullable;
  * Matches this node's tasks with workers, oldest task first. {@link TaskLeases} tracks the
  * executions from then on.
  *
- * <p>A worker waits for tasks with a long <em>poll</em>, and then sends an <em>exchange</em>: one request that reports results and may ask for new tasks. An exchange that asks for tasks is a <em>take</em>. The <em>body</em> of an attempt is the side effect that runs on this node, hands over the input and waits for the worker's result. <p>An attempt of a task passes through these states as an {@link Offer}:
+ * <p>A worker waits for tasks with a long <em>poll</em>, and then sends an <em>exchange</em>: one
+ * request that reports results and may ask for new tasks. An exchange that asks for tasks is a
+ * <em>take</em>. The <em>body</em> of an attempt is the side effect that runs on this node, hands
+ * over the input and waits for the worker's result.
+ *
+ * <p>An attempt of a task passes through these states as an {@link Offer}:
  *
  * <pre>
  * WAITING ──take──▶ RESERVED ──body starts──▶ READY ──response──▶ RUNNING ──result──▶ REPORTED ──▶ ENDED
@@ -57,8 +62,9 @@ import org.jspecify.annotations.Nullable;
  * An offer that takes longer goes to the next worker, ahead of all others.
  *
  * <p>A node that has lost its lease or quorum cannot start any body, and must not tie up the
- * capacity of workers. After a take has timed out without any body starting, the board is therefore <em>stalled</em>
- * until a body starts: it holds no responses, and only occasionally reserves one offer as a probe.
+ * capacity of workers. After a take has timed out without any body starting, the board is therefore
+ * <em>stalled</em> until a body starts: it holds no responses, and only occasionally reserves one
+ * offer as a probe.
  *
  * <p>Thread-safe. A run's lock may be held while this lock is taken, so runs are woken and futures
  * are completed only after it is released.
@@ -306,8 +312,8 @@ public final class TaskBoard {
   }
 
   /**
-   * Reserves no further tasks, and requests an {@link ExecutionRecord} for each running one, because the node is about to
-   * close. Returns whether the runs' next owners can adopt them all.
+   * Reserves no further tasks, and requests an {@link ExecutionRecord} for each running one,
+   * because the node is about to close. Returns whether the runs' next owners can adopt them all.
    */
   public boolean tryRecordAll() {
     boolean[] done = {true};
@@ -647,7 +653,8 @@ public final class TaskBoard {
         boolean hasActiveWorkers =
             !queue().polls.isEmpty()
                 || lastTakeMs != null && nowMs() - lastTakeMs < PROBE_INTERVAL_MS;
-        return state == State.WAITING && !(hasActiveWorkers && nowMs() - offeredMs < EVICTION_GRACE_MS);
+        return state == State.WAITING
+            && !(hasActiveWorkers && nowMs() - offeredMs < EVICTION_GRACE_MS);
       }
     }
 

@@ -467,7 +467,10 @@ public final class RecordCodec {
             .setPrint(request.fingerprint());
     AuditEntry auditEntry = request.audit();
     if (auditEntry != null) {
-      builder.setKind(auditEntry.kind()).setAbout(auditEntry.subject()).setBy(auditEntry.requester());
+      builder
+          .setKind(auditEntry.kind())
+          .setAbout(auditEntry.subject())
+          .setBy(auditEntry.requester());
     }
     Result answer = request.answer();
     return (answer == null ? builder : builder.setAnswer(Result.encode(answer)))

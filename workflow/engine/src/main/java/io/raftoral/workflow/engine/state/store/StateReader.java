@@ -1010,7 +1010,9 @@ public sealed class StateReader permits StateWriter {
   public final boolean isQueued(RunInfo info) {
     RunInfo.Queued queueInfo = info.origin().queued();
     byte[] waiting =
-        queueInfo == null ? null : get(keys.queueKeys(queueInfo.entry().queue()).ticket(queueInfo.ticket()));
+        queueInfo == null
+            ? null
+            : get(keys.queueKeys(queueInfo.entry().queue()).ticket(queueInfo.ticket()));
     return waiting != null
         && QueueKeys.isRun(waiting)
         && ByteBuffer.wrap(waiting).getLong() == info.run();

@@ -734,7 +734,8 @@ public final class StateWriter extends StateReader {
       endedScheduledRuns.add(info);
     }
     if (origin.queued() != null) {
-      endedQueuedRuns.add(new EndedQueuedRun(info, wasQueued, status == RunStatus.CONTINUED_AS_NEW));
+      endedQueuedRuns.add(
+          new EndedQueuedRun(info, wasQueued, status == RunStatus.CONTINUED_AS_NEW));
     }
     if (origin.parent() != RunInfo.Origin.NO_RUN) {
       delete(keys.child(origin.parentSlot(), origin.parent(), info));

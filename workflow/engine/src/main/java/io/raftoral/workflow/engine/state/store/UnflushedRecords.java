@@ -19,8 +19,8 @@ public final class UnflushedRecords<V> implements StateWriter.RecordBuffer {
   private final Function<V, byte[]> encode;
 
   /**
-   * The buffered records, indexed from number {@link #firstNumber}. Null marks a gap or a
-   * removed record.
+   * The buffered records, indexed from number {@link #firstNumber}. Null marks a gap or a removed
+   * record.
    */
   private final List<@Nullable V> buffered = new ArrayList<>(0);
 
