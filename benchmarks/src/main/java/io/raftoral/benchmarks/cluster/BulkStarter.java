@@ -44,7 +44,7 @@ public final class BulkStarter<I, O extends @Nullable Object> {
   }
 
   private void startAll(
-      String prefix, int from, int to, IntFunction<I> inputs, Consumer<WorkflowHandle<O>> then)
+      String prefix, int from, int to, IntFunction<I> inputs, Consumer<WorkflowHandle<O>> afterStart)
       throws InterruptedException {
     Semaphore slots = new Semaphore(CONCURRENCY);
     AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
@@ -59,7 +59,7 @@ public final class BulkStarter<I, O extends @Nullable Object> {
         threads.execute(
             () -> {
               try {
-                then.accept(client.start(type, id, input));
+                afterStart.accept(client.start(type, id, input));
               } catch (RuntimeException e) {
                 failure.compareAndSet(null, e);
               } finally {

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import javax.sql.DataSource;
 
-/** A benchmark's exporter. Its count shows whether it kept up with the load. */
+/**
+ * Exports finished runs during a benchmark and counts them, to show whether the export kept up with the load.
+ */
 public final class CountedExporter implements HistoryExporter {
   private final HistoryExporter exporter;
   private final LongAdder exported = new LongAdder();

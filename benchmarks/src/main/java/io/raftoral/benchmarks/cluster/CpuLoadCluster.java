@@ -187,7 +187,9 @@ public final class CpuLoadCluster implements AutoCloseable {
     }
   }
 
-  /** Omits the state digests, whose computation would disturb the next workflow. */
+  /**
+ * Returns the names of the active leaders. The status request omits the state digests, whose computation would disturb the next workflow.
+ */
   private List<String> leaders() {
     return client.clusterStatus(false).nodes().stream()
         .filter(NodeStatus::active)
@@ -201,7 +203,7 @@ public final class CpuLoadCluster implements AutoCloseable {
    */
   private final class Callers implements AutoCloseable {
     private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
-    private final Set<WorkflowHandle<String>> open = ConcurrentHashMap.newKeySet();
+    private final Set<WorkflowHandle<String>> openRuns = ConcurrentHashMap.newKeySet();
     private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
     private volatile boolean stopped;
 
@@ -221,7 +223,7 @@ public final class CpuLoadCluster implements AutoCloseable {
     private void call(Function<String, WorkflowHandle<String>> start) {
       while (!stopped) {
         WorkflowHandle<String> run = start.apply("burn-" + ids.incrementAndGet());
-        open.add(run);
+        openRuns.add(run);
         try {
           if (stopped) {
             terminate(run);
@@ -232,7 +234,7 @@ public final class CpuLoadCluster implements AutoCloseable {
             throw failed;
           }
         }
-        open.remove(run);
+        openRuns.remove(run);
       }
     }
 
@@ -252,7 +254,7 @@ public final class CpuLoadCluster implements AutoCloseable {
         processes.quota(name).setHighPriority(false);
         processes.quota(name).removeLimit();
       }
-      open.forEach(run -> threads.execute(() -> terminate(run)));
+      openRuns.forEach(run -> threads.execute(() -> terminate(run)));
       threads.close();
       for (String name : NAMES) {
         processes.quota(name).setHighPriority(true);

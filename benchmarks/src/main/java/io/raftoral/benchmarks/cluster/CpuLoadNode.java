@@ -24,7 +24,9 @@ public final class CpuLoadNode {
   /** The number of sequential side effects, and the CPU time and sleep time of each. */
   public record Work(int effects, int micros, long sleepMs) {}
 
-  /** Returns the name of the node that executed the last side effect. */
+  /**
+ * A workflow that performs the given {@link Work}, and returns the name of the node that executed its last side effect.
+ */
   public static final WorkflowType<Work, String> TYPE =
       WorkflowType.of("burn", 1, Work.class, String.class, CpuLoadNode::runEffects);
 
@@ -102,9 +104,9 @@ public final class CpuLoadNode {
             StandardOpenOption.CREATE,
             StandardOpenOption.READ,
             StandardOpenOption.WRITE)) {
-      MappedByteBuffer counted = file.map(FileChannel.MapMode.READ_WRITE, 0, Long.BYTES);
+      MappedByteBuffer counterBuffer = file.map(FileChannel.MapMode.READ_WRITE, 0, Long.BYTES);
       while (true) {
-        counted.putLong(0, count.sum());
+        counterBuffer.putLong(0, count.sum());
         TimeUnit.MILLISECONDS.sleep(PUBLISH_INTERVAL_MS);
       }
     }

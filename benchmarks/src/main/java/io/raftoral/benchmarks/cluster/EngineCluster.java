@@ -26,7 +26,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Nodes that run workflows, in this JVM, as a service would embed them. */
+/**
+ * A cluster of workflow nodes for benchmarks, all embedded in this JVM. The <i>active</i> node is the leader, once it is ready to execute workflows.
+ */
 public final class EngineCluster implements AutoCloseable {
   /** The ID prefix of the runs that {@link #awaitLength} can wait for. */
   public static final String TRACKED = "tracked-";
@@ -48,7 +50,7 @@ public final class EngineCluster implements AutoCloseable {
   private final Function<BooleanSupplier, List<WorkflowType<?, ?>>> types;
   private final Consumer<NodeBuilder> settings;
   private final SortedMap<String, String> addresses = new TreeMap<>();
-  private final Map<String, RaftoralNode> running = new TreeMap<>();
+  private final Map<String, RaftoralNode> runningNodes = new TreeMap<>();
   private final LeaderTracker tracker = new LeaderTracker();
 
   /**
@@ -122,7 +124,7 @@ public final class EngineCluster implements AutoCloseable {
     types.apply(() -> name.equals(tracker.active)).forEach(builder::register);
     settings.accept(builder);
     tracker.started(name);
-    running.put(name, builder.start());
+    runningNodes.put(name, builder.start());
   }
 
   /** Restarts a killed node, and returns the milliseconds that it took to catch up. */
@@ -167,19 +169,19 @@ public final class EngineCluster implements AutoCloseable {
     String name = awaitActive();
     RaftoralNode victim = node(name);
     tracker.markKilled(name);
-    long at = System.nanoTime();
+    long killNanos = System.nanoTime();
     victim.kill();
-    running.remove(name);
-    return new Kill(name, at);
+    runningNodes.remove(name);
+    return new Kill(name, killNanos);
   }
 
   /** Kills a node that is not active, and returns its name. */
   public String killFollower() {
     String active = awaitActive();
     String name =
-        running.keySet().stream().filter(each -> !each.equals(active)).findFirst().orElseThrow();
+        runningNodes.keySet().stream().filter(each -> !each.equals(active)).findFirst().orElseThrow();
     node(name).kill();
-    running.remove(name);
+    runningNodes.remove(name);
     return name;
   }
 
@@ -226,7 +228,7 @@ public final class EngineCluster implements AutoCloseable {
 
   /** Waits until all running nodes have reached the leader's current applied index. */
   public void awaitAllCaughtUp() {
-    running.keySet().forEach(this::awaitCaughtUp);
+    runningNodes.keySet().forEach(this::awaitCaughtUp);
   }
 
   public Measurements measurements(String node) {
@@ -234,11 +236,11 @@ public final class EngineCluster implements AutoCloseable {
   }
 
   public List<Measurements> measurements() {
-    return running.keySet().stream().map(this::measurements).toList();
+    return runningNodes.keySet().stream().map(this::measurements).toList();
   }
 
   private RaftoralNode node(String name) {
-    RaftoralNode node = running.get(name);
+    RaftoralNode node = runningNodes.get(name);
     if (node == null) {
       throw new IllegalStateException("node " + name + " is not running");
     }
@@ -248,14 +250,14 @@ public final class EngineCluster implements AutoCloseable {
   /** Stops every node gracefully. */
   @Override
   public void close() {
-    running.values().forEach(RaftoralNode::close);
-    running.clear();
+    runningNodes.values().forEach(RaftoralNode::close);
+    runningNodes.clear();
   }
 
   /** Stops every node as if it had been killed. */
   public void kill() {
-    running.values().forEach(RaftoralNode::kill);
-    running.clear();
+    runningNodes.values().forEach(RaftoralNode::kill);
+    runningNodes.clear();
   }
 
   /** Tracks the active leader and counts its checkpoints. */

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Keeps the map on the heap, like the other systems, and periodically dumps it so that the log can
+ * Keeps the benchmark's replicated map on the heap, like the systems that Raftoral is compared with, and periodically dumps it so that the log can
  * be compacted. Dumps alternate between two files, which are overwritten in place and synced in
  * small, throttled chunks. Log syncs therefore never wait for a file deletion or a large sync.
  *

@@ -73,7 +73,7 @@ public final class LimitedLoad implements AutoCloseable {
   private final @Nullable EchoService service;
   private final LongAdder effects = new LongAdder();
   private final WorkflowLoad load;
-  private final FutureTask<?> running;
+  private final FutureTask<?> loadTask;
   private volatile Limit limit = Limit.NONE;
 
   /**
@@ -96,21 +96,21 @@ public final class LimitedLoad implements AutoCloseable {
     for (Limit each : Limit.values()) {
       load.putQueue(each.label(), each.limits());
     }
-    running = new FutureTask<>(() -> load.runLast(concurrent, FOREVER_SECONDS, 0));
-    Thread.ofPlatform().name("load").daemon().start(running);
+    loadTask = new FutureTask<>(() -> load.runLast(concurrent, FOREVER_SECONDS, 0));
+    Thread.ofPlatform().name("load").daemon().start(loadTask);
   }
 
   private int run(WorkflowContext context, int steps) {
     Effect<SampleOrder> unlimited = context.sideEffect("e", SampleOrder.class, _ -> body());
     for (int step = 0; step < steps; step++) {
-      Limit now = limit;
+      Limit currentLimit = limit;
       Effect<SampleOrder> effect =
-          switch (now) {
+          switch (currentLimit) {
             case NONE -> unlimited;
-            case RUNNING, RATE -> unlimited.withLimit(QueueEntry.in(now.label()));
+            case RUNNING, RATE -> unlimited.withLimit(QueueEntry.in(currentLimit.label()));
             case KEY, BOTH ->
                 unlimited.withLimit(
-                    QueueEntry.in(now.label()).withKey(context.workflowId() + "/" + step));
+                    QueueEntry.in(currentLimit.label()).withKey(context.workflowId() + "/" + step));
           };
       effect.call();
     }
@@ -127,19 +127,19 @@ public final class LimitedLoad implements AutoCloseable {
   }
 
   /** Switches to a limit, and measures after a warm-up. */
-  public Sample measure(Limit wanted, Duration warm, Duration measured)
+  public Sample measure(Limit newLimit, Duration warmUp, Duration window)
       throws InterruptedException {
-    limit = wanted;
-    runFor(warm);
+    limit = newLimit;
+    runFor(warmUp);
     Usage before = Usage.now();
     long effectsBefore = effects.sum();
-    runFor(measured);
+    runFor(window);
     return new Sample(effects.sum() - effectsBefore, Usage.now().since(before).own());
   }
 
   private void runFor(Duration time) throws InterruptedException {
     try {
-      running.get(time.toNanos(), TimeUnit.NANOSECONDS);
+      loadTask.get(time.toNanos(), TimeUnit.NANOSECONDS);
     } catch (TimeoutException stillRuns) {
       return;
     } catch (ExecutionException failed) {
@@ -150,7 +150,7 @@ public final class LimitedLoad implements AutoCloseable {
 
   @Override
   public void close() {
-    running.cancel(true);
+    loadTask.cancel(true);
     load.close();
   }
 }

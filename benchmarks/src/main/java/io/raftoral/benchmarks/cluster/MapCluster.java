@@ -22,7 +22,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replicated map on several nodes in this JVM, and its client. Each group has a part of the keys.
+ * Benchmarks Raft replication without the workflow engine: a replicated map on several nodes in this JVM, and a client that proposes {@link Assignments}. The keys are partitioned among the Raft groups.
  */
 public final class MapCluster implements Workload.Paced {
   /** The timeout of a single assignment. */
@@ -146,8 +146,8 @@ public final class MapCluster implements Workload.Paced {
   /** Makes sequential assignments, with a pause before each. */
   public void assign(int count, int valueBytes, Duration pause) throws InterruptedException {
     Semaphore completed = new Semaphore(0);
-    setListener((numbers, some) -> completed.release(some));
-    Group leading = leading()[0];
+    setListener((numbers, completedCount) -> completed.release(completedCount));
+    Group leaderGroup = groupsOnLeaders()[0];
     ProposalListener refusals =
         new Refusals(
             () -> {
@@ -156,7 +156,7 @@ public final class MapCluster implements Workload.Paced {
     try {
       for (int i = 0; i < count; i++) {
         Thread.sleep(pause);
-        leading.propose(Assignments.command(i, valueBytes), refusals);
+        leaderGroup.propose(Assignments.command(i, valueBytes), refusals);
         if (!completed.tryAcquire(STUCK_SECONDS, TimeUnit.SECONDS)) {
           throw new IllegalStateException(
               "an assignment did not complete within " + STUCK_SECONDS + " s");
@@ -167,25 +167,25 @@ public final class MapCluster implements Workload.Paced {
     }
   }
 
-  private Group[] leading() {
-    Group[] leading = new Group[options.groups()];
+  private Group[] groupsOnLeaders() {
+    Group[] groupsOnLeaders = new Group[options.groups()];
     for (int group = 1; group <= options.groups(); group++) {
       MapNode leader = leader(group);
       if (leader == null) {
         throw new IllegalStateException("group " + group + " has lost its leader");
       }
-      leading[group - 1] = leader.group(group);
+      groupsOnLeaders[group - 1] = leader.group(group);
     }
-    return leading;
+    return groupsOnLeaders;
   }
 
   private ClosedLoop loop(int outstanding) {
-    Group[] leading = leading();
+    Group[] groupsOnLeaders = groupsOnLeaders();
     return new ClosedLoop(
         outstanding,
         (number, self) -> {
           byte[] command = Assignments.command(number, options.valueBytes());
-          leading[Assignments.key(command) % options.groups()].propose(
+          groupsOnLeaders[Assignments.key(command) % options.groups()].propose(
               command, new Refusals(self::refused));
         });
   }

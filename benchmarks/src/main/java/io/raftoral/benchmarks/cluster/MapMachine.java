@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of a replicated map. A command is {@code key:4 number:8 value…}. The operation
+ * The state machine of a replicated map. A command is a 4-byte key, an 8-byte operation number and the value. The operation
  * with that number is complete when the leader has applied it.
  */
 final class MapMachine implements StateMachine, AutoCloseable {
@@ -36,8 +36,8 @@ final class MapMachine implements StateMachine, AutoCloseable {
     this.map = map;
   }
 
-  void setListener(@Nullable CompletionListener to) {
-    listener = to;
+  void setListener(@Nullable CompletionListener newListener) {
+    listener = newListener;
   }
 
   boolean isLeader() {
@@ -56,8 +56,8 @@ final class MapMachine implements StateMachine, AutoCloseable {
     for (Committed entry : entries) {
       ConfState members = applied.confState();
       switch (entry) {
-        case Committed.Commands some -> {
-          for (byte[] command : some.commands()) {
+        case Committed.Commands batch -> {
+          for (byte[] command : batch.commands()) {
             bytes += command.length;
             ByteBuffer fields = ByteBuffer.wrap(command);
             map.assign(fields.getInt(), command);

@@ -53,16 +53,17 @@ final class MapNode implements AutoCloseable {
               : new StoredMap(number, stateStore);
       MapMachine machine = new MapMachine(number, map);
       machines.add(machine);
-      GroupConfig whole =
+      GroupConfig defaultConfig =
           GroupConfig.defaults(
               id, List.copyOf(peers.keySet()), RandomGenerator.of("L64X128MixRandom"));
-      // Groups share the node's log segments. Entries that outlive them would be rewritten.
-      GroupConfig part =
-          whole.withCompaction(
-              whole.snapshotEntries(),
-              whole.snapshotBytes() / options.groups(),
-              whole.keepEntries());
-      groups.add(driver.open(number, part, machine));
+      // The groups share the node's log segments, so each gets a share of the compaction threshold.
+      // Entries that are still needed when their segment is reused would have to be rewritten.
+      GroupConfig groupConfig =
+          defaultConfig.withCompaction(
+              defaultConfig.snapshotEntries(),
+              defaultConfig.snapshotBytes() / options.groups(),
+              defaultConfig.keepEntries());
+      groups.add(driver.open(number, groupConfig, machine));
     }
   }
 

@@ -20,8 +20,8 @@ public final class OutageNode {
 
   private OutageNode() {}
 
-  private static void printEvent(String what, String of) {
-    System.out.println(what + " " + System.nanoTime() + " " + of);
+  private static void printEvent(String event, String subject) {
+    System.out.println(event + " " + System.nanoTime() + " " + subject);
   }
 
   private static WorkflowType<String, String> type() {

@@ -17,7 +17,9 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/** A cluster whose embedded client starts workflows, awaits their results, and starts others. */
+/**
+ * A benchmark workload that keeps a number of workflows running on a cluster in this JVM. The embedded client starts a new workflow whenever one returns its result.
+ */
 public final class WorkflowLoad implements Workload.Paced {
 
   /** Long enough that a run is not deleted before its client has read the result. */

@@ -99,7 +99,9 @@ final class CheckpointsCommand extends InProcessCommand {
       description = "Make one node the leader of all groups, instead of using the elected leaders.")
   private boolean oneLeader;
 
-  /** A cluster that is measured. */
+  /**
+ * The configuration of one measured cluster.
+ */
   private record Setup(LogStoreType log, int groups) {}
 
   @Override
@@ -190,11 +192,11 @@ final class CheckpointsCommand extends InProcessCommand {
                 .thenComparingInt(Setup::groups));
     List<Double> baseline = Objects.requireNonNull(rates.remove(base));
     rates.forEach(
-        (setup, own) -> {
+        (setup, setupRates) -> {
           List<String> ratios = new ArrayList<>();
           for (int i = 0; i < outstanding.size(); i++) {
             ratios.add(
-                String.format("%.2f at %d", own.get(i) / baseline.get(i), outstanding.get(i)));
+                String.format("%.2f at %d", setupRates.get(i) / baseline.get(i), outstanding.get(i)));
           }
           String pair = name(setup) + " against " + name(base);
           print("", pair + ", ops/s: " + String.join(", ", ratios) + " outstanding.");

@@ -210,9 +210,9 @@ final class CompareCommand extends MeasuringCommand {
 
   private List<SystemSetup> systems() {
     try {
-      List<SystemSetup> named = only.stream().map(SystemSetup::named).toList();
-      if (named.stream()
-          .anyMatch(each -> !each.operation().canRunWith(named.getFirst().operation()))) {
+      List<SystemSetup> selectedSystems = only.stream().map(SystemSetup::named).toList();
+      if (selectedSystems.stream()
+          .anyMatch(each -> !each.operation().canRunWith(selectedSystems.getFirst().operation()))) {
         throw usage(
             "--only names systems that do different things: choose assignments, workflow steps, transactional steps or"
                 + " five-step workflows");
@@ -224,9 +224,9 @@ final class CompareCommand extends MeasuringCommand {
         throw usage("--five-steps cannot be combined with --workflows or --transactions");
       }
       ComparedOperation operation = selectedOperation();
-      return named.isEmpty()
+      return selectedSystems.isEmpty()
           ? SystemSetup.ALL.stream().filter(each -> each.operation().canRunWith(operation)).toList()
-          : named;
+          : selectedSystems;
     } catch (IllegalArgumentException e) {
       throw usage("--only: " + e.getMessage());
     }
@@ -244,7 +244,7 @@ final class CompareCommand extends MeasuringCommand {
   private final class Reporter implements Comparison.Listener {
     private final List<RoundResult> results = new ArrayList<>();
     private final int trials;
-    private int begun;
+    private int startedTrials;
 
     Reporter(int systems) {
       trials = systems * rounds;
@@ -254,7 +254,7 @@ final class CompareCommand extends MeasuringCommand {
     public void trialStarted(int round, SystemSetup system) {
       progress(
           "round %d of %d, trial %d of %d: %s"
-              .formatted(round, rounds, ++begun, trials, system.title()));
+              .formatted(round, rounds, ++startedTrials, trials, system.title()));
     }
 
     @Override

@@ -78,10 +78,10 @@ final class FailoverCommand extends InProcessCommand {
         "Time from killing the leader to the next checkpoint, %d nodes in one JVM, election timeout %d ms, kills per series: %d"
             .formatted(nodes(), electionTimeoutMs, kills));
     for (int each : histories) {
-      series(each, open.getFirst());
+      measureSeries(each, open.getFirst());
     }
     for (int each : open.subList(1, open.size())) {
-      series(histories.getFirst(), each);
+      measureSeries(histories.getFirst(), each);
     }
     print(
         "",
@@ -90,11 +90,11 @@ final class FailoverCommand extends InProcessCommand {
     return 0;
   }
 
-  private void series(int history, int sleepers) throws IOException, InterruptedException {
+  private void measureSeries(int history, int sleepers) throws IOException, InterruptedException {
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Path directory = freshDirectory();
-    Histogram millis = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
-    Histogram resuming = new Histogram(TimeUnit.MINUTES.toMicros(5), 3);
+    Histogram failoverMillis = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
+    Histogram resumeMicros = new Histogram(TimeUnit.MINUTES.toMicros(5), 3);
     try (EngineCluster cluster =
         EngineCluster.start(
             nodes(), Duration.ofMillis(electionTimeoutMs), directory, workflows.all())) {
@@ -111,8 +111,8 @@ final class FailoverCommand extends InProcessCommand {
         EngineCluster.Kill kill = cluster.killActive();
         EngineCluster.Resumption resumption = cluster.awaitCheckpoint();
         long resumedNanos = resumption.checkpointNanos();
-        millis.recordValue((resumedNanos - kill.nanos()) / 1_000_000);
-        resuming.recordValue(Math.max(0, (resumedNanos - resumption.activeNanos()) / 1_000));
+        failoverMillis.recordValue((resumedNanos - kill.nanos()) / 1_000_000);
+        resumeMicros.recordValue(Math.max(0, (resumedNanos - resumption.activeNanos()) / 1_000));
         cluster.restart(kill.node());
         Thread.sleep(settleMs);
       }
@@ -125,11 +125,11 @@ final class FailoverCommand extends InProcessCommand {
             .add("open", "open", WHOLE, sleepers)
             .field("kills", kills)
             .field("election_timeout_ms", electionTimeoutMs)
-            .add("min ms", "min_ms", WHOLE, millis.getMinValue())
-            .add("p50 ms", "p50_ms", WHOLE, millis.getValueAtPercentile(50))
-            .add("p99 ms", "p99_ms", WHOLE, millis.getValueAtPercentile(99))
-            .add("max ms", "max_ms", WHOLE, millis.getMaxValue())
-            .add("resume p50 ms", "resume_p50_ms", TENTHS, resuming.getValueAtPercentile(50) / 1e3)
-            .add("resume max ms", "resume_max_ms", TENTHS, resuming.getMaxValue() / 1e3));
+            .add("min ms", "min_ms", WHOLE, failoverMillis.getMinValue())
+            .add("p50 ms", "p50_ms", WHOLE, failoverMillis.getValueAtPercentile(50))
+            .add("p99 ms", "p99_ms", WHOLE, failoverMillis.getValueAtPercentile(99))
+            .add("max ms", "max_ms", WHOLE, failoverMillis.getMaxValue())
+            .add("resume p50 ms", "resume_p50_ms", TENTHS, resumeMicros.getValueAtPercentile(50) / 1e3)
+            .add("resume max ms", "resume_max_ms", TENTHS, resumeMicros.getMaxValue() / 1e3));
   }
 }

@@ -71,8 +71,8 @@ final class LatencyCommand extends InProcessCommand {
       var _ = load.run(16, 0, warmSeconds);
       IoBaseline before = IoBaseline.measure(directory);
       progress("alone: " + seconds + " s");
-      ClosedLoop.Outcome alone = load.run(1, 1, seconds);
-      report("alone", alone, before.averagedWith(IoBaseline.measure(directory)));
+      ClosedLoop.Outcome sequentialOutcome = load.run(1, 1, seconds);
+      report("alone", sequentialOutcome, before.averagedWith(IoBaseline.measure(directory)));
       for (int rate : rates) {
         before = IoBaseline.measure(directory);
         progress(rate + " per second: " + seconds + " s");

@@ -101,8 +101,8 @@ final class MemoryCommand extends InProcessCommand {
   private void measureSleeping(int count) throws IOException, InterruptedException {
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Path directory = freshDirectory();
-    double hotEach;
-    double restingMib;
+    double heapBytesPerAwakeRun;
+    double suspendedMibPerNode;
     double startsPerSecond;
     try (EngineCluster cluster = start(directory, workflows)) {
       BulkStarter<Integer, Integer> starter =
@@ -116,22 +116,22 @@ final class MemoryCommand extends InProcessCommand {
       starter.start("sleeper", count, SLEEP_HOURS);
       startsPerSecond = count * 1e9 / (System.nanoTime() - startNanos);
       cluster.awaitAllCaughtUp();
-      long awake = awake(cluster);
-      long hot = Footprint.liveHeapBytes();
+      long awakeRunCount = countAwakeRuns(cluster);
+      long awakeHeapBytes = Footprint.liveHeapBytes();
       progress("open " + count + ": waiting until all are at rest");
-      Await.until("all workflows to be at rest", SUSPEND_TIMEOUT, () -> awake(cluster) == 0);
-      long resting = Footprint.settledHeapBytes();
+      Await.until("all workflows to be at rest", SUSPEND_TIMEOUT, () -> countAwakeRuns(cluster) == 0);
+      long suspendedHeapBytes = Footprint.settledHeapBytes();
       // The first workflows may already be suspended when the last one starts.
-      hotEach = (double) (hot - resting) / Math.max(1, awake);
-      restingMib = Math.max(0, (double) (resting - before) / nodes() / (1 << 20));
+      heapBytesPerAwakeRun = (double) (awakeHeapBytes - suspendedHeapBytes) / Math.max(1, awakeRunCount);
+      suspendedMibPerNode = Math.max(0, (double) (suspendedHeapBytes - before) / nodes() / (1 << 20));
     }
-    double diskEach = (double) ScratchDirectories.bytes(directory) / ((long) nodes() * count);
+    double diskBytesPerRun = (double) ScratchDirectories.bytes(directory) / ((long) nodes() * count);
     progress("open " + count + ": cold start");
-    long stopped = System.nanoTime();
+    long restartNanos = System.nanoTime();
     long coldStartMs;
     long nodeStartMs;
     try (EngineCluster cluster = start(directory, workflows)) {
-      coldStartMs = (System.nanoTime() - stopped) / 1_000_000;
+      coldStartMs = (System.nanoTime() - restartNanos) / 1_000_000;
       nodeStartMs =
           cluster.restart(nodes() > 1 ? cluster.killFollower() : cluster.killActive().node());
       cluster.kill();
@@ -139,9 +139,9 @@ final class MemoryCommand extends InProcessCommand {
     report(
         result("memory")
             .add("open", "open", WHOLE, count)
-            .add("hot B each", "hot_heap_bytes_each", WHOLE, hotEach)
-            .add("at rest MiB/node", "resting_heap_mib_a_node", TENTHS, restingMib)
-            .add("disk B each", "disk_bytes_each", WHOLE, diskEach)
+            .add("hot B each", "hot_heap_bytes_each", WHOLE, heapBytesPerAwakeRun)
+            .add("at rest MiB/node", "resting_heap_mib_a_node", TENTHS, suspendedMibPerNode)
+            .add("disk B each", "disk_bytes_each", WHOLE, diskBytesPerRun)
             .add("starts/s", "starts_per_s", WHOLE, startsPerSecond)
             .add("cold start ms", "cold_start_ms", WHOLE, coldStartMs)
             .add("node start ms", "node_start_ms", WHOLE, nodeStartMs));
@@ -152,7 +152,7 @@ final class MemoryCommand extends InProcessCommand {
   }
 
   /** Runs that have a thread, over all nodes. */
-  private static long awake(EngineCluster cluster) {
+  private static long countAwakeRuns(EngineCluster cluster) {
     return cluster.measurements().stream().mapToLong(node -> node.engine().awakeRuns()).sum();
   }
 
@@ -163,7 +163,7 @@ final class MemoryCommand extends InProcessCommand {
     int tenth = Math.ceilDiv(ended, 10);
     ResultRow result = result("disk").field("checkpoints", count).field("value_bytes", VALUE_BYTES);
     long emptyHeap = Footprint.settledHeapBytes();
-    double logEach;
+    double logBytesPerCheckpoint;
     try (EngineCluster cluster = start(directory, workflows)) {
       double first = runRange(cluster, workflows, 0, tenth);
       show(result, "CPU us per run, first tenth", "first_cpu_us_per_run", first);
@@ -172,7 +172,7 @@ final class MemoryCommand extends InProcessCommand {
         double last = runRange(cluster, workflows, ended - tenth, ended);
         show(result, "CPU us per run, last tenth", "last_cpu_us_per_run", last);
       }
-      logEach = (double) cluster.measurements(cluster.awaitActive()).log().bytes() / count;
+      logBytesPerCheckpoint = (double) cluster.measurements(cluster.awaitActive()).log().bytes() / count;
       show(
           result, "Live heap MiB per node", "heap_mib_per_node", heapMibAbove(emptyHeap) / nodes());
     }
@@ -182,8 +182,8 @@ final class MemoryCommand extends InProcessCommand {
         String.format(
             "A checkpoint of %d bytes takes %,.0f bytes of the state on each node's disk, for as long as its run is kept; %,.0f"
                 + " bytes were written to the log for it.",
-            VALUE_BYTES, stateBytes / count, logEach));
-    result.field("state_bytes_each", stateBytes / count).field("log_bytes_each", logEach);
+            VALUE_BYTES, stateBytes / count, logBytesPerCheckpoint));
+    result.field("state_bytes_each", stateBytes / count).field("log_bytes_each", logBytesPerCheckpoint);
     show(result, "State bytes per run", "state_bytes_per_run", stateBytes / ended);
     try (EngineCluster cluster = start(directory, workflows)) {
       measureIndex(cluster, result);

@@ -98,8 +98,8 @@ final class OutagesCommand extends MeasuringCommand {
         OutageCluster cluster = new OutageCluster(directory, Owners.of(owners), network)) {
       for (Outage outage : outages) {
         if (network != null || outage.compareTo(Outage.CUT_OFF) < 0) {
-          series(cluster, outage, true);
-          series(cluster, outage, false);
+          measureSeries(cluster, outage, true);
+          measureSeries(cluster, outage, false);
         }
       }
     }
@@ -118,29 +118,29 @@ final class OutagesCommand extends MeasuringCommand {
     }
   }
 
-  private void series(OutageCluster cluster, Outage outage, boolean leads)
+  private void measureSeries(OutageCluster cluster, Outage outage, boolean targetLeader)
       throws IOException, InterruptedException {
-    Histogram own = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
-    Histogram others = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
-    String role = leads ? "leader" : "another";
+    Histogram victimStallsMs = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
+    Histogram otherStallsMs = new Histogram(TimeUnit.MINUTES.toMillis(5), 3);
+    String role = targetLeader ? "leader" : "another";
     for (int i = 1; i <= times; i++) {
       progress(outage + ", " + role + ": " + i + " of " + times);
-      int victim = leads ? cluster.leader() : 1 + cluster.leader() % OutageCluster.NODES;
-      measureOutage(cluster, outage, victim, own, others);
+      int victim = targetLeader ? cluster.leader() : 1 + cluster.leader() % OutageCluster.NODES;
+      measureOutage(cluster, outage, victim, victimStallsMs, otherStallsMs);
     }
     report(
         new ResultRow("outages")
             .add("outage", "outage", outage.toString())
             .add("of", "of", role)
             .field("owners", owners)
-            .add("its p50", "its_p50_ms", WHOLE, own.getValueAtPercentile(50))
-            .add("its max", "its_max_ms", WHOLE, own.getMaxValue())
-            .add("others' p50", "others_p50_ms", WHOLE, others.getValueAtPercentile(50))
-            .add("others' max", "others_max_ms", WHOLE, others.getMaxValue()));
+            .add("its p50", "its_p50_ms", WHOLE, victimStallsMs.getValueAtPercentile(50))
+            .add("its max", "its_max_ms", WHOLE, victimStallsMs.getMaxValue())
+            .add("others' p50", "others_p50_ms", WHOLE, otherStallsMs.getValueAtPercentile(50))
+            .add("others' max", "others_max_ms", WHOLE, otherStallsMs.getMaxValue()));
   }
 
   private static void measureOutage(
-      OutageCluster cluster, Outage outage, int victim, Histogram own, Histogram others)
+      OutageCluster cluster, Outage outage, int victim, Histogram victimStallsMs, Histogram otherStallsMs)
       throws IOException, InterruptedException {
     cluster.awaitBalanced();
     Thread.sleep(TimeUnit.SECONDS.toMillis(1)); // Rebalancing may be in progress.
@@ -152,21 +152,21 @@ final class OutagesCommand extends MeasuringCommand {
     while (System.nanoTime() - faultNanos < TIMEOUT_MS * NANOS_PER_MS
         && (System.nanoTime() - faultNanos < WATCH_MS * NANOS_PER_MS
             || steps.values().stream()
-                .anyMatch(all -> all.stream().noneMatch(step -> step.node() != victim)))) {
+                .anyMatch(workflowSteps -> workflowSteps.stream().noneMatch(step -> step.node() != victim)))) {
       Thread.sleep(50);
       steps = cluster.since(faultNanos);
     }
-    for (List<Step> all : cluster.since(faultNanos - TimeUnit.MINUTES.toNanos(1)).values()) {
-      List<Step> before = all.stream().filter(step -> step.nanos() - faultNanos < 0).toList();
+    for (List<Step> workflowSteps : cluster.since(faultNanos - TimeUnit.MINUTES.toNanos(1)).values()) {
+      List<Step> before = workflowSteps.stream().filter(step -> step.nanos() - faultNanos < 0).toList();
       List<Step> after =
-          all.stream()
+          workflowSteps.stream()
               .filter(step -> step.nanos() - faultNanos >= 0 && step.node() != victim)
               .toList();
       if (!before.isEmpty() && before.getLast().node() == victim) {
-        own.recordValue(
+        victimStallsMs.recordValue(
             after.isEmpty() ? TIMEOUT_MS : (after.getFirst().nanos() - faultNanos) / NANOS_PER_MS);
       } else {
-        others.recordValue(longestPause(faultNanos, after) / NANOS_PER_MS);
+        otherStallsMs.recordValue(longestPause(faultNanos, after) / NANOS_PER_MS);
       }
     }
     setFault(cluster, outage, victim, false);

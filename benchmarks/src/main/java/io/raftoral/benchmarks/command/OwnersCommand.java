@@ -105,7 +105,7 @@ final class OwnersCommand extends MeasuringCommand {
     printTitle("Side effects per second on three processes with " + cores + " of a core each");
     Path directory = freshDirectory();
     progress("without Raftoral");
-    double ceiling =
+    double maxSpeedup =
         (double) CpuLoadBaseline.measure(directory, NAMES.size(), cores, rounds * seconds)
             / CpuLoadBaseline.measure(directory, 1, cores, rounds * seconds);
     try (CpuLoadCluster leader = CpuLoadCluster.start(Owners.LEADER, 0, directory);
@@ -121,12 +121,12 @@ final class OwnersCommand extends MeasuringCommand {
           measureRound(leader, body, leaderRates);
           measureRound(everyNode, body, everyNodeRates);
         }
-        report(body, leaderRates, everyNodeRates, ceiling);
+        report(body, leaderRates, everyNodeRates, maxSpeedup);
       }
       print(
           String.format(
               "Without Raftoral, three such processes compute %.2f times as much as one, which is the maximum speedup here.",
-              ceiling));
+              maxSpeedup));
       measureLatency(leader, everyNode);
     }
     return 0;
@@ -179,17 +179,17 @@ final class OwnersCommand extends MeasuringCommand {
     }
     double p50 = nanos.getValueAtPercentile(50) / 1e6;
     double p99 = nanos.getValueAtPercentile(99) / 1e6;
-    double later = p50 - leaderOnly.getValueAtPercentile(50) / 1e6;
+    double addedLatencyMs = p50 - leaderOnly.getValueAtPercentile(50) / 1e6;
     report(
         new ResultRow("owners-lone")
             .add("                  run by", "run_by", owner)
             .add("effects", "effects", WHOLE, nanos.getTotalCount())
             .add("p50 ms", "p50_ms", HUNDREDTHS, p50)
             .add("p99 ms", "p99_ms", HUNDREDTHS, p99)
-            .add("p50 later ms", "p50_later_ms", "%+.2f", later));
+            .add("p50 later ms", "p50_later_ms", "%+.2f", addedLatencyMs));
   }
 
-  /** Omits the CPU work, because slow side effects are too few to trigger JIT compilation. */
+  /** Warms up a cluster. Omits the CPU work, because slow side effects are too few to trigger JIT compilation. */
   private void warm(CpuLoadCluster cluster) throws IOException, InterruptedException {
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {
@@ -202,7 +202,7 @@ final class OwnersCommand extends MeasuringCommand {
     }
   }
 
-  private void report(Body body, double[] leaderRates, double[] everyNodeRates, double ceiling)
+  private void report(Body body, double[] leaderRates, double[] everyNodeRates, double maxSpeedup)
       throws IOException {
     double leaderOnly = Arrays.stream(leaderRates).sum();
     double everyNode = Arrays.stream(everyNodeRates).sum();
@@ -216,6 +216,6 @@ final class OwnersCommand extends MeasuringCommand {
             .add("every node", "every_node", WHOLE, everyNode)
             .add("speedup", "times", HUNDREDTHS, everyNode / leaderOnly)
             .cell("per second by node", String.join(", ", byNode))
-            .field("times_without_raftoral", ceiling));
+            .field("times_without_raftoral", maxSpeedup));
   }
 }

@@ -265,29 +265,29 @@ final class PagesCommand extends InProcessCommand {
     List<OpenPage> first = open(consoles);
     var _ = load(cluster, warmSeconds);
     first.forEach(OpenPage::close);
-    Totals without = new Totals();
-    Totals with = new Totals();
+    Totals withoutPages = new Totals();
+    Totals withPages = new Totals();
     double[] ratios = new double[rounds];
     for (int i = 0; i < rounds; i++) {
       progress("round " + (i + 1) + " of " + rounds);
       // Alternate the order, because the second measurement runs on a larger state.
-      ClosedLoop.Outcome alone = i % 2 == 0 ? load(cluster, seconds) : null;
+      ClosedLoop.Outcome closedOutcome = i % 2 == 0 ? load(cluster, seconds) : null;
       List<OpenPage> open = open(consoles);
-      ClosedLoop.Outcome watched = load(cluster, seconds);
+      ClosedLoop.Outcome openOutcome = load(cluster, seconds);
       open.forEach(OpenPage::close);
-      alone = alone == null ? load(cluster, seconds) : alone;
-      without.add(alone);
-      with.add(watched);
-      ratios[i] = watched.stepsPerSecond() / alone.stepsPerSecond();
+      closedOutcome = closedOutcome == null ? load(cluster, seconds) : closedOutcome;
+      withoutPages.add(closedOutcome);
+      withPages.add(openOutcome);
+      ratios[i] = openOutcome.stepsPerSecond() / closedOutcome.stepsPerSecond();
     }
     Arrays.sort(ratios);
-    print(without.row("alone"));
-    print(with.row("with " + pages + " pages"));
+    print(withoutPages.row("alone"));
+    print(withPages.row("with " + pages + " pages"));
     print(
         "",
         String.format(
             "Throughput with open pages is %.3f times that without; the interquartile range of %d rounds is %.3f to %.3f.",
-            with.perSecond() / without.perSecond(),
+            withPages.perSecond() / withoutPages.perSecond(),
             rounds,
             ratios[rounds / 4],
             ratios[rounds - 1 - rounds / 4]));
@@ -296,14 +296,14 @@ final class PagesCommand extends InProcessCommand {
             .json()
             .put("runs", runs)
             .put("pages", pages)
-            .put("steps_per_s", without.perSecond())
-            .put("steps_per_s_open", with.perSecond())
-            .put("cores", without.cores())
-            .put("cores_open", with.cores())
-            .put("ratio", with.perSecond() / without.perSecond()));
+            .put("steps_per_s", withoutPages.perSecond())
+            .put("steps_per_s_open", withPages.perSecond())
+            .put("cores", withoutPages.cores())
+            .put("cores_open", withPages.cores())
+            .put("ratio", withPages.perSecond() / withoutPages.perSecond()));
   }
 
-  private ClosedLoop.Outcome load(EngineCluster cluster, double measured)
+  private ClosedLoop.Outcome load(EngineCluster cluster, double measuredSeconds)
       throws InterruptedException {
     RaftoralClient client = cluster.client();
     WorkflowType<Integer, Integer> type = steps.type(StepWorkflows.Kind.MIXED);
@@ -313,7 +313,7 @@ final class PagesCommand extends InProcessCommand {
       ClosedLoop loop = ClosedLoop.blocking(CONCURRENT, clients, workflow);
       return (pace == 0 ? loop : loop.pace(pace))
           .counting(cluster::activeCheckpoints)
-          .run(SETTLE_SECONDS, measured);
+          .run(SETTLE_SECONDS, measuredSeconds);
     }
   }
 

@@ -77,8 +77,8 @@ final class PartsCommand implements Callable<Integer> {
   private int check() throws IOException, InterruptedException {
     PrintWriter out = spec.commandLine().getOut();
     Counts counts = CountingProcess.count();
-    Counts committed = BaselineCounts.read();
-    if (!accept && !counts.regressionsSince(committed).isEmpty()) {
+    Counts baseline = BaselineCounts.read();
+    if (!accept && !counts.regressionsSince(baseline).isEmpty()) {
       // Measure again to filter out noise from other load on the machine.
       counts = counts.min(CountingProcess.count());
     }
@@ -89,7 +89,7 @@ final class PartsCommand implements Callable<Integer> {
               + BaselineCounts.write(Path.of(System.getProperty("raftoral.root", ".")), counts));
       return 0;
     }
-    List<String> regressions = counts.regressionsSince(committed);
+    List<String> regressions = counts.regressionsSince(baseline);
     out.println(
         regressions.isEmpty()
             ? "Nothing has grown by more than a tenth."

@@ -66,12 +66,12 @@ final class RecoveryCommand extends InProcessCommand {
     StepWorkflows workflows = new StepWorkflows(VALUE_BYTES);
     Duration electionTimeout = Duration.ofMillis(electionTimeoutMs);
     Path directory = freshDirectory();
-    Measurements full;
-    long missedMs;
-    long killedMs;
+    Measurements leaderMetrics;
+    long fullCatchUpMs;
+    long nodeRestartMs;
     try (EngineCluster cluster =
         EngineCluster.start(nodes(), electionTimeout, directory, workflows.all())) {
-      String absent = cluster.killFollower();
+      String stoppedFollower = cluster.killFollower();
       int runs = mib * RUNS_PER_MIB;
       new BulkStarter<>(
               cluster.client(),
@@ -79,30 +79,30 @@ final class RecoveryCommand extends InProcessCommand {
               done -> progress(mib + " MiB: replicated " + done / RUNS_PER_MIB))
           .run("filling", 0, runs, STEPS);
       cluster.awaitAllCaughtUp();
-      full = cluster.measurements(cluster.awaitActive());
+      leaderMetrics = cluster.measurements(cluster.awaitActive());
       progress(mib + " MiB: restarting a node that missed the whole log");
-      missedMs = cluster.restart(absent);
+      fullCatchUpMs = cluster.restart(stoppedFollower);
       progress(mib + " MiB: restarting a killed node");
-      killedMs = cluster.restart(cluster.killFollower());
+      nodeRestartMs = cluster.restart(cluster.killFollower());
       progress(mib + " MiB: restarting all nodes");
       cluster.kill();
     }
-    long begun = System.nanoTime();
-    long allMs;
+    long startNanos = System.nanoTime();
+    long clusterRestartMs;
     try (EngineCluster cluster =
         EngineCluster.start(nodes(), electionTimeout, directory, workflows.all())) {
-      allMs = (System.nanoTime() - begun) / 1_000_000;
+      clusterRestartMs = (System.nanoTime() - startNanos) / 1_000_000;
       cluster.kill();
     }
 
     report(
         result("recovery")
             .add("replicated MiB", "replicated_mib", WHOLE, mib)
-            .size("log MiB", "log_bytes", TENTHS, full.logBytes())
-            .size("state MiB", "state_bytes", TENTHS, full.stateBytes())
-            .add("killed node ms", "killed_node_ms", WHOLE, killedMs)
-            .add("missed all ms", "missed_all_ms", WHOLE, missedMs)
-            .add("all killed ms", "all_killed_ms", WHOLE, allMs)
+            .size("log MiB", "log_bytes", TENTHS, leaderMetrics.logBytes())
+            .size("state MiB", "state_bytes", TENTHS, leaderMetrics.stateBytes())
+            .add("killed node ms", "killed_node_ms", WHOLE, nodeRestartMs)
+            .add("missed all ms", "missed_all_ms", WHOLE, fullCatchUpMs)
+            .add("all killed ms", "all_killed_ms", WHOLE, clusterRestartMs)
             .field("election_timeout_ms", electionTimeoutMs));
   }
 }

@@ -39,7 +39,9 @@ final class WorkersCommand extends MeasuringCommand {
   private static final int MAX_WORKERS = CpuLoadWorker.POOL_SIZES.getLast();
   private static final int WARM_SERIES_SECONDS = 3;
 
-  /** The limit on workflow pairs while an owner has no samples. Workflow IDs decide the owner. */
+  /**
+ * How many pairs of workflows the latency measurement may run to get samples from both a leader and a follower. It takes several, because a workflow's ID decides which node owns it.
+ */
   private static final int MAX_PAIRS_WITHOUT_SAMPLES = 100;
 
   /** The smallest quota that a cgroup with a period of at most one second can enforce. */
@@ -126,12 +128,12 @@ final class WorkersCommand extends MeasuringCommand {
     }
   }
 
-  /** Uses the shortest tasks, because 10 ms tasks are too few to trigger JIT compilation. */
+  /** Warms up the cluster with the shortest tasks, because 10 ms tasks are too few to trigger JIT compilation. */
   private void warm(CpuLoadCluster cluster) throws IOException, InterruptedException {
     progress("warming up");
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {
-      // The series without a backlog warms up the polls.
+      // Every third series runs so few workflows that workers go idle, which warms up long polling.
       cluster.warm(
           CpuLoadWorker.TYPE,
           new TaskLoad(MAX_WORKERS, i % 2),
@@ -155,13 +157,13 @@ final class WorkersCommand extends MeasuringCommand {
     }
     progress("empty tasks");
     TaskLoad empty = new TaskLoad(MAX_WORKERS, 0);
-    Round ofEmpty = measure(cluster, empty);
+    Round emptyTaskRound = measure(cluster, empty);
 
-    double oneWorker = mean(byPoolSize.values().iterator().next(), Round::tasksPerSecond);
+    double singleWorkerRate = mean(byPoolSize.values().iterator().next(), Round::tasksPerSecond);
     for (Map.Entry<Integer, List<Round>> pool : byPoolSize.entrySet()) {
-      report(new TaskLoad(pool.getKey(), TASK_MICROS), pool.getValue(), oneWorker);
+      report(new TaskLoad(pool.getKey(), TASK_MICROS), pool.getValue(), singleWorkerRate);
     }
-    report(empty, List.of(ofEmpty), 0);
+    report(empty, List.of(emptyTaskRound), 0);
   }
 
   private Round measure(CpuLoadCluster cluster, TaskLoad load)
@@ -173,8 +175,8 @@ final class WorkersCommand extends MeasuringCommand {
     return new Round(all.subList(0, nodes), all.subList(nodes, nodes + load.workers()));
   }
 
-  /** Reports the mean of the rounds. The speedup is omitted if {@code oneWorker} is zero. */
-  private void report(TaskLoad load, List<Round> series, double oneWorker) throws IOException {
+  /** Reports the mean of the rounds. The speedup is omitted if {@code singleWorkerRate} is zero. */
+  private void report(TaskLoad load, List<Round> series, double singleWorkerRate) throws IOException {
     double perSecond = mean(series, Round::tasksPerSecond);
     double workerShare = mean(series, Round::workerCores) / workerCores;
     double nodeShare = mean(series, each -> each.nodeCores().max().orElseThrow()) / nodeCores;
@@ -193,8 +195,8 @@ final class WorkersCommand extends MeasuringCommand {
             .cell("worker CPU", "%.0f%%", 100 * workerShare)
             .cell("node CPU", "%.0f%%", 100 * nodeShare)
             .cell("node µs/task", "-");
-    if (oneWorker > 0) {
-      row.add("speedup", "speedup", HUNDREDTHS, perSecond / oneWorker);
+    if (singleWorkerRate > 0) {
+      row.add("speedup", "speedup", HUNDREDTHS, perSecond / singleWorkerRate);
     }
     if (perSecond > 0) {
       row.add("node µs/task", "node_cpu_us_per_task", WHOLE, allNodeCores * 1e6 / perSecond);

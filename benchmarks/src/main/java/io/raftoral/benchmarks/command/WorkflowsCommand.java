@@ -85,8 +85,8 @@ final class WorkflowsCommand extends InProcessCommand {
   int run() throws IOException, InterruptedException {
     checkRange("--steps", steps, 1, 40_000);
     checkRange("--value-bytes", valueBytes, 2, 1 << 19);
-    concurrent.forEach(each -> checkRange("--concurrent", each, 1, 10_000));
-    List<StepWorkflows.Kind> chosen = kinds.stream().map(this::kind).toList();
+    concurrent.forEach(concurrency -> checkRange("--concurrent", concurrency, 1, 10_000));
+    List<StepWorkflows.Kind> selectedKinds = kinds.stream().map(this::kind).toList();
     printTitle(
         "Workflows of %d steps that checkpoint %d bytes each, %d nodes and their client in one JVM, synced"
             .formatted(steps, valueBytes, nodes()));
@@ -95,12 +95,12 @@ final class WorkflowsCommand extends InProcessCommand {
       int workflows = Math.min(256, Collections.max(concurrent));
       measure(StepWorkflows.Kind.MIXED, workflows, prewarmSeconds, 0.1, exports.getLast());
     }
-    for (StepWorkflows.Kind kind : chosen) {
-      for (int each : concurrent) {
-        progress(kind + ", " + each + " concurrent: " + (warmSeconds + seconds) + " s");
+    for (StepWorkflows.Kind kind : selectedKinds) {
+      for (int concurrency : concurrent) {
+        progress(kind + ", " + concurrency + " concurrent: " + (warmSeconds + seconds) + " s");
         for (String export : exports) {
-          ClosedLoop.Outcome outcome = measure(kind, each, warmSeconds, seconds, export);
-          report(kind, each, outcome, export);
+          ClosedLoop.Outcome outcome = measure(kind, concurrency, warmSeconds, seconds, export);
+          report(kind, concurrency, outcome, export);
         }
       }
     }
@@ -117,9 +117,9 @@ final class WorkflowsCommand extends InProcessCommand {
     throw usage("--kind must be assign, effect or mixed, but is " + name);
   }
 
-  /** Uses a new cluster, because each measurement leaves up to 10,000 workflows open. */
+  /** Measures on a new cluster, because each measurement leaves up to 10,000 workflows open. */
   private ClosedLoop.Outcome measure(
-      StepWorkflows.Kind kind, int each, double warm, double measured, String export)
+      StepWorkflows.Kind kind, int concurrency, double warm, double measuredSeconds, String export)
       throws IOException, InterruptedException {
     Path directory = freshDirectory();
     CountedExporter exporter =
@@ -129,7 +129,7 @@ final class WorkflowsCommand extends InProcessCommand {
     try (WorkflowLoad load =
         new WorkflowLoad(
             nodes(), directory, new StepWorkflows(valueBytes).type(kind), steps, settings)) {
-      ClosedLoop.Outcome outcome = load.runLast(each, warm, measured);
+      ClosedLoop.Outcome outcome = load.runLast(concurrency, warm, measuredSeconds);
       if (exporter != null) {
         print(
             "With export (%d of %d started runs exported by the end):"
@@ -139,25 +139,25 @@ final class WorkflowsCommand extends InProcessCommand {
     }
   }
 
-  private void report(StepWorkflows.Kind kind, int each, ClosedLoop.Outcome outcome, String export)
+  private void report(StepWorkflows.Kind kind, int concurrency, ClosedLoop.Outcome outcome, String export)
       throws IOException {
-    long done = outcome.steps();
+    long completedSteps = outcome.steps();
 
     Usage usage = outcome.usage();
     report(
         result("workflows")
             .add("kind", "kind", kind.name().toLowerCase(Locale.ROOT))
             .field("export", export.startsWith("jdbc:") ? "jdbc" : export)
-            .add("workflows", "concurrent", WHOLE, each)
+            .add("workflows", "concurrent", WHOLE, concurrency)
             .field("steps", steps)
             .field("value_bytes", valueBytes)
             .add("steps/s", "steps_per_s", WHOLE, outcome.stepsPerSecond())
             .latency("p50 ms", "workflow_p50_us", outcome.micros(50))
             .latency("p99 ms", "workflow_p99_us", outcome.micros(99))
             .cell("step p50 us", TENTHS, outcome.micros(50) / steps)
-            .add("CPU us/step", "cpu_us_per_step", TENTHS, usage.cpuMicrosPer(done))
+            .add("CPU us/step", "cpu_us_per_step", TENTHS, usage.cpuMicrosPer(completedSteps))
             .add("cores", "cores_used", TENTHS, usage.cores())
-            .add("alloc B/step", "alloc_bytes_per_step", WHOLE, usage.allocatedBytesPer(done))
+            .add("alloc B/step", "alloc_bytes_per_step", WHOLE, usage.allocatedBytesPer(completedSteps))
             .field("workflows_ended", outcome.operations())
             .field("longest_pause_ms", outcome.longestPauseNanos() / 1e6)
             .field("secs", usage.seconds()));

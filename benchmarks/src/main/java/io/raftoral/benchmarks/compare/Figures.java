@@ -32,7 +32,7 @@ public record Figures(
     double warmUpSeconds,
     boolean steady) {
   /** Distinguishes the result line from the output of libraries. */
-  private static final String MARK = "@figures ";
+  private static final String LINE_PREFIX = "@figures ";
 
   static Figures of(
       TrialPlan plan,
@@ -55,7 +55,7 @@ public record Figures(
   }
 
   static boolean isLine(String line) {
-    return line.startsWith(MARK);
+    return line.startsWith(LINE_PREFIX);
   }
 
   String line() {
@@ -72,12 +72,12 @@ public record Figures(
             warmUpSeconds,
             steady ? 1 : 0)
         .mapToObj(String::valueOf)
-        .collect(Collectors.joining(" ", MARK, ""));
+        .collect(Collectors.joining(" ", LINE_PREFIX, ""));
   }
 
   static Figures parse(String line) {
     double[] fields =
-        Arrays.stream(line.substring(MARK.length()).split(" ", -1))
+        Arrays.stream(line.substring(LINE_PREFIX.length()).split(" ", -1))
             .mapToDouble(Double::parseDouble)
             .toArray();
     return new Figures(

@@ -19,7 +19,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** Runs Raftoral's trials, on three nodes. */
+/**
+ * The main class of Raftoral's own {@linkplain Trial trials} in a comparison with other systems. The plan's variant selects the workload, which runs on three nodes.
+ */
 final class RaftoralTrial {
   static final String ASSIGNMENTS = "assignments";
   static final String ASSIGN_STEPS = "assign-steps";

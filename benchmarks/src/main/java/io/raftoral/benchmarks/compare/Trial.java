@@ -30,7 +30,9 @@ public final class Trial {
   /** The concurrency limit of the queue, in every system. */
   public static final int QUEUE_CONCURRENCY = 100;
 
-  /** The command bytes between snapshots of RaftServer, whose default this is, and of SOFAJRaft. */
+  /**
+ * The bytes of commands between snapshots, for both RaftServer and SOFAJRaft. This is RaftServer's default.
+ */
   public static final long SNAPSHOT_BYTES = 64L << 20;
 
   /** The system property that overrides the path of the {@code temporal} executable. */

@@ -19,7 +19,7 @@ final class ThreeCores {
   private final RawNode[] nodes = new RawNode[3];
   private final MemoryLogStorage[] logs = new MemoryLogStorage[3];
   private final long[] applied = new long[3];
-  private final ArrayDeque<Message> wire = new ArrayDeque<>();
+  private final ArrayDeque<Message> messagesInFlight = new ArrayDeque<>();
   private final ConfState members = ConfState.ofVoters(List.of(1L, 2L, 3L));
 
   /** Elects node 1. */
@@ -29,37 +29,37 @@ final class ThreeCores {
       nodes[i] = new RawNode(RaftConfig.defaults(i + 1), logs[i], new Random(i));
     }
     nodes[0].campaign();
-    settle();
+    runUntilIdle();
   }
 
   /** Proposes entries, runs until all nodes have applied them, and returns the applied index. */
   long commit(List<byte[]> data) {
     nodes[0].propose(data);
-    settle();
+    runUntilIdle();
     return applied[0];
   }
 
-  private void settle() {
-    boolean moved = true;
-    while (moved) {
-      moved = false;
+  private void runUntilIdle() {
+    boolean madeProgress = true;
+    while (madeProgress) {
+      madeProgress = false;
       for (int i = 0; i < 3; i++) {
         while (nodes[i].hasReady()) {
           handle(i, nodes[i].ready());
-          moved = true;
+          madeProgress = true;
         }
       }
-      for (Message message = wire.pollFirst(); message != null; message = wire.pollFirst()) {
+      for (Message message = messagesInFlight.pollFirst(); message != null; message = messagesInFlight.pollFirst()) {
         nodes[(int) message.to() - 1].step(message);
-        moved = true;
+        madeProgress = true;
       }
     }
   }
 
   private void handle(int i, Ready ready) {
-    wire.addAll(ready.messages());
+    messagesInFlight.addAll(ready.messages());
     logs[i].write(ready.hardState(), ready.snapshot(), ready.entries());
-    wire.addAll(ready.messagesAfterPersist());
+    messagesInFlight.addAll(ready.messagesAfterPersist());
     List<Entry> committed = ready.committedEntries();
     if (!committed.isEmpty()) {
       applied[i] = committed.getLast().index();

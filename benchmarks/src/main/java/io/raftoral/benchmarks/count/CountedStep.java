@@ -2,7 +2,9 @@ package io.raftoral.benchmarks.count;
 
 import java.util.Locale;
 
-/** A step whose cost is counted. */
+/**
+ * The kinds of step whose {@linkplain Cost costs} {@link StepCounts} measures.
+ */
 public enum CountedStep {
   /** A committed assignment on an otherwise idle cluster. */
   LONE_ASSIGNMENT(1),

@@ -16,7 +16,9 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
-/** Three nodes whose workflows make steps of one kind. */
+/**
+ * Runs the workflows whose costs {@link StepCounts} measures, on three nodes. Each workflow repeats one kind of {@link CountedStep}.
+ */
 final class CountedWorkflows implements AutoCloseable {
   private static final int NODES = 3;
 
@@ -28,9 +30,9 @@ final class CountedWorkflows implements AutoCloseable {
   private final EngineCluster cluster;
 
   /** Signals that the active node has received. */
-  private final Semaphore received = new Semaphore(0);
+  private final Semaphore receivedSignals = new Semaphore(0);
 
-  private int started;
+  private int startedRuns;
 
   /** The kind and number of a workflow's steps, and the JSON size of each value. */
   record Work(CountedStep step, int steps, int valueBytes) {}
@@ -66,7 +68,7 @@ final class CountedWorkflows implements AutoCloseable {
           context.receive(SIGNAL, String.class);
           context.commit();
           if (active.getAsBoolean()) {
-            received.release();
+            receivedSignals.release();
           }
         }
         case RAW_ENTRY -> throw new IllegalArgumentException("workflows make no " + work.step());
@@ -91,17 +93,17 @@ final class CountedWorkflows implements AutoCloseable {
   }
 
   /** Runs the workflows to completion, and returns their total number of steps. */
-  int make(Work work) throws InterruptedException {
+  int runSteps(Work work) throws InterruptedException {
     List<WorkflowHandle<Integer>> runs = new ArrayList<>();
     for (int i = 0; i < work.step().workflows(); i++) {
-      runs.add(cluster.client().start(type(() -> false), "run-" + started++, work));
+      runs.add(cluster.client().start(type(() -> false), "run-" + startedRuns++, work));
     }
     if (work.step() == CountedStep.SIGNAL) {
       String value = value(work.valueBytes());
       for (int i = 0; i < work.steps(); i++) {
         Thread.sleep(StepCounts.PAUSE);
         runs.getFirst().signal(SIGNAL, value);
-        received.acquire();
+        receivedSignals.acquire();
       }
     }
     return runs.stream().mapToInt(WorkflowHandle::result).sum();

@@ -51,9 +51,9 @@ public record Counts(Map<CountedStep, Map<Cost, Double>> each) {
     Map<CountedStep, Map<Cost, Double>> reproducible = new EnumMap<>(CountedStep.class);
     each.forEach(
         (step, costs) -> {
-          Map<Cost, Double> some = new EnumMap<>(costs);
-          some.keySet().removeIf(cost -> !cost.isReproducible(step));
-          reproducible.put(step, some);
+          Map<Cost, Double> reproducibleCosts = new EnumMap<>(costs);
+          reproducibleCosts.keySet().removeIf(cost -> !cost.isReproducible(step));
+          reproducible.put(step, reproducibleCosts);
         });
     return new Counts(reproducible);
   }

@@ -19,11 +19,11 @@ final class Meter {
   private static final Path THREADS = Path.of("/proc/self/task");
   private static final int IDLE_MS = 100;
   private static final int IDLE_SAMPLES = 4;
-  private static final String SLEEPS = "voluntary_ctxt_switches:";
+  private static final String CONTEXT_SWITCHES_FIELD = "voluntary_ctxt_switches:";
 
   private final Supplier<Traffic> traffic;
   private final Traffic trafficBefore;
-  private final Map<Path, Long> sleepsBefore;
+  private final Map<Path, Long> contextSwitchesBefore;
   private final long allocatedBefore;
   private final long startNanos;
 
@@ -33,7 +33,7 @@ final class Meter {
   Meter(Supplier<Traffic> traffic) throws IOException {
     this.traffic = traffic;
     trafficBefore = traffic.get();
-    sleepsBefore = sleeps();
+    contextSwitchesBefore = contextSwitches();
     // Sampled last here and first at the end, because taking the other samples allocates.
     allocatedBefore = HEAP.getTotalThreadAllocatedBytes();
     startNanos = System.nanoTime();
@@ -59,9 +59,9 @@ final class Meter {
   Map<Cost, Double> perStep(int steps, Map<Cost, Double> idle) throws IOException {
     long nanos = System.nanoTime() - startNanos;
     long allocated = HEAP.getTotalThreadAllocatedBytes() - allocatedBefore;
-    long sleeps = 0;
-    for (Map.Entry<Path, Long> thread : sleeps().entrySet()) {
-      sleeps += thread.getValue() - sleepsBefore.getOrDefault(thread.getKey(), 0L);
+    long contextSwitches = 0;
+    for (Map.Entry<Path, Long> thread : contextSwitches().entrySet()) {
+      contextSwitches += thread.getValue() - contextSwitchesBefore.getOrDefault(thread.getKey(), 0L);
     }
     Traffic now = traffic.get();
     Map<Cost, Double> perStep = new EnumMap<>(Cost.class);
@@ -71,27 +71,27 @@ final class Meter {
     perStep.put(Cost.FRAMES, (double) (now.frames() - trafficBefore.frames()) / steps);
     perStep.put(Cost.SENT_BYTES, (double) (now.sentBytes() - trafficBefore.sentBytes()) / steps);
     if (Files.isDirectory(THREADS)) {
-      perStep.put(Cost.WAKE_UPS, (double) sleeps / steps);
+      perStep.put(Cost.WAKE_UPS, (double) contextSwitches / steps);
     }
     perStep.replaceAll((cost, count) -> count - idle.getOrDefault(cost, 0.0) * nanos / steps);
     return perStep;
   }
 
   /** Returns the voluntary context switches of each thread, on Linux. */
-  private static Map<Path, Long> sleeps() throws IOException {
+  private static Map<Path, Long> contextSwitches() throws IOException {
     if (!Files.isDirectory(THREADS)) {
       return Map.of();
     }
     try (Stream<Path> threads = Files.list(THREADS)) {
-      return threads.collect(Collectors.toMap(Function.identity(), Meter::sleeps));
+      return threads.collect(Collectors.toMap(Function.identity(), Meter::contextSwitches));
     }
   }
 
-  private static long sleeps(Path thread) {
+  private static long contextSwitches(Path thread) {
     try (Stream<String> lines = Files.lines(thread.resolve("status"))) {
       return lines
-          .filter(line -> line.startsWith(SLEEPS))
-          .mapToLong(line -> Long.parseLong(line.substring(SLEEPS.length()).strip()))
+          .filter(line -> line.startsWith(CONTEXT_SWITCHES_FIELD))
+          .mapToLong(line -> Long.parseLong(line.substring(CONTEXT_SWITCHES_FIELD.length()).strip()))
           .sum();
     } catch (IOException | UncheckedIOException ended) {
       // The thread has exited.

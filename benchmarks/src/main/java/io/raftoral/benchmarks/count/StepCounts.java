@@ -29,7 +29,9 @@ public final class StepCounts {
    */
   static final Duration PAUSE = Duration.ofMillis(5);
 
-  /** Nodes that tick more often are hardly ever idle. */
+  /**
+ * A long Raft tick interval, so that the nodes are idle between steps.
+ */
   private static final Duration SLOW_TICK = Duration.ofMillis(50);
 
   private static final int VALUE_BYTES = 256;
@@ -40,7 +42,7 @@ public final class StepCounts {
   /** Runs steps with values of the given size, and returns their number. */
   @FunctionalInterface
   private interface Steps {
-    int make(int valueBytes) throws InterruptedException;
+    int runSteps(int valueBytes) throws InterruptedException;
   }
 
   public static void main(String[] args) throws IOException, InterruptedException {
@@ -56,7 +58,7 @@ public final class StepCounts {
           if (step != CountedStep.RAW_ENTRY) {
             perStep.put(
                 step,
-                count(bytes -> workflows.make(new Work(step, STEPS, bytes)), workflows::traffic));
+                count(bytes -> workflows.runSteps(new Work(step, STEPS, bytes)), workflows::traffic));
           }
         }
       }
@@ -88,7 +90,7 @@ public final class StepCounts {
 
   private static Map<Cost, Double> count(Steps steps, Supplier<Traffic> traffic)
       throws IOException, InterruptedException {
-    steps.make(VALUE_BYTES);
+    steps.runSteps(VALUE_BYTES);
     Map<Cost, Double> idle = Meter.idle(traffic);
     List<Map<Cost, Double>> rounds = new ArrayList<>();
     for (int i = 0; i < ROUNDS; i++) {
@@ -106,14 +108,14 @@ public final class StepCounts {
     return median;
   }
 
-  private static double allocated(Map<Cost, Double> spent) {
-    return spent.getOrDefault(Cost.ALLOCATED, 0.0);
+  private static double allocated(Map<Cost, Double> costs) {
+    return costs.getOrDefault(Cost.ALLOCATED, 0.0);
   }
 
   private static Map<Cost, Double> perStep(
       Steps steps, int valueBytes, Supplier<Traffic> traffic, Map<Cost, Double> idle)
       throws IOException, InterruptedException {
     Meter meter = new Meter(traffic);
-    return meter.perStep(steps.make(valueBytes), idle);
+    return meter.perStep(steps.runSteps(valueBytes), idle);
   }
 }

@@ -3,7 +3,7 @@ package io.raftoral.benchmarks.load;
 import java.nio.ByteBuffer;
 
 /**
- * The commands of all replicated-map benchmarks. {@code key:4 number:8 value…} assigns the number
+ * The commands of all replicated-map benchmarks. A command consists of a 4-byte key, an 8-byte operation number and a value. It assigns the number
  * and value to one of 100,000 keys, or fewer keys if values are large. Every system gets the same
  * bytes.
  */

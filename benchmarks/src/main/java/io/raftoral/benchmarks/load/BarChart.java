@@ -12,12 +12,12 @@ public final class BarChart {
   private static final int WIDTH = 900;
   private static final int MARGIN = 24;
   private static final int TITLE_Y = 32;
-  private static final int LINE = 18;
+  private static final int LINE_HEIGHT = 18;
   private static final int COLUMNS = 2;
   private static final int GAP = 36;
   private static final int PANEL_HEAD = 30;
-  private static final int ROW = 24;
-  private static final int BAR = 14;
+  private static final int ROW_HEIGHT = 24;
+  private static final int BAR_HEIGHT = 14;
   private static final int LABEL_WIDTH = 142;
   private static final int VALUE_WIDTH = 62;
 
@@ -59,7 +59,7 @@ public final class BarChart {
 
   private record Panel(String title, List<Bar> bars) {
     int height() {
-      return PANEL_HEAD + bars.size() * ROW;
+      return PANEL_HEAD + bars.size() * ROW_HEIGHT;
     }
   }
 
@@ -77,11 +77,11 @@ public final class BarChart {
   public String svg() {
     StringBuilder head = new StringBuilder();
     for (int i = 0; i < captions.size(); i++) {
-      head.append(text("quiet", MARGIN, TITLE_Y + LINE * (i + 1) + 2, captions.get(i)));
+      head.append(text("quiet", MARGIN, TITLE_Y + LINE_HEIGHT * (i + 1) + 2, captions.get(i)));
     }
     StringBuilder body = new StringBuilder();
     int panelWidth = (WIDTH - 2 * MARGIN - (COLUMNS - 1) * GAP) / COLUMNS;
-    int y = TITLE_Y + LINE / 2 + LINE * captions.size() + LINE / 2;
+    int y = TITLE_Y + LINE_HEIGHT / 2 + LINE_HEIGHT * captions.size() + LINE_HEIGHT / 2;
     for (int i = 0; i < panels.size(); i += COLUMNS) {
       List<Panel> row = panels.subList(i, Math.min(panels.size(), i + COLUMNS));
       for (int column = 0; column < row.size(); column++) {
@@ -108,7 +108,7 @@ public final class BarChart {
     int row = y + PANEL_HEAD;
     for (Bar bar : panel.bars()) {
       double length = Math.max(1, bar.value() * scale);
-      int middle = row + BAR / 2;
+      int middle = row + BAR_HEIGHT / 2;
       out.append(
           "<text x=\"%d\" y=\"%d\" text-anchor=\"end\">%s</text>%n"
               .formatted(left - 8, middle + 4, escaped(bar.label())));
@@ -121,7 +121,7 @@ public final class BarChart {
               left,
               row,
               length,
-              BAR,
+              BAR_HEIGHT,
               escaped(bar.note())));
       if (bar.high() > bar.low()) {
         out.append(
@@ -140,11 +140,11 @@ public final class BarChart {
               left + end + 6,
               middle + 4,
               bar.value()));
-      row += ROW;
+      row += ROW_HEIGHT;
     }
     out.append(
         "<path class=\"axis\" d=\"M%d %dV%d\"/>%n"
-            .formatted(left, y + PANEL_HEAD - 4, row - ROW + BAR + 4));
+            .formatted(left, y + PANEL_HEAD - 4, row - ROW_HEIGHT + BAR_HEIGHT + 4));
   }
 
   private static String text(String style, int x, int y, String text) {

@@ -51,7 +51,7 @@ public final class ClosedLoop {
   private long intervalNanos;
   private boolean withoutDraining;
   private volatile boolean recording;
-  private long next;
+  private long nextNumber;
   private long stepsSeen;
 
   /**
@@ -153,15 +153,15 @@ public final class ClosedLoop {
     long start = System.nanoTime();
     long measureAt = start + (long) (warmSeconds * 1e9);
     long endAt = measureAt + (long) (seconds * 1e9);
-    long due = start;
+    long dueNanos = start;
     Counters before = null;
     long lastProgress = start;
     long lastCompleted = -1;
     while (true) {
-      boolean free = slots.tryAcquire(POLL_MS, TimeUnit.MILLISECONDS);
+      boolean slotAcquired = slots.tryAcquire(POLL_MS, TimeUnit.MILLISECONDS);
       long now = System.nanoTime();
-      if (free && intervalNanos > 0) {
-        now = awaitDue(due, now);
+      if (slotAcquired && intervalNanos > 0) {
+        now = awaitDue(dueNanos, now);
       }
       if (before == null && now >= measureAt) {
         before = counters();
@@ -170,12 +170,12 @@ public final class ClosedLoop {
       }
       pollSteps(now);
       if (now >= endAt || failure.get() != null) {
-        if (free) {
+        if (slotAcquired) {
           slots.release();
         }
         break;
       }
-      if (!free) {
+      if (!slotAcquired) {
         if (completed.get() != lastCompleted) {
           lastCompleted = completed.get();
           lastProgress = now;
@@ -189,9 +189,9 @@ public final class ClosedLoop {
         }
         continue;
       }
-      long number = next++;
-      startNanos[slot(number)] = intervalNanos > 0 ? due : now;
-      due += intervalNanos;
+      long number = nextNumber++;
+      startNanos[slot(number)] = intervalNanos > 0 ? dueNanos : now;
+      dueNanos += intervalNanos;
       target.begin(number, this);
     }
     Outcome outcome = outcome(before == null ? counters() : before);
@@ -231,10 +231,10 @@ public final class ClosedLoop {
         now.usage().since(before.usage()));
   }
 
-  private static long awaitDue(long due, long now) {
+  private static long awaitDue(long dueNanos, long now) {
     long at = now;
-    while (at < due) {
-      LockSupport.parkNanos(due - at);
+    while (at < dueNanos) {
+      LockSupport.parkNanos(dueNanos - at);
       at = System.nanoTime();
     }
     return at;
@@ -264,7 +264,7 @@ public final class ClosedLoop {
 
   /** Returns the number of operations started so far. */
   public long begun() {
-    return next;
+    return nextNumber;
   }
 
   /** Reports completed operations. A batch is cheaper than individual calls. */

@@ -20,7 +20,7 @@ public final class FreePorts {
   private static final int FIRST = 20_000;
 
   /** Starts at a random offset, so that concurrent test processes rarely collide. */
-  private static final AtomicInteger TAKEN =
+  private static final AtomicInteger NEXT_OFFSET =
       new AtomicInteger(ThreadLocalRandom.current().nextInt(END - FIRST));
 
   private FreePorts() {}
@@ -33,7 +33,7 @@ public final class FreePorts {
   /** Returns the next free port. */
   public static int next() {
     for (int tries = FIRST; tries < END; tries++) {
-      int port = FIRST + Math.floorMod(TAKEN.getAndIncrement(), END - FIRST);
+      int port = FIRST + Math.floorMod(NEXT_OFFSET.getAndIncrement(), END - FIRST);
       if (isFree(port)) {
         return port;
       }

@@ -26,7 +26,7 @@ public record IoBaseline(long syncNanos, long tripNanos) {
 
   /** Measures on the disk of {@code directory}. */
   public static IoBaseline measure(Path directory) throws IOException, InterruptedException {
-    return new IoBaseline(sync(directory), trip());
+    return new IoBaseline(measureSync(directory), measureRoundTrip());
   }
 
   /** A sync and a round trip. */
@@ -39,7 +39,7 @@ public record IoBaseline(long syncNanos, long tripNanos) {
     return new IoBaseline((syncNanos + other.syncNanos) / 2, (tripNanos + other.tripNanos) / 2);
   }
 
-  private static long sync(Path directory) throws IOException {
+  private static long measureSync(Path directory) throws IOException {
     Path file = Files.createTempFile(directory, "sync", ".tmp");
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       ByteBuffer page = ByteBuffer.allocateDirect(PAGE_BYTES);
@@ -59,7 +59,7 @@ public record IoBaseline(long syncNanos, long tripNanos) {
     }
   }
 
-  private static long trip() throws IOException, InterruptedException {
+  private static long measureRoundTrip() throws IOException, InterruptedException {
     try (ServerSocketChannel server =
             ServerSocketChannel.open()
                 .bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
@@ -68,12 +68,12 @@ public record IoBaseline(long syncNanos, long tripNanos) {
       client.socket().setTcpNoDelay(true);
       accepted.socket().setTcpNoDelay(true);
       Thread echo = Thread.ofPlatform().daemon().start(() -> echo(accepted));
-      ByteBuffer one = ByteBuffer.allocateDirect(1);
+      ByteBuffer singleByte = ByteBuffer.allocateDirect(1);
       long[] nanos = new long[TRIPS];
       for (int i = 0; i < TRIPS; i++) {
         long begin = System.nanoTime();
-        client.write(one.clear());
-        client.read(one.clear());
+        client.write(singleByte.clear());
+        client.read(singleByte.clear());
         nanos[i] = System.nanoTime() - begin;
       }
       client.shutdownOutput();
@@ -83,10 +83,10 @@ public record IoBaseline(long syncNanos, long tripNanos) {
   }
 
   private static void echo(SocketChannel channel) {
-    ByteBuffer one = ByteBuffer.allocateDirect(1);
+    ByteBuffer singleByte = ByteBuffer.allocateDirect(1);
     try {
-      while (channel.read(one.clear()) > 0) {
-        channel.write(one.flip());
+      while (channel.read(singleByte.clear()) > 0) {
+        channel.write(singleByte.flip());
       }
     } catch (IOException e) {
       throw new IllegalStateException("the loopback connection failed", e);

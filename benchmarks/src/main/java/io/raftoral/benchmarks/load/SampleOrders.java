@@ -8,8 +8,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A seeded pool of orders with one JSON size. They are generated in advance, so that generation is
- * not measured.
+ * A reproducible pool of orders, all of the same JSON size, that benchmarks use as payloads. They are generated in advance, so that generation is not measured.
  */
 public final class SampleOrders {
   /** Far more than a compression block, so that a repeated value saves no space. */
@@ -25,7 +24,7 @@ public final class SampleOrders {
 
   private final List<SampleOrder> orders = new ArrayList<>();
   private final List<byte[]> encoded = new ArrayList<>();
-  private final AtomicLong taken = new AtomicLong();
+  private final AtomicLong nextIndex = new AtomicLong();
 
   /**
    * Generates orders whose JSON has exactly {@code valueBytes}, but at least the 20 bytes of an
@@ -43,12 +42,12 @@ public final class SampleOrders {
 
   /** Returns the next order. Not deterministic: call it only from a side effect. */
   public SampleOrder next() {
-    return orders.get(Math.floorMod(taken.getAndIncrement(), orders.size()));
+    return orders.get(Math.floorMod(nextIndex.getAndIncrement(), orders.size()));
   }
 
   /** Returns the next order as JSON. The caller must not modify it. */
   public byte[] nextJson() {
-    return encoded.get(Math.floorMod(taken.getAndIncrement(), encoded.size()));
+    return encoded.get(Math.floorMod(nextIndex.getAndIncrement(), encoded.size()));
   }
 
   /**
@@ -62,7 +61,7 @@ public final class SampleOrders {
 
   private static SampleOrder generate(SplittableRandom random, int size) {
     List<Item> items = new ArrayList<>();
-    int left = size - EMPTY_BYTES;
+    int remainingBytes = size - EMPTY_BYTES;
     while (true) {
       Item item =
           new Item(
@@ -71,12 +70,12 @@ public final class SampleOrders {
               random.nextInt(1, 6),
               random.nextLong(99, 50_000));
       int bytes = item.json().length() + (items.isEmpty() ? 0 : 1);
-      if (bytes > left - ID_LENGTH) {
+      if (bytes > remainingBytes - ID_LENGTH) {
         // The ID takes the remaining bytes.
-        return new SampleOrder(hex(random, left), items);
+        return new SampleOrder(hex(random, remainingBytes), items);
       }
       items.add(item);
-      left -= bytes;
+      remainingBytes -= bytes;
     }
   }
 

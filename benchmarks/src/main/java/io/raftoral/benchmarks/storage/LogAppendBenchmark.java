@@ -54,18 +54,18 @@ public class LogAppendBenchmark {
 
   private final SampleOrders values = new SampleOrders(ENTRY_BYTES);
   private Path directory = Path.of("");
-  private @Nullable Open open;
-  private long last;
-  private long compacted;
+  private @Nullable OpenLog open;
+  private long lastIndex;
+  private long compactedIndex;
 
-  private record Open(DiskLogStore store, GroupLog log, Done done) {}
+  private record OpenLog(DiskLogStore store, GroupLog log, WriteCompletion completion) {}
 
-  private static final class Done implements LogStore.Completion {
-    private final Semaphore answers = new Semaphore(0);
+  private static final class WriteCompletion implements LogStore.Completion {
+    private final Semaphore completedWrites = new Semaphore(0);
 
     @Override
     public void written() {
-      answers.release();
+      completedWrites.release();
     }
 
     @Override
@@ -79,48 +79,48 @@ public class LogAppendBenchmark {
   public void open() throws IOException {
     directory = ScratchDirectories.create();
     DiskLogStore store = DiskLogStore.open(directory.resolve("log"), LogLayout.ROCKSDB);
-    open = new Open(store, store.open(GROUP), new Done());
-    last = 0;
-    compacted = 0;
+    open = new OpenLog(store, store.open(GROUP), new WriteCompletion());
+    lastIndex = 0;
+    compactedIndex = 0;
   }
 
   /** Closes the store and deletes its directory. */
   @TearDown(Level.Trial)
   public void close() throws IOException {
-    Open parts = parts();
+    OpenLog openLog = requireOpenLog();
     System.out.println(
-        parts.store().stats()
+        openLog.store().stats()
             + ", sync p50 < "
-            + parts.store().stats().syncMicros().quantile(0.5)
+            + openLog.store().stats().syncMicros().quantile(0.5)
             + " us");
-    parts.store().close();
+    openLog.store().close();
     ScratchDirectories.delete(directory);
   }
 
   /** Submits one write and waits for its completion. */
   @Benchmark
   public long append() throws InterruptedException {
-    Open parts = parts();
+    OpenLog openLog = requireOpenLog();
     List<Entry> entries = new ArrayList<>(batch);
     for (int i = 0; i < batch; i++) {
-      entries.add(new Entry.Normal(1, ++last, values.nextJson()));
+      entries.add(new Entry.Normal(1, ++lastIndex, values.nextJson()));
     }
     LogWrite write = new LogWrite(GROUP, HARD_STATE, null, entries, true);
-    parts.store().write(List.of(write), parts.done());
-    parts.done().answers.acquire();
-    parts.log().persisted(write);
-    if (last - compacted > 2 * ENTRIES_KEPT) {
-      compacted = last - ENTRIES_KEPT;
-      parts.store().compact(GROUP, compacted);
+    openLog.store().write(List.of(write), openLog.completion());
+    openLog.completion().completedWrites.acquire();
+    openLog.log().persisted(write);
+    if (lastIndex - compactedIndex > 2 * ENTRIES_KEPT) {
+      compactedIndex = lastIndex - ENTRIES_KEPT;
+      openLog.store().compact(GROUP, compactedIndex);
     }
-    return last;
+    return lastIndex;
   }
 
-  private Open parts() {
-    Open parts = open;
-    if (parts == null) {
+  private OpenLog requireOpenLog() {
+    OpenLog openLog = open;
+    if (openLog == null) {
       throw new IllegalStateException("not set up");
     }
-    return parts;
+    return openLog;
   }
 }

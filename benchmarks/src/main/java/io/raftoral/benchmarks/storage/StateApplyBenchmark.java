@@ -69,8 +69,8 @@ public class StateApplyBenchmark {
   /** Writes one batch of {@link #batch} records. */
   @Benchmark
   public long apply() {
-    RocksStateStore open = store();
-    Batch changes = open.newBatch();
+    RocksStateStore openStore = store();
+    Batch changes = openStore.newBatch();
     for (int i = 0; i < batch; i++) {
       record++;
       changes.put(key(record), values.nextJson());
@@ -79,7 +79,7 @@ public class StateApplyBenchmark {
       }
     }
     changes.put(APPLIED, ByteBuffer.allocate(Long.BYTES).putLong(record).array());
-    open.write(changes);
+    openStore.write(changes);
     return record;
   }
 
@@ -88,10 +88,10 @@ public class StateApplyBenchmark {
   }
 
   private RocksStateStore store() {
-    RocksStateStore open = store;
-    if (open == null) {
+    RocksStateStore openStore = store;
+    if (openStore == null) {
       throw new IllegalStateException("not set up");
     }
-    return open;
+    return openStore;
   }
 }

@@ -4,7 +4,9 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import java.util.function.IntSupplier;
 
-/** Counts in a replicated field, whose writes are measured. */
+/**
+ * The workflow that {@link FieldWriteBenchmark} measures. It increments a replicated field.
+ */
 @DistributedWorkflow
 public class CountingWorkflow implements IntSupplier {
   @Replicated private int count;

@@ -18,7 +18,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * What weaving adds to {@code count++} on a replicated field; the checkpoint itself is left out.
+ * Measures the overhead that bytecode weaving adds to {@code count++} on a replicated field. Weaving rewrites the workflow class so that it reports each assignment to its run. This class stands in for the run, so the cost of the checkpoint itself is excluded.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -53,7 +53,7 @@ public class JournalApplyBenchmark {
   private static final int RUNS = 64;
   private static final int VALUE_BYTES = 256;
   private static final long TERM = 1;
-  private static final Author BY = new Author(Epoch.ofTerm(TERM), 1);
+  private static final Author AUTHOR = new Author(Epoch.ofTerm(TERM), 1);
 
   /** Outcomes per command. A run that executes ahead of its commits sends several at once. */
   @Param({"1", "16"})
@@ -109,7 +109,7 @@ public class JournalApplyBenchmark {
                   run.run(),
                   run.slot(),
                   BranchPath.MAIN,
-                  BY,
+                  AUTHOR,
                   position,
                   position + 1,
                   batch.subList(first, first + outcomes))));

@@ -45,8 +45,8 @@ class BenchCommandTest {
             .setOut(new PrintWriter(out))
             .setErr(new PrintWriter(err))
             .execute(all.toArray(String[]::new));
-    try (Stream<Path> left = Files.list(directory)) {
-      assertThat(left).as("what is left of the nodes").isEmpty();
+    try (Stream<Path> remainingFiles = Files.list(directory)) {
+      assertThat(remainingFiles).as("data directories that the benchmark did not delete").isEmpty();
     }
     return code;
   }
@@ -83,7 +83,7 @@ class BenchCommandTest {
   }
 
   @Test
-  void checkpointsSupportsSeveralGroupsAndTheStateStore() throws IOException {
+  void checkpointsBenchmarkSupportsSeveralGroupsAndTheStateStore() throws IOException {
     runSuccessfully(
         "checkpoints --outstanding 32 --seconds 1 --warm 1 --prewarm 0 --groups 3 --state rocksdb --durable false");
 
@@ -108,7 +108,7 @@ class BenchCommandTest {
   }
 
   @Test
-  void workflowsReportsThroughputAndCpuTime() throws IOException {
+  void workflowsBenchmarkReportsThroughputAndCpuTime() throws IOException {
     runSuccessfully(
         "workflows --concurrent 4 --kind mixed --steps 20 --seconds 1 --warm 1 --prewarm 0");
 
@@ -122,7 +122,7 @@ class BenchCommandTest {
   }
 
   @Test
-  void limitsComparesEachQueueLimitWithNoLimit() throws IOException {
+  void limitsBenchmarkComparesEachQueueLimitWithNoLimit() throws IOException {
     runSuccessfully("limits --concurrent 2 --http --rounds 1 --warm-rounds 0");
 
     assertThat(results())
@@ -156,7 +156,7 @@ class BenchCommandTest {
   }
 
   @Test
-  void memoryReportsTheCostOfOpenAndFinishedRuns() throws IOException {
+  void memoryBenchmarkReportsTheCostOfOpenAndFinishedRuns() throws IOException {
     runSuccessfully("memory --open 200 --ended 20 --rehearse 100");
     assertThat(results())
         .satisfiesExactly(
@@ -261,7 +261,7 @@ class BenchCommandTest {
   }
 
   @Test
-  void pagesComparesThroughputWithAndWithoutOpenPages() throws IOException {
+  void pagesBenchmarkComparesThroughputWithAndWithoutOpenConsolePages() throws IOException {
     runSuccessfully("pages --runs 100 --troubled 10 --rounds 1 --seconds 1 --warm 1");
 
     assertThat(results())

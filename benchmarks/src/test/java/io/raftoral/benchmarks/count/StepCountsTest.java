@@ -26,7 +26,7 @@ class StepCountsTest {
   void stepCostsAreWithinToleranceOfTheBaseline() {
     int code = bench("parts", "--check");
     assertThat(code)
-        .as("If the steps are worth it: ./raftoral bench parts --check --accept\n%s", out)
+        .as("If the higher costs are intended, update the baseline: ./raftoral bench parts --check --accept\n%s", out)
         .isZero();
     assertThat(out.toString()).contains("lone-effect", "wake-ups", "Nothing has grown");
   }
@@ -55,7 +55,7 @@ class StepCountsTest {
   }
 
   @Test
-  void checkCanBeCombinedOnlyWithAccept() {
+  void theCheckOptionCanBeCombinedOnlyWithTheAcceptOption() {
     assertThat(bench("parts", "--accept")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(bench("parts", "--check", "CoreBenchmark")).isEqualTo(CommandLine.ExitCode.USAGE);
     assertThat(out.toString()).contains("--check can be combined only with --accept");

@@ -10,7 +10,9 @@ import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 import java.util.List;
 
-/** Workflow classes with default settings, for scenarios in which weaving and the lint matter. */
+/**
+ * Annotated equivalents of some scenarios' workflows; see {@link Scenario#annotatedAs}. They use default settings, and cover behaviour that depends on bytecode weaving and on the static analysis of workflow code.
+ */
 final class AnnotatedWorkflows {
   private AnnotatedWorkflows() {}
 

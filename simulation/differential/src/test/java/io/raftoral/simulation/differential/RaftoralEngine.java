@@ -15,7 +15,8 @@ final class RaftoralEngine implements Engine {
   private final Scenario scenario;
   private final ExternalService service;
 
-  // The lint cannot see the scenarios' code through the interface, so the scheduler is declared.
+  // Static analysis normally selects the scheduler, but it cannot see the scenarios' code behind
+  // the Flow interface.
   private final WorkflowType<String, String> type =
       WorkflowType.of("scenario", 1, String.class, String.class, this::run)
           .withScheduling(Scheduling.COOPERATIVE);

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs each scenario on both engines. A difference must be declared, with both results, and listed
+ * Runs each scenario on both Temporal and Raftoral, and compares the results. A difference must be declared, with both results, and listed
  * in the manual.
  */
 class TemporalDifferentialTest {

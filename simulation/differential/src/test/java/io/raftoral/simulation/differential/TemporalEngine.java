@@ -68,7 +68,7 @@ final class TemporalEngine implements Engine {
     environment.start();
   }
 
-  private WorkflowStub unstarted(String id) {
+  private WorkflowStub newWorkflowStub(String id) {
     return environment
         .getWorkflowClient()
         .newUntypedWorkflowStub(
@@ -88,17 +88,17 @@ final class TemporalEngine implements Engine {
 
   @Override
   public void start(String id) {
-    unstarted(id).start("");
+    newWorkflowStub(id).start("");
   }
 
   @Override
   public void signalWithStart(String name, String value) {
-    unstarted(Scenario.MAIN).signalWithStart(SIGNAL, new Object[] {name, value}, new Object[] {""});
+    newWorkflowStub(Scenario.MAIN).signalWithStart(SIGNAL, new Object[] {name, value}, new Object[] {""});
   }
 
   @Override
   public String updateWithStart(String name, String value) {
-    return unstarted(Scenario.MAIN)
+    return newWorkflowStub(Scenario.MAIN)
         .executeUpdateWithStart(
             UpdateOptions.newBuilder(String.class).setUpdateName(UPDATE).build(),
             new Object[] {name, value},
@@ -134,15 +134,15 @@ final class TemporalEngine implements Engine {
   public void advance(Duration duration) {
     // The server delivers cancellations between workflows on the common pool, and keeps skipping
     // time meanwhile. Short slices keep the targets' timers from overtaking them.
-    Duration left = duration;
-    for (int i = 0; i < MAX_TIME_SLICES && left.compareTo(TIME_SLICE) > 0; i++) {
+    Duration remainingTime = duration;
+    for (int i = 0; i < MAX_TIME_SLICES && remainingTime.compareTo(TIME_SLICE) > 0; i++) {
       environment.sleep(TIME_SLICE);
       if (!ForkJoinPool.commonPool().awaitQuiescence(1, TimeUnit.MINUTES)) {
         throw new AssertionError("the test server did not become idle");
       }
-      left = left.minus(TIME_SLICE);
+      remainingTime = remainingTime.minus(TIME_SLICE);
     }
-    environment.sleep(left);
+    environment.sleep(remainingTime);
   }
 
   @Override

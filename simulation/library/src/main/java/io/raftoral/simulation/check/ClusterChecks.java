@@ -17,9 +17,13 @@ import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** The invariants of a whole cluster; keeps the first violation. */
+/**
+ * Checks the {@linkplain Invariant invariants} of a simulated cluster as its nodes and disks report events, and keeps the first violation. The membership configurations of each Raft group are numbered in commit order, from 0.
+ */
 public final class ClusterChecks implements DiskObserver {
-  /** The invariants that hold even after a second bootstrap. */
+  /**
+ * The invariants that hold even after most initial members have lost their data and bootstrapped the group again.
+ */
   private static final Set<Invariant> AFTER_SECOND_BOOTSTRAP =
       Set.of(
           Invariant.I5_SAME_STATE,
@@ -45,7 +49,7 @@ public final class ClusterChecks implements DiskObserver {
    * Creates the checks for a new cluster.
    *
    * @param leasesHold whether clocks are good enough in this run for leases to be trusted
-   * @param maxWritesInFlight the driver's bound
+   * @param maxWritesInFlight the Raft driver's limit on concurrent log writes
    */
   public ClusterChecks(
       World world,
@@ -63,14 +67,14 @@ public final class ClusterChecks implements DiskObserver {
   }
 
   private GroupChecks group(long group) {
-    GroupChecks known = groups.get(group);
-    if (known == null) {
-      known =
+    GroupChecks groupChecks = groups.get(group);
+    if (groupChecks == null) {
+      groupChecks =
           new GroupChecks(
               new GroupScope(group, view, bootstrap, marks, this::violated), leasesHold);
-      groups.put(group, known);
+      groups.put(group, groupChecks);
     }
-    return known;
+    return groupChecks;
   }
 
   /** Returns the first violation, or null if there is none. */
@@ -120,8 +124,8 @@ public final class ClusterChecks implements DiskObserver {
 
   /** Reports a violation. Only the first is kept, because later ones may be its consequences. */
   public void violated(Invariant invariant, int node, String expected, String actual) {
-    boolean counts = secondBootstrap == null || AFTER_SECOND_BOOTSTRAP.contains(invariant);
-    if (violation == null && counts) {
+    boolean applies = secondBootstrap == null || AFTER_SECOND_BOOTSTRAP.contains(invariant);
+    if (violation == null && applies) {
       violation = new Violation(invariant, node, world.nowNanos(), expected, actual);
     }
   }
@@ -181,7 +185,9 @@ public final class ClusterChecks implements DiskObserver {
     return group(group).committed().newest();
   }
 
-  /** A message is about to leave a node. */
+  /**
+ * Checks a message that a node is about to send.
+ */
   public void sending(int node, long group, Message message) {
     if (secondBootstrap == null) {
       group(group).sending(node, message);

@@ -9,8 +9,7 @@ import io.raftoral.simulation.disk.LogImage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks commits, and checks that nodes act only on committed entries: I3, I5 and the commit part
- * of I7.
+ * Tracks the commits of a simulated Raft group, and checks that nodes act only on committed entries. It covers {@link Invariant#I3_COMMITTED_STAYS}, {@link Invariant#I5_SAME_STATE} and, for commits, {@link Invariant#I7_DURABLE_FIRST}.
  */
 final class CommitChecks {
   private final GroupScope scope;
@@ -35,11 +34,11 @@ final class CommitChecks {
           Invariant.I7_DURABLE_FIRST,
           node,
           "entry " + index + " to be durable on some node before node " + node + " commits it",
-          "it holds term " + log.termAt(index) + " there; durable logs: " + describeMedia(index));
+          "it holds term " + log.termAt(index) + " there; durable logs: " + describeDurableLogs(index));
       return;
     }
-    LogImage media = scope.media(holder);
-    if (media.termAt(index) != event.term()) {
+    LogImage durableLog = scope.media(holder);
+    if (durableLog.termAt(index) != event.term()) {
       scope.violated(
           Invariant.I3_COMMITTED_STAYS,
           node,
@@ -49,7 +48,7 @@ final class CommitChecks {
           "entry "
               + index
               + " of term "
-              + media.termAt(index)
+              + durableLog.termAt(index)
               + " is committed by counting replicas");
     }
     ConfState configuration = scope.inForce(node);
@@ -57,7 +56,7 @@ final class CommitChecks {
       scope.mark(Mark.COMMITTED_BY_JOINT_CONFIGURATION);
     }
     if (!ClusterChecks.quorum(
-        configuration, voter -> scope.acknowledges((int) voter, index, media.hashAt(index)))) {
+        configuration, voter -> scope.acknowledges((int) voter, index, durableLog.hashAt(index)))) {
       scope.violated(
           Invariant.I7_DURABLE_FIRST,
           node,
@@ -68,11 +67,11 @@ final class CommitChecks {
               + " before node "
               + node
               + " commits it",
-          "durable logs: " + describeMedia(index));
+          "durable logs: " + describeDurableLogs(index));
     }
     for (long i = committed.last() + 1; i <= index; i++) {
-      Entry entry = media.entry(i);
-      committed.append(entry, media.hashAt(i));
+      Entry entry = durableLog.entry(i);
+      committed.append(entry, durableLog.hashAt(i));
       if (entry.term() < event.term()) {
         scope.mark(Mark.OLD_TERM_ENTRY_COMMITTED);
       }
@@ -84,12 +83,12 @@ final class CommitChecks {
   }
 
   /** Checks a node's claim that the log is committed up to {@code index}. */
-  void commits(int node, long index, String how) {
+  void checkCommitClaim(int node, long index, String claimSource) {
     LogImage log = scope.issued(node);
     if (log == null) {
       return;
     }
-    if (!knowsCommitted(node, index, how)) {
+    if (!checkCommittedByLeader(node, index, claimSource)) {
       return;
     }
     if (index > log.startIndex()
@@ -99,11 +98,11 @@ final class CommitChecks {
           Invariant.I3_COMMITTED_STAYS,
           node,
           "the committed log up to " + index,
-          "node " + node + " considers a different log committed (" + how + ")");
+          "node " + node + " considers a different log committed (" + claimSource + ")");
     }
   }
 
-  boolean knowsCommitted(int node, long index, String how) {
+  boolean checkCommittedByLeader(int node, long index, String claimSource) {
     if (index <= committed.last()) {
       return true;
     }
@@ -113,7 +112,7 @@ final class CommitChecks {
         "node "
             + node
             + " to consider committed ("
-            + how
+            + claimSource
             + ") only what a leader has committed, up to "
             + committed.last(),
         "it considers entry " + index + " committed");
@@ -123,39 +122,39 @@ final class CommitChecks {
   /**
    * Returns a node whose durable log reaches {@code index}, or 0.
    *
-   * @param wanted the required hash at that index, or {@link LogImage#NO_HASH} if the leader has
+   * @param expectedHash the required hash at that index, or {@link LogImage#NO_HASH} if the leader has
    *     not written the entry yet; it must then have the leader's term
    */
-  private int holder(long index, long wanted, long leaderTerm) {
+  private int holder(long index, long expectedHash, long leaderTerm) {
     for (int holder = 1; holder <= scope.nodes(); holder++) {
-      LogImage media = scope.media(holder);
+      LogImage durableLog = scope.media(holder);
       boolean matches =
-          wanted == LogImage.NO_HASH
-              ? media.termAt(index) == leaderTerm
-              : media.hashAt(index) == wanted;
-      if (matches && media.startIndex() <= committed.last() && index > media.startIndex()) {
+          expectedHash == LogImage.NO_HASH
+              ? durableLog.termAt(index) == leaderTerm
+              : durableLog.hashAt(index) == expectedHash;
+      if (matches && durableLog.startIndex() <= committed.last() && index > durableLog.startIndex()) {
         return holder;
       }
     }
     return 0;
   }
 
-  private String describeMedia(long index) {
+  private String describeDurableLogs(long index) {
     StringBuilder text = new StringBuilder();
     for (int node = 1; node <= scope.nodes(); node++) {
-      LogImage media = scope.media(node);
+      LogImage durableLog = scope.media(node);
       text.append(node > 1 ? ", " : "").append("node ").append(node).append(": ");
-      if (media.lastIndex() < index) {
-        text.append("up to ").append(media.lastIndex());
+      if (durableLog.lastIndex() < index) {
+        text.append("up to ").append(durableLog.lastIndex());
       } else {
-        text.append("term ").append(media.termAt(index));
+        text.append("term ").append(durableLog.termAt(index));
       }
     }
     return text.toString();
   }
 
   void applied(int node, long index, long term, long digest, @Nullable ConfState configuration) {
-    commits(node, index, "apply");
+    checkCommitClaim(node, index, "apply");
     if (index > committed.last()) {
       return;
     }
@@ -212,17 +211,17 @@ final class CommitChecks {
           "a state at " + index);
       return;
     }
-    long known = committed.digest(index);
+    long expectedDigest = committed.digest(index);
     if (digest == 0) {
       return;
     }
-    if (known == 0) {
+    if (expectedDigest == 0) {
       committed.setDigest(index, digest);
-    } else if (known != digest) {
+    } else if (expectedDigest != digest) {
       scope.violated(
           Invariant.I5_SAME_STATE,
           node,
-          "state " + Long.toHexString(known) + " after entry " + index,
+          "state " + Long.toHexString(expectedDigest) + " after entry " + index,
           "state " + Long.toHexString(digest));
     }
   }

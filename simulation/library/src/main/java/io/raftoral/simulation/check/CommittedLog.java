@@ -11,8 +11,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * A group's reference log: the hash, term and state digest of every committed entry, and the
- * resulting configurations.
+ * The simulator's own record of what a Raft group has committed, against which the nodes are checked. For each entry it has the term, the hash of the log up to that entry, and the digest of the resulting state. It also has the membership configurations, numbered from 0.
  */
 final class CommittedLog {
   private long[] hash = new long[1024];
@@ -55,7 +54,7 @@ final class CommittedLog {
     last++;
     if (entry instanceof Entry.Membership membership) {
       configurationIndex.add(last);
-      configurations.add(changed(newest(), membership.change()));
+      configurations.add(applyChange(newest(), membership.change()));
     }
     if (last == hash.length) {
       hash = Arrays.copyOf(hash, 2 * hash.length);
@@ -109,7 +108,7 @@ final class CommittedLog {
    * Applies a membership change (Raft paper, section 6; thesis, chapter 4). Deliberately
    * independent of the core's implementation, whose bugs would affect all nodes alike.
    */
-  private static ConfState changed(ConfState from, ConfChange change) {
+  private static ConfState applyChange(ConfState from, ConfChange change) {
     boolean auto = change.transition() == ConfChange.Transition.AUTO;
     if (auto && change.changes().isEmpty()) {
       List<Long> learners = new ArrayList<>(from.learners());
@@ -120,16 +119,16 @@ final class CommittedLog {
     TreeSet<Long> voters = new TreeSet<>(from.voters());
     TreeSet<Long> learners = new TreeSet<>(from.learners());
     TreeSet<Long> learnersNext = new TreeSet<>();
-    for (ConfChange.Change one : change.changes()) {
-      voters.remove(one.nodeId());
-      learners.remove(one.nodeId());
-      learnersNext.remove(one.nodeId());
-      switch (one.kind()) {
-        case ADD_VOTER -> voters.add(one.nodeId());
+    for (ConfChange.Change memberChange : change.changes()) {
+      voters.remove(memberChange.nodeId());
+      learners.remove(memberChange.nodeId());
+      learnersNext.remove(memberChange.nodeId());
+      switch (memberChange.kind()) {
+        case ADD_VOTER -> voters.add(memberChange.nodeId());
         case ADD_LEARNER -> {
           // An outgoing voter becomes a learner only when the joint configuration ends.
-          boolean stillVotes = joint && from.voters().contains(one.nodeId());
-          (stillVotes ? learnersNext : learners).add(one.nodeId());
+          boolean stillVotes = joint && from.voters().contains(memberChange.nodeId());
+          (stillVotes ? learnersNext : learners).add(memberChange.nodeId());
         }
         case REMOVE -> {}
       }

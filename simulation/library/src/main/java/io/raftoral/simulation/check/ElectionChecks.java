@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks elections: I1, I4 and the leader lease. It counts the votes on the simulated disks, and
+ * Checks the elections of a simulated Raft group for {@link Invariant#I1_ONE_LEADER_PER_TERM}, {@link Invariant#I4_LEADER_COMPLETENESS} and {@link Invariant#LEASE}. It counts the votes on the simulated disks, and
  * ignores the core's own tally.
  */
 final class ElectionChecks {
@@ -58,17 +58,17 @@ final class ElectionChecks {
    * @param log the voter's log; the check is skipped if it already has entries of the vote's term
    */
   void checkVoteDecision(int node, HardState state, LogImage log) {
-    Message.VoteRequest asked =
+    Message.VoteRequest voteRequest =
         state.votedFor() == Message.NOBODY ? null : requests[(int) state.votedFor()];
-    if (asked == null
+    if (voteRequest == null
         || state.votedFor() == node
-        || asked.term() != state.term()
+        || voteRequest.term() != state.term()
         || log.lastTerm() >= state.term()) {
       return;
     }
     boolean behind =
-        asked.lastTerm() < log.lastTerm()
-            || asked.lastTerm() == log.lastTerm() && asked.lastIndex() < log.lastIndex();
+        voteRequest.lastTerm() < log.lastTerm()
+            || voteRequest.lastTerm() == log.lastTerm() && voteRequest.lastIndex() < log.lastIndex();
     if (behind) {
       scope.violated(
           Invariant.I4_LEADER_COMPLETENESS,
@@ -77,7 +77,7 @@ final class ElectionChecks {
               + log.lastIndex()
               + "/"
               + log.lastTerm(),
-          "a vote for " + asked);
+          "a vote for " + voteRequest);
     }
   }
 
@@ -93,39 +93,39 @@ final class ElectionChecks {
    * is.
    */
   void recordVote(int node, long term, long candidate) {
-    long[] cast = votes.computeIfAbsent(term, key -> new long[scope.nodes() + 1]);
-    if (cast[node] != Message.NOBODY && cast[node] != candidate) {
+    long[] votesByNode = votes.computeIfAbsent(term, key -> new long[scope.nodes() + 1]);
+    if (votesByNode[node] != Message.NOBODY && votesByNode[node] != candidate) {
       scope.violated(
           Invariant.I6_MONOTONE,
           node,
-          "its vote in term " + term + " to stay with node " + cast[node],
+          "its vote in term " + term + " to stay with node " + votesByNode[node],
           "a vote for " + candidate);
     }
-    cast[node] = candidate;
+    votesByNode[node] = candidate;
   }
 
   /** Lets a node that lost its disks vote again. Its earlier votes may still be in flight. */
   void lostData(int node) {
     votes.forEach(
-        (term, cast) -> {
-          if (cast[node] != Message.NOBODY) {
+        (term, votesByNode) -> {
+          if (votesByNode[node] != Message.NOBODY) {
             formerVotes.computeIfAbsent(term, key -> new long[scope.nodes() + 1])[node] =
-                cast[node];
-            cast[node] = Message.NOBODY;
+                votesByNode[node];
+            votesByNode[node] = Message.NOBODY;
           }
         });
   }
 
   /** Checks a node's claim to lead a term. */
   void leads(int node, long term) {
-    Integer known = leaders.get(term);
-    if (known == null) {
+    Integer recordedLeader = leaders.get(term);
+    if (recordedLeader == null) {
       leaders.put(term, node);
-    } else if (known != node) {
+    } else if (recordedLeader != node) {
       scope.violated(
           Invariant.I1_ONE_LEADER_PER_TERM,
           node,
-          "node " + known + " to lead term " + term,
+          "node " + recordedLeader + " to lead term " + term,
           "node " + node + " leads it");
     }
   }
@@ -137,10 +137,10 @@ final class ElectionChecks {
     if (!configuration.votersOutgoing().isEmpty()) {
       scope.mark(Mark.ELECTED_BY_JOINT_CONFIGURATION);
     }
-    long[] cast = votes.getOrDefault(term, new long[scope.nodes() + 1]);
-    long[] before = formerVotes.getOrDefault(term, new long[scope.nodes() + 1]);
+    long[] votesByNode = votes.getOrDefault(term, new long[scope.nodes() + 1]);
+    long[] formerVotesByNode = formerVotes.getOrDefault(term, new long[scope.nodes() + 1]);
     if (!ClusterChecks.quorum(
-        configuration, voter -> cast[(int) voter] == node || before[(int) voter] == node)) {
+        configuration, voter -> votesByNode[(int) voter] == node || formerVotesByNode[(int) voter] == node)) {
       scope.violated(
           Invariant.I1_ONE_LEADER_PER_TERM,
           node,
@@ -150,25 +150,25 @@ final class ElectionChecks {
               + node
               + " leads term "
               + term,
-          "votes " + describe(cast));
+          "votes " + describe(votesByNode));
     }
     CommittedLog committed = scope.committed();
-    long bound = committed.lastBefore(term);
+    long requiredIndex = committed.lastBefore(term);
     LogImage log = scope.issued(node);
     boolean differs =
         log != null
-            && bound > log.startIndex()
-            && log.hashAt(bound) != LogImage.NO_HASH
-            && log.hashAt(bound) != committed.hash(bound);
-    if (differs || event.logLength() < bound) {
+            && requiredIndex > log.startIndex()
+            && log.hashAt(requiredIndex) != LogImage.NO_HASH
+            && log.hashAt(requiredIndex) != committed.hash(requiredIndex);
+    if (differs || event.logLength() < requiredIndex) {
       scope.violated(
           Invariant.I4_LEADER_COMPLETENESS,
           node,
-          "the leader of term " + term + " to hold the committed log up to " + bound,
+          "the leader of term " + term + " to hold the committed log up to " + requiredIndex,
           differs ? "a log that differs there" : "a log up to " + event.logLength());
     }
-    Message.VoteRequest asked = requests[node];
-    if (asked != null && asked.term() == term && asked.transfer()) {
+    Message.VoteRequest voteRequest = requests[node];
+    if (voteRequest != null && voteRequest.term() == term && voteRequest.transfer()) {
       scope.mark(Mark.LEADERSHIP_TRANSFERRED);
     }
     Map.Entry<Long, Integer> predecessor = leaders.lowerEntry(term);
@@ -220,15 +220,15 @@ final class ElectionChecks {
     }
   }
 
-  private static String describe(long[] cast) {
+  private static String describe(long[] votesByNode) {
     StringBuilder text = new StringBuilder();
-    for (int voter = 1; voter < cast.length; voter++) {
-      if (cast[voter] != Message.NOBODY) {
+    for (int voter = 1; voter < votesByNode.length; voter++) {
+      if (votesByNode[voter] != Message.NOBODY) {
         text.append(text.isEmpty() ? "" : ", ")
             .append("node ")
             .append(voter)
             .append(" for ")
-            .append(cast[voter]);
+            .append(votesByNode[voter]);
       }
     }
     return text.isEmpty() ? "none" : text.toString();

@@ -30,7 +30,7 @@ final class GroupChecks {
   private final CommittedLog committed;
   private final ElectionChecks elections;
   private final CommitChecks commitment;
-  private final Map<Slot, Long> prefixes = new HashMap<>();
+  private final Map<Slot, Long> prefixHashes = new HashMap<>();
   private final HardState[] durableState;
   private final long[] issuedCommit;
 
@@ -82,8 +82,8 @@ final class GroupChecks {
     for (Entry entry : write.entries()) {
       Slot slot = new Slot(entry.index(), entry.term());
       long hash = issued.hashAt(entry.index());
-      Long known = prefixes.putIfAbsent(slot, hash);
-      if (known != null && known != hash) {
+      Long recordedHash = prefixHashes.putIfAbsent(slot, hash);
+      if (recordedHash != null && recordedHash != hash) {
         scope.violated(
             Invariant.I2_LOG_MATCHING,
             node,
@@ -91,9 +91,7 @@ final class GroupChecks {
             "another log, written by node " + node);
       }
       if (entry.index() <= committed.last() && committed.hash(entry.index()) != hash) {
-        // Overwriting a committed entry is never legal: what a node holds beyond its commit index
-        // may be replaced, but only
-        // by what was committed.
+        // The entry differs from the one that was committed at its index.
         checkOverwrite(node, entry);
       }
     }
@@ -113,7 +111,7 @@ final class GroupChecks {
       if (state.vote() != durableState[node].vote() || state.term() != durableState[node].term()) {
         elections.checkVoteDecision(node, state, issued);
       }
-      commitment.commits(node, state.commit(), "hard state");
+      commitment.checkCommitClaim(node, state.commit(), "hard state");
     }
   }
 
@@ -142,9 +140,8 @@ final class GroupChecks {
   }
 
   private void checkOverwrite(int node, Entry entry) {
-    // A node that is behind may legally hold a wrong tail, which a later leader replaces; but no
-    // node may *newly* write an
-    // entry of the term in which, or after which, another entry was committed at this index.
+    // A lagging node may legally write stale entries, which a later leader replaces. The write is a
+    // violation only if another entry was committed at this index in the entry's term or earlier.
     long committedTerm = committed.term(entry.index());
     if (entry.index() <= committed.lastBefore(entry.term() + 1)) {
       scope.violated(
@@ -155,8 +152,8 @@ final class GroupChecks {
     }
   }
 
-  void durable(int node, LogImage media) {
-    long replacedAt = media.start().index();
+  void durable(int node, LogImage durableLog) {
+    long replacedAt = durableLog.start().index();
     if (replacedAt > scope.durableState(node)) {
       scope.violated(
           Invariant.COMPACTION,
@@ -166,7 +163,7 @@ final class GroupChecks {
               + " before the log is replaced",
           "the durable state ends at " + scope.durableState(node));
     }
-    HardState state = media.hardState();
+    HardState state = durableLog.hardState();
     HardState before = durableState[node];
     durableState[node] = state;
     if (state.term() < before.term()
@@ -180,12 +177,12 @@ final class GroupChecks {
     if (before.amnesic() && !state.amnesic() && scope.formerMedia(node).lastIndex() > 0) {
       scope.mark(Mark.NODE_BACK_AFTER_DATA_LOSS);
     }
-    if (media.lastIndex() < Math.min(state.commit(), committed.last())) {
+    if (durableLog.lastIndex() < Math.min(state.commit(), committed.last())) {
       scope.violated(
           Invariant.I3_COMMITTED_STAYS,
           node,
           "a durable log up to its durable commit index " + state.commit(),
-          "a log up to " + media.lastIndex());
+          "a log up to " + durableLog.lastIndex());
     }
   }
 
@@ -205,21 +202,21 @@ final class GroupChecks {
     switch (message) {
       case Message.AppendRequest append -> {
         elections.leads(node, append.term());
-        commitment.commits(node, append.commit(), "append");
+        commitment.checkCommitClaim(node, append.commit(), "append");
       }
       case Message.Heartbeat heartbeat -> elections.leads(node, heartbeat.term());
       case Message.InstallSnapshot install -> {
         elections.leads(node, install.term());
-        commitment.commits(node, install.snapshot().metadata().index(), "snapshot");
+        commitment.checkCommitClaim(node, install.snapshot().metadata().index(), "snapshot");
         checkSnapshot(node, install);
       }
       case Message.TimeoutNow now -> elections.leads(node, now.term());
       case Message.VoteResponse response -> {
         if (response.granted()) {
-          voted(node, response);
+          checkVoteIsDurable(node, response);
         }
       }
-      case Message.AppendAccepted accepted -> acknowledged(node, accepted);
+      case Message.AppendAccepted accepted -> checkAppendIsDurable(node, accepted);
       case Message.AppendRejected ignored -> {}
       case Message.HeartbeatResponse ignored -> {}
       case Message.VoteRequest request -> elections.onVoteRequest(node, request);
@@ -235,7 +232,7 @@ final class GroupChecks {
     }
   }
 
-  private void voted(int node, Message.VoteResponse response) {
+  private void checkVoteIsDurable(int node, Message.VoteResponse response) {
     HardState state = durableState[node];
     if (state.term() < response.term()
         || (state.term() == response.term() && state.votedFor() != response.to())) {
@@ -252,8 +249,8 @@ final class GroupChecks {
     elections.recordVote(node, response.term(), response.to());
   }
 
-  private void acknowledged(int node, Message.AppendAccepted accepted) {
-    LogImage media = scope.media(node);
+  private void checkAppendIsDurable(int node, Message.AppendAccepted accepted) {
+    LogImage durableLog = scope.media(node);
     if (durableState[node].term() < accepted.term()) {
       scope.violated(
           Invariant.I7_DURABLE_FIRST,
@@ -261,21 +258,21 @@ final class GroupChecks {
           "term " + accepted.term() + " durable before an append is acknowledged",
           "on its disk: " + durableState[node]);
     }
-    if (media.lastIndex() < accepted.matchIndex() && durableState[node].term() == accepted.term()) {
+    if (durableLog.lastIndex() < accepted.matchIndex() && durableState[node].term() == accepted.term()) {
       scope.violated(
           Invariant.I7_DURABLE_FIRST,
           node,
           "entries up to " + accepted.matchIndex() + " durable before they are acknowledged",
-          "a durable log up to " + media.lastIndex());
+          "a durable log up to " + durableLog.lastIndex());
       return;
     }
     int leader = elections.leaderOf(accepted.term());
     LogImage log =
         leader == 0 || durableState[node].term() != accepted.term() ? null : scope.issued(leader);
     if (log != null && log.hardState().term() == accepted.term()) {
-      long mine = media.hashAt(accepted.matchIndex());
-      long theirs = log.hashAt(accepted.matchIndex());
-      if (mine != LogImage.NO_HASH && theirs != LogImage.NO_HASH && mine != theirs) {
+      long followerHash = durableLog.hashAt(accepted.matchIndex());
+      long leaderHash = log.hashAt(accepted.matchIndex());
+      if (followerHash != LogImage.NO_HASH && leaderHash != LogImage.NO_HASH && followerHash != leaderHash) {
         scope.violated(
             Invariant.I7_DURABLE_FIRST,
             node,
@@ -318,7 +315,7 @@ final class GroupChecks {
           commitment.leaderCommits(node, event);
         } else {
           // The write of these entries has not been issued yet. Logs are compared when it is.
-          commitment.knowsCommitted(node, event.commit(), "from a leader");
+          commitment.checkCommittedByLeader(node, event.commit(), "from a leader");
         }
       }
       case INIT, APPLY_CONFIGURATION, BECOME_FOLLOWER, REPLICATE, APPEND, SEND, RECEIVE -> {}

@@ -18,10 +18,13 @@ final class GroupScope {
   private final Marks marks;
   private final Report report;
   private final CommittedLog committed;
-  private final int[] inForce;
+/**
+ * For each node, the number of its active configuration in the {@link CommittedLog}.
+ */
+  private final int[] configurationNumbers;
 
   /** The kind of each core's latest event. */
-  private final TraceEvent.@Nullable Kind[] told;
+  private final TraceEvent.@Nullable Kind[] lastEventKinds;
 
   GroupScope(long group, ClusterInspection view, ConfState bootstrap, Marks marks, Report report) {
     this.group = group;
@@ -29,8 +32,8 @@ final class GroupScope {
     this.marks = marks;
     this.report = report;
     this.committed = new CommittedLog(bootstrap);
-    this.inForce = new int[view.nodes() + 1];
-    this.told = new TraceEvent.@Nullable Kind[view.nodes() + 1];
+    this.configurationNumbers = new int[view.nodes() + 1];
+    this.lastEventKinds = new TraceEvent.@Nullable Kind[view.nodes() + 1];
   }
 
   CommittedLog committed() {
@@ -73,6 +76,9 @@ final class GroupScope {
     return view.holdsLease(node, group);
   }
 
+/**
+ * Records that the simulation has covered a rare path.
+ */
   void mark(Mark mark) {
     marks.hit(mark);
   }
@@ -83,7 +89,7 @@ final class GroupScope {
 
   /** Returns the configuration that a node uses for quorums. */
   ConfState inForce(int node) {
-    return committed.configuration(inForce[node]);
+    return committed.configuration(configurationNumbers[node]);
   }
 
   /**
@@ -91,28 +97,28 @@ final class GroupScope {
    * this is the one that it would start with.
    */
   int configurationNumber(int node) {
-    return issued(node) != null ? inForce[node] : committed.configurationAt(durableState(node));
+    return issued(node) != null ? configurationNumbers[node] : committed.configurationAt(durableState(node));
   }
 
   /** Tracks and checks a node's active configuration. */
   void core(int node, TraceEvent event) {
-    TraceEvent.Kind before = told[node];
-    told[node] = event.kind();
+    TraceEvent.Kind previousKind = lastEventKinds[node];
+    lastEventKinds[node] = event.kind();
     if (event.kind() == TraceEvent.Kind.INIT) {
-      inForce[node] = committed.configurationAt(durableState(node));
-      same(node, event.configuration());
+      configurationNumbers[node] = committed.configurationAt(durableState(node));
+      checkConfiguration(node, event.configuration());
     } else if (event.kind() == TraceEvent.Kind.APPLY_CONFIGURATION) {
       // Right after its log was replaced the configuration is the snapshot's; otherwise it is the
       // next in the log.
-      inForce[node] =
-          before == TraceEvent.Kind.APPEND
+      configurationNumbers[node] =
+          previousKind == TraceEvent.Kind.APPEND
               ? committed.configurationAt(event.commit())
-              : Math.min(inForce[node] + 1, committed.configurations() - 1);
-      same(node, event.configuration());
+              : Math.min(configurationNumbers[node] + 1, committed.configurations() - 1);
+      checkConfiguration(node, event.configuration());
     }
   }
 
-  private void same(int node, ConfState actual) {
+  private void checkConfiguration(int node, ConfState actual) {
     ConfState expected = inForce(node);
     if (!expected.equals(actual)) {
       violated(
@@ -126,7 +132,7 @@ final class GroupScope {
   /** Checks that a candidate uses the newest configuration that it knows to be committed. */
   void checkUsesNewestConfiguration(int node, TraceEvent event) {
     int newest = committed.configurationAt(Math.min(event.commit(), committed.last()));
-    if (inForce[node] < newest) {
+    if (configurationNumbers[node] < newest) {
       violated(
           Invariant.I1_ONE_LEADER_PER_TERM,
           node,

@@ -72,7 +72,7 @@ final class LatencyTimers implements LatencyRecorder {
           2_592_000_000L);
 
   private final MeterRegistry registry;
-  private final Tags common;
+  private final Tags commonTags;
   private final TagValues types = new TagValues(MAX_TYPES);
   private final Map<String, TagValues> effects = new ConcurrentHashMap<>();
 
@@ -97,13 +97,13 @@ final class LatencyTimers implements LatencyRecorder {
    */
   LatencyTimers(
       MeterRegistry registry,
-      Tags common,
+      Tags commonTags,
       Consumer<String> onNewQueue,
       Consumer<String> onNewTask) {
     this.onNewQueue = onNewQueue;
     this.onNewTask = onNewTask;
     this.registry = registry;
-    this.common = common;
+    this.commonTags = commonTags;
     commands =
         timer(
             "raftoral.raft.commit",
@@ -128,7 +128,7 @@ final class LatencyTimers implements LatencyRecorder {
     return Timer.builder(name)
         .description(description)
         .serviceLevelObjectives(buckets)
-        .tags(common.and(tags))
+        .tags(commonTags.and(tags))
         .register(registry);
   }
 
@@ -136,22 +136,20 @@ final class LatencyTimers implements LatencyRecorder {
    * Replaces {@code computeIfAbsent}, which may lock even if the key is present. Side effects share
    * these maps with the node's own threads.
    */
-  private static <K, V> V getOrCreate(Map<K, V> map, K key, Function<K, V> make) {
-    V known = map.get(key);
-    if (known != null) {
-      return known;
+  private static <K, V> V getOrCreate(Map<K, V> map, K key, Function<K, V> factory) {
+    V existing = map.get(key); if (existing != null) { return existing;
     }
-    V made = make.apply(key);
-    return Objects.requireNonNullElse(map.putIfAbsent(key, made), made);
+    V newValue = factory.apply(key);
+    return Objects.requireNonNullElse(map.putIfAbsent(key, newValue), newValue);
   }
 
   @Override
   public void effectEnded(String workflowType, String effect, EffectEnd end, long nanos) {
     String type = types.bounded(workflowType);
-    String known = getOrCreate(effects, type, _ -> new TagValues(MAX_EFFECTS)).bounded(effect);
+    String effectTag = getOrCreate(effects, type, _ -> new TagValues(MAX_EFFECTS)).bounded(effect);
     getOrCreate(
             timers,
-            new Key("effect", type, known, name(end)),
+            new Key("effect", type, effectTag, name(end)),
             key ->
                 timer(
                     "raftoral.engine.effect",
@@ -228,7 +226,7 @@ final class LatencyTimers implements LatencyRecorder {
     static final String OTHER = "other";
 
     private final int max;
-    private final Set<String> known = ConcurrentHashMap.newKeySet();
+    private final Set<String> admittedValues = ConcurrentHashMap.newKeySet();
 
     TagValues(int max) {
       this.max = max;
@@ -236,11 +234,11 @@ final class LatencyTimers implements LatencyRecorder {
 
     /** Returns the value itself, or {@link #OTHER} if it exceeds the limit. */
     String bounded(String value) {
-      return known.contains(value) || known.size() < max && admit(value) ? value : OTHER;
+      return admittedValues.contains(value) || admittedValues.size() < max && admit(value) ? value : OTHER;
     }
 
     private synchronized boolean admit(String value) {
-      return known.contains(value) || known.size() < max && known.add(value);
+      return admittedValues.contains(value) || admittedValues.size() < max && admittedValues.add(value);
     }
   }
 }

@@ -41,7 +41,7 @@ public final class RaftoralMetrics implements MeterBinder {
   private static final double MS_PER_SECOND = 1_000;
 
   private final MetricsSource node;
-  private Measurements last;
+  private Measurements cachedMeasurements;
   private long measuredNanos;
 
   /** Whether the node was responsive at the last measurement. */
@@ -65,45 +65,45 @@ public final class RaftoralMetrics implements MeterBinder {
    *     Raftoral.node(...).start()}
    */
   public RaftoralMetrics(RaftoralNode node) {
-    if (!(node instanceof MetricsSource measured)) {
+    if (!(node instanceof MetricsSource source)) {
       throw new IllegalArgumentException("not a node that was started by Raftoral: " + node);
     }
-    this.node = measured;
-    this.last = measured.measurements();
+    this.node = source;
+    this.cachedMeasurements = source.measurements();
     this.measuredNanos = System.nanoTime();
-    this.nextBaseline = last;
+    this.nextBaseline = cachedMeasurements;
     this.nextBaselineNanos = measuredNanos;
-    this.quantileBaseline = last;
+    this.quantileBaseline = cachedMeasurements;
     trackDivergences();
   }
 
   private synchronized Measurements measurements() {
     long nowNs = System.nanoTime();
     if (nowNs - measuredNanos > MAX_AGE_NS) {
-      last = node.measurements();
+      cachedMeasurements = node.measurements();
       responsive = node.isResponsive();
       measuredNanos = System.nanoTime();
       trackDivergences();
       if (measuredNanos - nextBaselineNanos > WINDOW_NS) {
         quantileBaseline = nextBaseline;
-        nextBaseline = last;
+        nextBaseline = cachedMeasurements;
         nextBaselineNanos = measuredNanos;
       }
     }
-    return last;
+    return cachedMeasurements;
   }
 
   private void trackDivergences() {
-    if (last.engine().divergences() > divergences) {
-      divergences = last.engine().divergences();
+    if (cachedMeasurements.engine().divergences() > divergences) {
+      divergences = cachedMeasurements.engine().divergences();
       lastDivergenceNanos = measuredNanos;
     }
   }
 
   /** Returns the seconds since the last divergence was observed; NaN if there was none. */
   private synchronized double secondsSinceDivergence() {
-    Measurements now = measurements();
-    return now.engine().divergences() == 0
+    Measurements sample = measurements();
+    return sample.engine().divergences() == 0
         ? Double.NaN
         : (measuredNanos - lastDivergenceNanos) / 1e9;
   }
@@ -113,21 +113,21 @@ public final class RaftoralMetrics implements MeterBinder {
    * appear to lead forever.
    */
   private synchronized double valueIfResponsive(ToDoubleFunction<Measurements> value) {
-    Measurements now = measurements();
-    return responsive ? value.applyAsDouble(now) : 0;
+    Measurements sample = measurements();
+    return responsive ? value.applyAsDouble(sample) : 0;
   }
 
   /** Returns an upper bound of the quantile, in seconds; NaN if the window has no samples. */
   private synchronized double quantile(
-      double part, Function<Measurements, LogStats.Histogram> micros) {
+      double fraction, Function<Measurements, LogStats.Histogram> micros) {
     LogStats.Histogram recent = micros.apply(measurements()).since(micros.apply(quantileBaseline));
-    return recent.total() == 0 ? Double.NaN : recent.quantile(part) / 1e6;
+    return recent.total() == 0 ? Double.NaN : recent.quantile(fraction) / 1e6;
   }
 
   @Override
   public void bindTo(MeterRegistry registry) {
     Binding binding =
-        new Binding(registry, Tags.of("cluster", last.cluster(), "node", last.node()));
+        new Binding(registry, Tags.of("cluster", cachedMeasurements.cluster(), "node", cachedMeasurements.node()));
     bindRaft(binding);
     bindLog(binding);
     bindDisk(binding);
@@ -136,8 +136,8 @@ public final class RaftoralMetrics implements MeterBinder {
     bindTransport(binding);
     bindEngine(binding);
     bindMemory(binding);
-    last.exports().keySet().forEach(name -> bindExporter(binding, name));
-    last.healthChecks().forEach(check -> bindHealthCheck(binding, check));
+    cachedMeasurements.exports().keySet().forEach(name -> bindExporter(binding, name));
+    cachedMeasurements.healthChecks().forEach(check -> bindHealthCheck(binding, check));
     LatencyTimers timers =
         new LatencyTimers(
             registry,
@@ -145,7 +145,7 @@ public final class RaftoralMetrics implements MeterBinder {
             queue -> bindQueue(binding, queue),
             task -> bindTask(binding, task));
     node.latencies().register(registry, timers);
-    last.queues().keySet().forEach(timers::queueSeen);
+    cachedMeasurements.queues().keySet().forEach(timers::queueSeen);
     node.measurements().expiredLeases().keySet().forEach(timers::taskSeen);
   }
 
@@ -237,9 +237,9 @@ public final class RaftoralMetrics implements MeterBinder {
 
     void quantiles(
         String name, String description, Function<Measurements, LogStats.Histogram> micros) {
-      for (double part : new double[] {0.5, 0.99}) {
-        Tags tags = Tags.of("quantile", Double.toString(part));
-        register(name, "seconds", description, tags, metrics -> metrics.quantile(part, micros));
+      for (double fraction : new double[] {0.5, 0.99}) {
+        Tags tags = Tags.of("quantile", Double.toString(fraction));
+        register(name, "seconds", description, tags, metrics -> metrics.quantile(fraction, micros));
       }
     }
 
@@ -255,7 +255,7 @@ public final class RaftoralMetrics implements MeterBinder {
             "",
             description,
             Tags.of(tag, value),
-            now -> counts.apply(now).getOrDefault(value, 0L));
+            sample -> counts.apply(sample).getOrDefault(value, 0L));
       }
     }
   }
@@ -268,164 +268,164 @@ public final class RaftoralMetrics implements MeterBinder {
     return !member.recentlyActive() && member.replication() == Status.Replication.PROBE;
   }
 
-  private static void bindRaft(Binding to) {
-    to.gauge("raftoral.raft.term", "Current term", now -> now.raft().term());
+  private static void bindRaft(Binding binding) {
+    binding.gauge("raftoral.raft.term", "Current term", sample -> sample.raft().term());
     for (RoleName role : RoleName.values()) {
-      to.liveGauge(
+      binding.liveGauge(
           "raftoral.raft.role",
           "",
           "1 for this node's current role",
           Tags.of("role", role.name().toLowerCase(Locale.ROOT)),
-          now -> now.raft().role() == role ? 1 : 0);
+          sample -> sample.raft().role() == role ? 1 : 0);
     }
-    to.liveGauge(
+    binding.liveGauge(
         "raftoral.raft.members.silent",
         "Unresponsive members; 0 unless this node is the leader",
-        now -> now.raft().peers().stream().filter(RaftoralMetrics::isUnresponsive).count());
-    to.liveGauge(
-        "raftoral.raft.leader.id", "ID of the known leader; 0 if none", now -> now.raft().leader());
-    to.counter(
+        sample -> sample.raft().peers().stream().filter(RaftoralMetrics::isUnresponsive).count());
+    binding.liveGauge(
+        "raftoral.raft.leader.id", "ID of the known leader; 0 if none", sample -> sample.raft().leader());
+    binding.counter(
         "raftoral.raft.leader.changes",
         "Leader changes observed by this node",
-        now -> now.leaderChanges());
-    to.quantiles(
+        sample -> sample.leaderChanges());
+    binding.quantiles(
         "raftoral.raft.proposal",
         "Recent latency from proposing a command until it is applied, within a factor of two; NaN on followers",
-        now -> now.proposalMicros());
-    to.gauge(
+        sample -> sample.proposalMicros());
+    binding.gauge(
         "raftoral.raft.commit.index",
         "Index of the newest committed entry",
-        now -> now.raft().commit());
-    to.gauge(
+        sample -> sample.raft().commit());
+    binding.gauge(
         "raftoral.raft.last.index",
         "Index of the newest entry of the log",
-        now -> now.raft().lastIndex());
-    to.gauge(
+        sample -> sample.raft().lastIndex());
+    binding.gauge(
         "raftoral.raft.first.index",
         "Index of the oldest entry of the log",
-        now -> now.raft().firstIndex());
-    to.gauge(
+        sample -> sample.raft().firstIndex());
+    binding.gauge(
         "raftoral.raft.applied.index",
         "Index of the newest applied entry",
-        now -> now.engine().appliedIndex());
-    to.gauge(
+        sample -> sample.engine().appliedIndex());
+    binding.gauge(
         "raftoral.raft.apply.lag",
         "Committed entries that are not applied yet",
-        now -> Math.max(0, now.raft().commit() - now.engine().appliedIndex()));
-    to.gauge(
+        sample -> Math.max(0, sample.raft().commit() - sample.engine().appliedIndex()));
+    binding.gauge(
         "raftoral.raft.commit.lag",
         "Entries that are not committed yet",
-        now -> Math.max(0, now.raft().lastIndex() - now.raft().commit()));
-    to.liveGauge(
+        sample -> Math.max(0, sample.raft().lastIndex() - sample.raft().commit()));
+    binding.liveGauge(
         "raftoral.raft.uncommitted",
         "bytes",
         "Size of this leader's proposals that are not applied yet",
         Tags.empty(),
-        now -> now.raft().uncommittedBytes());
-    to.liveGauge(
+        sample -> sample.raft().uncommittedBytes());
+    binding.liveGauge(
         "raftoral.raft.inflight",
         "bytes",
         "Size of unacknowledged entries sent to followers; 0 unless this node is the leader",
         Tags.empty(),
-        now -> now.raft().peers().stream().mapToLong(peer -> peer.inFlightBytes()).sum());
-    to.liveGauge(
+        sample -> sample.raft().peers().stream().mapToLong(peer -> peer.inFlightBytes()).sum());
+    binding.liveGauge(
         "raftoral.raft.snapshots.sending",
         "Followers that are being sent a snapshot",
-        now -> now.raft().peers().stream().filter(peer -> peer.pendingSnapshot() > 0).count());
-    to.liveGauge(
+        sample -> sample.raft().peers().stream().filter(peer -> peer.pendingSnapshot() > 0).count());
+    binding.liveGauge(
         "raftoral.raft.log.held",
         "bytes",
         "Size of the log that is kept for followers that catch up from a snapshot",
         Tags.empty(),
-        now -> now.transfers().heldLogBytes());
-    to.counter(
+        sample -> sample.transfers().heldLogBytes());
+    binding.counter(
         "raftoral.raft.snapshots.abandoned",
         "Snapshot transfers that this node has abandoned",
-        now -> now.transfers().abandoned());
-    to.counter(
+        sample -> sample.transfers().abandoned());
+    binding.counter(
         "raftoral.raft.snapshots.installed",
         "Snapshots received from a leader and installed",
-        now -> now.snapshotsInstalled());
-    to.counter(
+        sample -> sample.snapshotsInstalled());
+    binding.counter(
         "raftoral.raft.commands",
         "Commands that this leader appended",
-        now -> now.driver().commands());
-    to.counter(
+        sample -> sample.driver().commands());
+    binding.counter(
         "raftoral.raft.entries",
         "Log entries that this leader appended",
-        now -> now.driver().entries());
-    to.counter(
+        sample -> sample.driver().entries());
+    binding.counter(
         "raftoral.raft.proposals.refused",
         "Rejected proposals",
-        now -> now.driver().refusedProposals());
-    to.counter(
+        sample -> sample.driver().refusedProposals());
+    binding.counter(
         "raftoral.raft.messages.dropped",
         "Peer messages dropped because they were stale or a queue was full",
-        now -> now.driver().droppedMessages());
-    to.counter(
+        sample -> sample.driver().droppedMessages());
+    binding.counter(
         "raftoral.raft.messages.rejected",
         "Malformed peer messages",
-        now -> now.raft().rejectedMessages());
+        sample -> sample.raft().rejectedMessages());
   }
 
-  private static void bindLog(Binding to) {
-    to.counter("raftoral.log.calls", "Write calls to the log", now -> now.log().calls());
-    to.counter(
-        "raftoral.log.batches", "Batches written (group commits)", now -> now.log().batches());
-    to.counter("raftoral.log.syncs", "Batches synced", now -> now.log().syncs());
-    to.counter("raftoral.log.entries", "Entries written", now -> now.log().entries());
-    to.counter(
+  private static void bindLog(Binding binding) {
+    binding.counter("raftoral.log.calls", "Write calls to the log", sample -> sample.log().calls());
+    binding.counter(
+        "raftoral.log.batches", "Batches written (group commits)", sample -> sample.log().batches());
+    binding.counter("raftoral.log.syncs", "Batches synced", sample -> sample.log().syncs());
+    binding.counter("raftoral.log.entries", "Entries written", sample -> sample.log().entries());
+    binding.counter(
         "raftoral.log.written",
         "bytes",
         "Size of all batches",
         Tags.empty(),
-        now -> now.log().bytes());
-    to.liveGauge("raftoral.log.waiting", "Queued log writes", now -> now.log().waiting());
-    to.quantiles(
+        sample -> sample.log().bytes());
+    binding.liveGauge("raftoral.log.waiting", "Queued log writes", sample -> sample.log().waiting());
+    binding.quantiles(
         "raftoral.log.sync",
         "Recent log sync latency, within a factor of two",
-        now -> now.log().syncMicros());
-    to.gauge(
+        sample -> sample.log().syncMicros());
+    binding.gauge(
         "raftoral.log.size",
         "bytes",
         "Size of the log on disk",
         Tags.empty(),
         Measurements::logBytes);
-    to.gauge(
+    binding.gauge(
         "raftoral.state.size",
         "bytes",
         "Size of the state on disk and in memory",
         Tags.empty(),
         Measurements::stateBytes);
-    to.gauge(
+    binding.gauge(
         "raftoral.state.durable.index",
         "Index up to which the state is durable",
-        now -> now.engine().durableIndex());
+        sample -> sample.engine().durableIndex());
   }
 
-  private static void bindDisk(Binding to) {
-    to.gauge(
+  private static void bindDisk(Binding binding) {
+    binding.gauge(
         "raftoral.disk.free",
         "bytes",
         "Free space on this node's data disk",
         Tags.empty(),
-        now -> now.condition().freeDiskBytes() < 0 ? Double.NaN : now.condition().freeDiskBytes());
-    to.gauge(
+        sample -> sample.condition().freeDiskBytes() < 0 ? Double.NaN : sample.condition().freeDiskBytes());
+    binding.gauge(
         "raftoral.disk.low",
         "1 if free disk space is too low to lead",
-        now -> now.condition().diskLow() ? 1 : 0);
+        sample -> sample.condition().diskLow() ? 1 : 0);
   }
 
-  private static void bindClock(Binding to) {
-    to.gauge(
+  private static void bindClock(Binding binding) {
+    binding.gauge(
         "raftoral.warnings", "Warnings shown by raftoral cluster status", Measurements::warnings);
-    to.liveGauge(
+    binding.liveGauge(
         "raftoral.clock.offset",
         "seconds",
         "How far this node's clock is ahead of the voters' median",
         Tags.empty(),
         Measurements::clockSkewSeconds);
-    to.gauge(
+    binding.gauge(
         "raftoral.clock.ahead",
         "seconds",
         "How far workflow time is ahead of real time",
@@ -433,39 +433,39 @@ public final class RaftoralMetrics implements MeterBinder {
         Measurements::timeAheadSeconds);
   }
 
-  private static void bindExporter(Binding to, String name) {
+  private static void bindExporter(Binding binding, String name) {
     Tags tags = Tags.of("exporter", name);
     Exports.Stats none = new Exports.Stats(0, 0);
-    to.gauge(
+    binding.gauge(
         "raftoral.export.lag",
         "seconds",
         "Time since the oldest unexported run ended; 0 on followers",
         tags,
-        now -> now.exports().getOrDefault(name, none).lagMs() / 1_000.0);
-    to.counter(
+        sample -> sample.exports().getOrDefault(name, none).lagMs() / 1_000.0);
+    binding.counter(
         "raftoral.export.runs",
         "",
         "Finished runs that this node has exported",
         tags,
-        now -> now.exports().getOrDefault(name, none).exportedRuns());
+        sample -> sample.exports().getOrDefault(name, none).exportedRuns());
   }
 
-  private static void bindHealthCheck(Binding to, HealthChecks.CheckResult check) {
-    to.gauge(
+  private static void bindHealthCheck(Binding binding, HealthChecks.CheckResult check) {
+    binding.gauge(
         "raftoral.health.problem",
         "",
         "1 while the node has a problem of this kind",
         Tags.of("kind", check.kind(), "severity", check.severity().name().toLowerCase(Locale.ROOT)),
-        now ->
-            now.healthChecks().stream()
+        sample ->
+            sample.healthChecks().stream()
                     .anyMatch(
                         result -> result.kind().equals(check.kind()) && result.message() != null)
                 ? 1
                 : 0);
   }
 
-  private static void bindCertificate(Binding to) {
-    to.gauge(
+  private static void bindCertificate(Binding binding) {
+    binding.gauge(
         "raftoral.certificate.left",
         "seconds",
         "Time until this node's certificate expires",
@@ -473,304 +473,304 @@ public final class RaftoralMetrics implements MeterBinder {
         Measurements::certificateRemainingSeconds);
   }
 
-  private static void bindTransport(Binding to) {
-    to.counters(
+  private static void bindTransport(Binding binding) {
+    binding.counters(
         "raftoral.transport.messages.sent",
         "Raft messages sent",
         "kind",
         TransportStats.messageKinds(),
-        now -> now.transport().messagesSent());
-    to.counters(
+        sample -> sample.transport().messagesSent());
+    binding.counters(
         "raftoral.transport.messages.received",
         "Raft messages received",
         "kind",
         TransportStats.messageKinds(),
-        now -> now.transport().messagesReceived());
-    to.counters(
+        sample -> sample.transport().messagesReceived());
+    binding.counters(
         "raftoral.transport.messages.dropped",
         "Outgoing Raft messages dropped",
         "cause",
         TransportStats.dropCauses(),
-        now -> now.transport().messagesDropped());
-    to.counters(
+        sample -> sample.transport().messagesDropped());
+    binding.counters(
         "raftoral.transport.connections.refused",
         "Connections refused or dropped",
         "cause",
         TransportStats.connectionRefusals(),
-        now -> now.transport().connectionsRefused());
-    to.counters(
+        sample -> sample.transport().connectionsRefused());
+    binding.counters(
         "raftoral.transport.requests.refused",
         "Requests rejected",
         "cause",
         TransportStats.requestRefusals(),
-        now -> now.transport().requestsRefused());
-    to.counter(
+        sample -> sample.transport().requestsRefused());
+    binding.counter(
         "raftoral.transport.requests.served",
         "Requests served",
-        now -> now.transport().requestsServed());
-    to.liveGauge(
+        sample -> sample.transport().requestsServed());
+    binding.liveGauge(
         "raftoral.transport.requests.outstanding",
         "Requests in flight",
-        now -> now.transport().requestsOutstanding());
-    to.counter(
+        sample -> sample.transport().requestsOutstanding());
+    binding.counter(
         "raftoral.transport.sent",
         "bytes",
         "Bytes sent",
         Tags.empty(),
-        now -> now.transport().bytesSent());
-    to.counter(
+        sample -> sample.transport().bytesSent());
+    binding.counter(
         "raftoral.transport.received",
         "bytes",
         "Bytes received",
         Tags.empty(),
-        now -> now.transport().bytesReceived());
-    to.counter(
-        "raftoral.transport.frames.sent", "Frames sent", now -> now.transport().framesSent());
-    to.counter(
+        sample -> sample.transport().bytesReceived());
+    binding.counter(
+        "raftoral.transport.frames.sent", "Frames sent", sample -> sample.transport().framesSent());
+    binding.counter(
         "raftoral.transport.frames.received",
         "Frames received",
-        now -> now.transport().framesReceived());
-    to.liveGauge(
+        sample -> sample.transport().framesReceived());
+    binding.liveGauge(
         "raftoral.transport.queued",
         "bytes",
         "Size of messages queued for peers",
         Tags.empty(),
-        now -> now.transport().queuedBytes());
-    to.liveGauge(
+        sample -> sample.transport().queuedBytes());
+    binding.liveGauge(
         "raftoral.transport.congested",
         "Peers with a congested connection",
-        now -> now.transport().congestedPeers());
+        sample -> sample.transport().congestedPeers());
     String connections = "raftoral.transport.connections";
-    to.liveGauge(
+    binding.liveGauge(
         connections,
         "",
         "Open connections",
         Tags.of("kind", "to_peer"),
-        now -> now.transport().outboundLinks());
-    to.liveGauge(
+        sample -> sample.transport().outboundLinks());
+    binding.liveGauge(
         connections,
         "",
         "Open connections",
         Tags.of("kind", "from_peer"),
-        now -> now.transport().inboundPeers());
-    to.liveGauge(
+        sample -> sample.transport().inboundPeers());
+    binding.liveGauge(
         connections,
         "",
         "Open connections",
         Tags.of("kind", "client"),
-        now -> now.transport().clients());
+        sample -> sample.transport().clients());
   }
 
-  private static void bindEngine(Binding to) {
-    to.liveGauge(
+  private static void bindEngine(Binding binding) {
+    binding.liveGauge(
         "raftoral.engine.active",
         "1 if this node is the leader and is ready",
-        now -> now.engine().active() ? 1 : 0);
-    to.liveGauge(
+        sample -> sample.engine().active() ? 1 : 0);
+    binding.liveGauge(
         "raftoral.owners.share",
         "Fraction of all slots that this node owns, from 0 to 1",
-        now -> now.engine().share());
-    to.counter(
+        sample -> sample.engine().share());
+    binding.counter(
         "raftoral.owners.moves",
         "Slots received from other nodes",
-        now -> now.engine().receivedSlots());
-    to.gauge(
-        "raftoral.engine.runs.open", "Runs that have not ended", now -> now.engine().openRuns());
-    to.gauge(
+        sample -> sample.engine().receivedSlots());
+    binding.gauge(
+        "raftoral.engine.runs.open", "Runs that have not ended", sample -> sample.engine().openRuns());
+    binding.gauge(
         "raftoral.engine.runs.ended",
         "Ended runs that are retained",
-        now -> now.engine().endedRuns());
-    to.liveGauge(
+        sample -> sample.engine().endedRuns());
+    binding.liveGauge(
         "raftoral.engine.runs.blocked",
         "Runs that are blocked on this node",
-        now -> now.engine().blockedRuns());
-    to.liveGauge(
+        sample -> sample.engine().blockedRuns());
+    binding.liveGauge(
         "raftoral.engine.runs.blocked.longest",
         "seconds",
         "Longest time a run has been blocked here",
         Tags.empty(),
-        now -> now.engine().longestBlockedMs() / MS_PER_SECOND);
-    to.liveGauge(
+        sample -> sample.engine().longestBlockedMs() / MS_PER_SECOND);
+    binding.liveGauge(
         "raftoral.engine.runs.stuck",
         "Runs that loop or block in workflow code on this node",
-        now -> now.engine().stuckRuns());
-    to.liveGauge(
+        sample -> sample.engine().stuckRuns());
+    binding.liveGauge(
         "raftoral.engine.runs.quarantined",
         "Runs that this node does not execute because they killed its process",
-        now -> now.engine().quarantinedRuns());
-    to.liveGauge(
+        sample -> sample.engine().quarantinedRuns());
+    binding.liveGauge(
         "raftoral.replay.gated",
         "1 while the replay check keeps work away from this node",
-        now -> now.build().gated() ? 1 : 0);
-    to.liveGauge(
+        sample -> sample.build().gated() ? 1 : 0);
+    binding.liveGauge(
         "raftoral.replay.regressions",
         "Runs that this build cannot replay although another member's can",
-        now -> now.build().regressions());
-    to.liveGauge(
+        sample -> sample.build().regressions());
+    binding.liveGauge(
         "raftoral.replay.blocked",
         "Runs that the replay check could not replay, including regressions",
-        now -> now.build().blockedRuns());
-    to.liveGauge(
+        sample -> sample.build().blockedRuns());
+    binding.liveGauge(
         "raftoral.replay.unchecked",
         "Open runs that the replay check has not reached, or whose replay was inconclusive",
-        now ->
-            now.build().totalRuns() - now.build().checkedRuns() + now.build().inconclusiveRuns());
-    to.counter(
+        sample ->
+            sample.build().totalRuns() - sample.build().checkedRuns() + sample.build().inconclusiveRuns());
+    binding.counter(
         "raftoral.engine.divergences",
         "Mismatches between workflow code and the journal on this node",
-        now -> now.engine().divergences());
-    to.counter(
+        sample -> sample.engine().divergences());
+    binding.counter(
         "raftoral.engine.differences.tolerated",
         "Harmless differences from journal entries that another build wrote",
-        now -> now.engine().toleratedDifferences());
-    to.register(
+        sample -> sample.engine().toleratedDifferences());
+    binding.register(
         "raftoral.engine.divergences.last",
         "seconds",
         "Time since the last divergence",
         Tags.empty(),
         RaftoralMetrics::secondsSinceDivergence);
-    to.liveGauge(
+    binding.liveGauge(
         "raftoral.schedules.failing",
         "Schedules whose last two runs failed or whose queue does not exist, reported by the leader",
-        now -> now.engine().failingSchedules());
-    to.gauge(
+        sample -> sample.engine().failingSchedules());
+    binding.gauge(
         "raftoral.engine.runs.limit",
         "Open runs above which starts are rejected",
-        now -> now.engine().maxOpenRuns());
-    to.liveGauge(
+        sample -> sample.engine().maxOpenRuns());
+    binding.liveGauge(
         "raftoral.engine.overloaded",
         "1 while starts are rejected because the node is overloaded",
-        now -> now.engine().overloaded() ? 1 : 0);
-    to.counters(
+        sample -> sample.engine().overloaded() ? 1 : 0);
+    binding.counters(
         "raftoral.engine.starts.refused",
         "Rejected starts of this node's clients",
         "cause",
         Measurements.refusalCauses(),
-        now -> now.refusedStarts());
-    to.liveGauge(
+        sample -> sample.refusedStarts());
+    binding.liveGauge(
         "raftoral.engine.effects",
         "Side effects running on this node",
-        now -> now.engine().effectsInFlight());
-    to.liveGauge(
+        sample -> sample.engine().effectsInFlight());
+    binding.liveGauge(
         "raftoral.engine.effects.oldest",
         "seconds",
         "Age of the oldest running side effect",
         Tags.empty(),
-        now -> now.engine().oldestEffectMs() / MS_PER_SECOND);
-    to.liveGauge(
+        sample -> sample.engine().oldestEffectMs() / MS_PER_SECOND);
+    binding.liveGauge(
         "raftoral.engine.effects.left",
         "Side effects still running after their timeout or cancellation",
-        now -> now.engine().leftEffects());
+        sample -> sample.engine().leftEffects());
   }
 
-  private static void bindMemory(Binding to) {
-    to.gauge(
+  private static void bindMemory(Binding binding) {
+    binding.gauge(
         "raftoral.engine.memory.limit",
         "bytes",
         "Heap budget for runs",
         Tags.empty(),
-        now -> now.engine().memory().budgetBytes());
-    to.liveGauge(
+        sample -> sample.engine().memory().budgetBytes());
+    binding.liveGauge(
         "raftoral.engine.memory.used",
         "bytes",
         "Estimated heap use of runs",
         Tags.empty(),
-        now -> now.engine().memory().usedBytes());
-    to.counter(
+        sample -> sample.engine().memory().usedBytes());
+    binding.counter(
         "raftoral.engine.memory.evictions",
         "Runs and shadows evicted from memory",
-        now -> now.engine().memory().evictions());
+        sample -> sample.engine().memory().evictions());
     String runs = "raftoral.engine.memory.runs";
     String what = "Awake runs by their state in this node's memory";
-    to.liveGauge(
-        runs, "", what, Tags.of("state", "loaded"), now -> now.engine().memory().loadedRuns());
-    to.liveGauge(
+    binding.liveGauge(
+        runs, "", what, Tags.of("state", "loaded"), sample -> sample.engine().memory().loadedRuns());
+    binding.liveGauge(
         runs,
         "",
         what,
         Tags.of("state", "evicted_shadow"),
-        now -> now.engine().memory().evictedShadows());
-    to.liveGauge(
+        sample -> sample.engine().memory().evictedShadows());
+    binding.liveGauge(
         runs,
         "",
         what,
         Tags.of("state", "suspended"),
-        now -> now.engine().memory().suspendedRuns());
-    to.liveGauge(
-        runs, "", what, Tags.of("state", "queued"), now -> now.engine().memory().queuedRuns());
+        sample -> sample.engine().memory().suspendedRuns());
+    binding.liveGauge(
+        runs, "", what, Tags.of("state", "queued"), sample -> sample.engine().memory().queuedRuns());
   }
 
-  private static void bindQueue(Binding to, String name) {
+  private static void bindQueue(Binding binding, String name) {
     Tags tags = Tags.of("queue", name);
-    to.gauge(
+    binding.gauge(
         "raftoral.queue.waiting",
         "",
         "Runs and side effects waiting in the queue",
         tags,
-        now -> queueValue(now, name, QueueDescription::waiting));
-    to.gauge(
+        sample -> queueValue(sample, name, QueueDescription::waiting));
+    binding.gauge(
         "raftoral.queue.capacity",
         "",
         "Maximum number of waiting entries",
         tags,
-        now -> queueValue(now, name, queue -> queue.limits().waiting()));
-    to.gauge(
+        sample -> queueValue(sample, name, queue -> queue.limits().waiting()));
+    binding.gauge(
         "raftoral.queue.running",
         "",
         "Runs and side effects that hold a permit of the queue",
         tags,
-        now -> queueValue(now, name, QueueDescription::running));
-    to.counter(
+        sample -> queueValue(sample, name, QueueDescription::running));
+    binding.counter(
         "raftoral.queue.begun",
         "",
         "Runs and side effects dispatched",
         tags,
-        now -> queueValue(now, name, QueueDescription::begun));
-    to.gauge(
+        sample -> queueValue(sample, name, QueueDescription::begun));
+    binding.gauge(
         "raftoral.queue.oldest",
         "seconds",
         "Age of the oldest waiting entry",
         tags,
-        now -> queueValue(now, name, RaftoralMetrics::oldestSeconds));
+        sample -> queueValue(sample, name, RaftoralMetrics::oldestSeconds));
   }
 
-  private static void bindTask(Binding to, String name) {
+  private static void bindTask(Binding binding, String name) {
     Tags tags = Tags.of("task", name);
-    to.liveGauge(
+    binding.liveGauge(
         "raftoral.tasks.demand",
         "",
         "Tasks of this node that are waiting for a worker or running on one",
         tags,
-        now -> taskValue(now, name, task -> task.waiting() + task.running()));
-    to.liveGauge(
+        sample -> taskValue(sample, name, task -> task.waiting() + task.running()));
+    binding.liveGauge(
         "raftoral.tasks.waiting",
         "",
         "Tasks of this node that are waiting for a worker",
         tags,
-        now -> taskValue(now, name, TaskStatus.Demand::waiting));
-    to.liveGauge(
+        sample -> taskValue(sample, name, TaskStatus.Demand::waiting));
+    binding.liveGauge(
         "raftoral.tasks.workers",
         "",
         "Workers for the task that are connected to this node",
         tags,
-        now -> taskValue(now, name, TaskStatus.Demand::workers));
-    to.liveGauge(
+        sample -> taskValue(sample, name, TaskStatus.Demand::workers));
+    binding.liveGauge(
         "raftoral.tasks.oldest.age",
         "seconds",
         "Age of the oldest task that is waiting for a worker",
         tags,
-        now -> taskValue(now, name, task -> task.oldestAge().toMillis() / MS_PER_SECOND));
-    to.counter(
+        sample -> taskValue(sample, name, task -> task.oldestAge().toMillis() / MS_PER_SECOND));
+    binding.counter(
         "raftoral.tasks.leases.expired",
         "",
         "Attempts that timed out because their worker sent no heartbeat",
         tags,
-        now -> now.expiredLeases().getOrDefault(name, 0L));
+        sample -> sample.expiredLeases().getOrDefault(name, 0L));
   }
 
   private static double taskValue(
-      Measurements now, String name, ToDoubleFunction<TaskStatus.Demand> value) {
-    return now.tasks().tasks().stream()
+      Measurements sample, String name, ToDoubleFunction<TaskStatus.Demand> value) {
+    return sample.tasks().tasks().stream()
         .filter(task -> task.name().equals(name))
         .mapToDouble(value)
         .sum();
@@ -778,8 +778,8 @@ public final class RaftoralMetrics implements MeterBinder {
 
   /** Reads a value of a queue; returns 0 if the queue was deleted. */
   private static double queueValue(
-      Measurements now, String queue, ToDoubleFunction<QueueDescription> value) {
-    QueueDescription found = now.queues().get(queue);
+      Measurements sample, String queue, ToDoubleFunction<QueueDescription> value) {
+    QueueDescription found = sample.queues().get(queue);
     return found == null ? 0 : value.applyAsDouble(found);
   }
 

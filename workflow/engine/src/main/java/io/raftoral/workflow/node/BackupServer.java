@@ -89,19 +89,19 @@ final class BackupServer implements AutoCloseable {
     long random = ThreadLocalRandom.current().nextLong();
     String id = HexFormat.of().toHexDigits(random);
     String name = members.self().id() + "/" + id;
-    OpenView held;
+    OpenView openView;
     try {
-      held = new OpenView(replica.openSnapshotView());
+      openView = new OpenView(replica.openSnapshotView());
     } catch (RuntimeException | Error e) {
       capacity.release();
       throw e;
     }
-    views.put(name, held);
+    views.put(name, openView);
     if (closed) {
       release(name);
     }
     scheduleExpiry(name, IDLE_TIMEOUT_MS);
-    SnapshotMetadata applied = held.view.metadata();
+    SnapshotMetadata applied = openView.view.metadata();
     byte[] header =
         BackupFile.header(
             new Backup(
@@ -124,8 +124,8 @@ final class BackupServer implements AutoCloseable {
     // A fully read view is kept only in case the client retries its last part, so it can be
     // released now.
     views.forEach(
-        (name, held) -> {
-          if (held.fullyRead) {
+        (name, openView) -> {
+          if (openView.fullyRead) {
             release(name);
           }
         });
@@ -145,10 +145,10 @@ final class BackupServer implements AutoCloseable {
   }
 
   private Answer readPart(String name, byte[] header, byte[] cursor) {
-    OpenView held = views.get(name);
+    OpenView openView = views.get(name);
     SnapshotView.Part part;
     try {
-      part = held == null ? null : held.read(cursor);
+      part = openView == null ? null : openView.read(cursor);
     } catch (IllegalArgumentException e) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST,
@@ -192,9 +192,9 @@ final class BackupServer implements AutoCloseable {
     threads.schedule(
         delayMs,
         () -> {
-          OpenView held = views.get(name);
-          if (held != null) {
-            long idleMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - held.lastReadNanos);
+          OpenView openView = views.get(name);
+          if (openView != null) {
+            long idleMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - openView.lastReadNanos);
             if (idleMs >= IDLE_TIMEOUT_MS) {
               release(name);
             } else {
@@ -205,10 +205,10 @@ final class BackupServer implements AutoCloseable {
   }
 
   private void release(String name) {
-    OpenView held = views.remove(name);
-    if (held != null) {
+    OpenView openView = views.remove(name);
+    if (openView != null) {
       try {
-        held.close();
+        openView.close();
       } finally {
         capacity.release();
       }

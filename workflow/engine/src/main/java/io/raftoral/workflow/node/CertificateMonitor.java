@@ -87,29 +87,29 @@ final class CertificateMonitor implements AutoCloseable {
       return List.of();
     }
     context.refresh();
-    long leftMs = context.expiresAtMs() - runtime.nowMs();
-    long soonMs =
+    long remainingMs = context.expiresAtMs() - runtime.nowMs();
+    long warningPeriodMs =
         Math.min(
             WARNING_PERIOD.toMillis(),
             (context.expiresAtMs() - context.beginsAtMs()) / LIFETIME_DIVISOR);
-    if (leftMs > soonMs) {
+    if (remainingMs > warningPeriodMs) {
       return List.of();
     }
     String end = Instant.ofEpochMilli(context.expiresAtMs()).toString();
     return List.of(
-        leftMs <= 0
+        remainingMs <= 0
             ? "its certificate expired on "
                 + end
                 + ": nodes and clients can no longer connect to it; replace it"
             : "its certificate expires on "
                 + end
                 + ", in "
-                + formatDuration(Duration.ofMillis(leftMs))
+                + formatDuration(Duration.ofMillis(remainingMs))
                 + ": replace it; the node reloads it automatically");
   }
 
-  private static String formatDuration(Duration left) {
-    return left.toDays() >= 2 ? left.toDays() + " days" : left.toHours() + " hours";
+  private static String formatDuration(Duration duration) {
+    return duration.toDays() >= 2 ? duration.toDays() + " days" : duration.toHours() + " hours";
   }
 
   @Override

@@ -104,8 +104,8 @@ final class ClockSkewMonitor implements AutoCloseable {
 
   /** Returns how far this node's clock is ahead of the median; null if unknown. */
   @Nullable Long skewMs() {
-    ClockMedian now = median;
-    return now.known() ? -now.aheadMs() : null;
+    ClockMedian currentMedian = median;
+    return currentMedian.known() ? -currentMedian.aheadMs() : null;
   }
 
   /** Returns how far workflow time is ahead of real time. */
@@ -116,11 +116,11 @@ final class ClockSkewMonitor implements AutoCloseable {
   /** Returns the current warnings for operators. */
   List<String> warnings() {
     List<String> warnings = new ArrayList<>();
-    ClockMedian now = median;
-    if (now.isSkewed()) {
+    ClockMedian currentMedian = median;
+    if (currentMedian.isSkewed()) {
       warnings.add(
           "its clock is "
-              + describeSkew(now)
+              + describeSkew(currentMedian)
               + " the others': correct it; until then, workflows use the median of the voters' clocks");
     }
     long aheadMs = clock.aheadMs();
@@ -133,9 +133,9 @@ final class ClockSkewMonitor implements AutoCloseable {
     return warnings;
   }
 
-  private static String describeSkew(ClockMedian vote) {
-    return formatDuration(Math.abs(vote.aheadMs()))
-        + (vote.aheadMs() < 0 ? " ahead of" : " behind");
+  private static String describeSkew(ClockMedian clockMedian) {
+    return formatDuration(Math.abs(clockMedian.aheadMs()))
+        + (clockMedian.aheadMs() < 0 ? " ahead of" : " behind");
   }
 
   private static String formatDuration(long ms) {
@@ -149,61 +149,61 @@ final class ClockSkewMonitor implements AutoCloseable {
     if (closed) {
       return;
     }
-    boolean all = true;
+    boolean allClocksKnown = true;
     try {
-      all = compareClocks();
+      allClocksKnown = compareClocks();
     } catch (RuntimeException e) {
       log.debug("Node {} could not compare its clock", members.self().name(), e);
     }
-    boolean early = runtime.nanoTime() - startedNanos < QUORUM_TIMEOUT_NANOS;
+    boolean startingUp = runtime.nanoTime() - startedNanos < QUORUM_TIMEOUT_NANOS;
     var _ =
         runtime.schedule(
-            !all && early ? STARTUP_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, this::checkPeriodically);
+            !allClocksKnown && startingUp ? STARTUP_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, this::checkPeriodically);
   }
 
   /** Compares the clocks and reacts to skew. Returns whether the clocks of all voters are known. */
   private synchronized boolean compareClocks() {
     List<Long> voters = engine.configuration().voters();
-    List<Long> heard = new ArrayList<>();
+    List<Long> clockOffsetsMs = new ArrayList<>();
     for (long voter : voters) {
       long aheadMs = voter == members.self().id() ? 0 : transport.clockAheadMs(voter);
       if (aheadMs != NettyTransport.UNKNOWN_CLOCK) {
-        heard.add(aheadMs);
+        clockOffsetsMs.add(aheadMs);
       }
     }
-    OptionalLong time =
+    OptionalLong workflowTimeOffsetMs =
         clock.appliedMs() == 0
             ? OptionalLong.empty()
             : OptionalLong.of(clock.nowMs() - runtime.nowMs());
-    ClockMedian now = ClockMedian.of(voters.size(), heard, time);
-    median = now;
-    if (now.known()) {
+    ClockMedian currentMedian = ClockMedian.of(voters.size(), clockOffsetsMs, workflowTimeOffsetMs);
+    median = currentMedian;
+    if (currentMedian.known()) {
       awaitingQuorum = false;
-      clock.followWallClock(now.isSkewed() ? now.aheadMs() : 0);
+      clock.followWallClock(currentMedian.isSkewed() ? currentMedian.aheadMs() : 0);
     } else {
       trustOwnClockAfterTimeout();
     }
-    if (now.isSkewed() != wasSkewed) {
-      wasSkewed = now.isSkewed();
+    if (currentMedian.isSkewed() != wasSkewed) {
+      wasSkewed = currentMedian.isSkewed();
       if (wasSkewed) {
         log.warn(
             "The clock of node {} is {} the others': correct it",
             members.self().name(),
-            describeSkew(now));
+            describeSkew(currentMedian));
       } else {
         log.info("The clock of node {} is no longer skewed", members.self().name());
       }
     }
-    engine.ownership().lease().setDrainReason("clock", now.isSkewed());
+    engine.ownership().lease().setDrainReason("clock", currentMedian.isSkewed());
     RoleChange role = engine.leadership().role();
     // A leader ignores a transfer request until its engine is active.
-    if (now.isSkewed()
+    if (currentMedian.isSkewed()
         && role.leads()
         && transferredTerm != role.term()
         && engine.status().active()) {
-      group.status(raft -> runtime.schedule(0, () -> transferLeadership(raft, now)));
+      group.status(raft -> runtime.schedule(0, () -> transferLeadership(raft, currentMedian)));
     }
-    return heard.size() == voters.size() && !voters.isEmpty();
+    return clockOffsetsMs.size() == voters.size() && !voters.isEmpty();
   }
 
   /**
@@ -222,8 +222,8 @@ final class ClockSkewMonitor implements AutoCloseable {
     }
   }
 
-  private void transferLeadership(Status raft, ClockMedian now) {
-    long successor = claimSuccessor(raft, now);
+  private void transferLeadership(Status raft, ClockMedian currentMedian) {
+    long successor = claimSuccessor(raft, currentMedian);
     if (successor != Message.NOBODY && !closed) {
       log.warn(
           "Node {} transfers leadership to {}, whose clock is correct",
@@ -237,14 +237,14 @@ final class ClockSkewMonitor implements AutoCloseable {
    * Chooses the next leader; returns none if a transfer was already requested in this term or no
    * node qualifies.
    */
-  private synchronized long claimSuccessor(Status raft, ClockMedian now) {
+  private synchronized long claimSuccessor(Status raft, ClockMedian currentMedian) {
     if (transferredTerm == raft.term()) {
       return Message.NOBODY;
     }
     for (Status.Peer peer : MemberChanges.successors(raft).toList()) {
       long aheadMs = transport.clockAheadMs(peer.node());
       if (aheadMs != NettyTransport.UNKNOWN_CLOCK
-          && now.agreesWith(aheadMs)
+          && currentMedian.agreesWith(aheadMs)
           && !transport.condition(peer.node()).diskLow()) {
         transferredTerm = raft.term();
         return peer.node();
@@ -281,16 +281,16 @@ final class ClockSkewMonitor implements AutoCloseable {
      * Computes the median. All offsets are in milliseconds ahead of this node's clock.
      *
      * @param voters the number of voters
-     * @param heard the known clock offsets of voters, including this node's if it is a voter
+     * @param clockOffsetsMs the known clock offsets of voters, including this node's if it is a voter
      * @param group the offset of workflow time, if there is one yet. It breaks a tie in favour of
      *     the clock that has not jumped. Without it the earlier clock wins, because workflow time
      *     can jump forward later but never back
      */
-    static ClockMedian of(int voters, List<Long> heard, OptionalLong group) {
-      if (heard.size() <= voters / 2) {
+    static ClockMedian of(int voters, List<Long> clockOffsetsMs, OptionalLong group) {
+      if (clockOffsetsMs.size() <= voters / 2) {
         return UNKNOWN;
       }
-      List<Long> clocks = new ArrayList<>(heard);
+      List<Long> clocks = new ArrayList<>(clockOffsetsMs);
       if (clocks.size() % 2 == 0 && group.isPresent()) {
         clocks.add(group.getAsLong());
       }

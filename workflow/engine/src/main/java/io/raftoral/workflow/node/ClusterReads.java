@@ -25,8 +25,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves reads that involve other nodes: those that the owner or leader answers better, and those
- * sent to all members.
+ * Serves reads that involve other nodes: reads for which the run's owner or the leader has better information than this node, and reads that are sent to all members.
  */
 final class ClusterReads {
   /** How long a node has to respond before it is reported as unreachable. */
@@ -68,7 +67,7 @@ final class ClusterReads {
    * a blocked shadow would report its own problem.
    *
    * @param local this node's response, which is used if the other node has no better one
-   * @return {@code localStatus}, or null if the request was forwarded and is completed
+   * @return {@code local}, or null if the request was forwarded and is completed
    *     asynchronously
    */
   @Nullable Answer forwardIfBetterInformed(
@@ -81,18 +80,18 @@ final class ClusterReads {
       return null;
     }
     RoleChange role = replica.role();
-    long best =
+    long targetNode =
         request instanceof Request.Describe describe
             ? replica.owner(describe.workflowId())
             : role.leader();
-    if (best == members.self().id()
-        || best == Message.NOBODY
+    if (targetNode == members.self().id()
+        || targetNode == Message.NOBODY
         || !needsAuthoritativeView(request, local)) {
       return local;
     }
     // Half of the time is reserved for falling back to the local response.
     Futures.whenDone(
-        members.request(best, request, pending.deadline().leftMs() / 2),
+        members.request(targetNode, request, pending.deadline().leftMs() / 2),
         response ->
             pending
                 .answer()
@@ -104,6 +103,9 @@ final class ClusterReads {
     return null;
   }
 
+/**
+ * Whether the request searches for runs that still need the old branch of a version marker, and the response lists none.
+ */
   private static boolean reportsOldCodeUnused(Request.Read request, Answer local) {
     return switch (request) {
       case Request.ListRuns list ->
@@ -128,7 +130,7 @@ final class ClusterReads {
    * older code would let more runs pass the changed point, and only some nodes have the code of
    * certain runs.
    *
-   * @return the response of a node that disagrees, or {@code localStatus} if none does
+   * @return the response of a node that disagrees, or {@code local} if none does
    */
   private CompletableFuture<Answer> confirmOldCodeUnused(
       Request.Read request, Answer local, Deadline deadline) {
@@ -171,15 +173,15 @@ final class ClusterReads {
 
   /** Whether the remote response comes from an older release that does not report activities. */
   private static boolean isFromOlderRelease(Answer response, Answer local) {
-    return response instanceof Answer.Described leaders
-        && local instanceof Answer.Described mine
-        && leaders.description().summary().endedAt() == null
-        && leaders.description().activities().isEmpty()
-        && !mine.description().activities().isEmpty();
+    return response instanceof Answer.Described remoteRun
+        && local instanceof Answer.Described localRun
+        && remoteRun.description().summary().endedAt() == null
+        && remoteRun.description().activities().isEmpty()
+        && !localRun.description().activities().isEmpty();
   }
 
   /**
-   * Returns every node's replica of a run, ordered by node name; {@code localStatus} is this
+   * Returns every node's replica of a run, ordered by node name; {@code local} is this
    * node's.
    */
   CompletableFuture<List<RunReplica>> replicas(
@@ -208,27 +210,27 @@ final class ClusterReads {
    * Computes the state digest, falling back to the previous one after {@link #DIGEST_TIMEOUT_MS}.
    */
   private CompletableFuture<StateImage.Digest> digest() {
-    CompletableFuture<StateImage.Digest> running = new CompletableFuture<>();
-    CompletableFuture<StateImage.Digest> before = digestInFlight.compareAndExchange(null, running);
-    if (before == null) {
-      Futures.whenEnded(running, () -> digestInFlight.set(null));
+    CompletableFuture<StateImage.Digest> computation = new CompletableFuture<>();
+    CompletableFuture<StateImage.Digest> existingComputation = digestInFlight.compareAndExchange(null, computation);
+    if (existingComputation == null) {
+      Futures.whenEnded(computation, () -> digestInFlight.set(null));
       try {
-        workers.execute(() -> digest(running));
+        workers.execute(() -> digest(computation));
       } catch (RejectedExecutionException e) {
-        running.completeExceptionally(e);
+        computation.completeExceptionally(e);
       }
     }
-    return (before == null ? running : before)
+    return (existingComputation == null ? computation : existingComputation)
         .copy()
         .completeOnTimeout(lastDigest, DIGEST_TIMEOUT_MS, TimeUnit.MILLISECONDS);
   }
 
-  private void digest(CompletableFuture<StateImage.Digest> running) {
+  private void digest(CompletableFuture<StateImage.Digest> computation) {
     try {
       lastDigest = replica.digest();
-      running.complete(lastDigest);
+      computation.complete(lastDigest);
     } catch (RuntimeException e) {
-      running.completeExceptionally(e);
+      computation.completeExceptionally(e);
     }
   }
 
@@ -238,10 +240,10 @@ final class ClusterReads {
    * node. If no leader is reachable, the local member list is used.
    */
   CompletableFuture<ClusterStatus> clusterStatus(boolean brief, Deadline deadline) {
-    long patienceMs = Math.max(1, Math.min(CATCH_UP_TIMEOUT_MS, deadline.leftMs() / 4));
+    long barrierTimeoutMs = Math.max(1, Math.min(CATCH_UP_TIMEOUT_MS, deadline.leftMs() / 4));
     return replica
         .readBarrier()
-        .completeOnTimeout(null, patienceMs, TimeUnit.MILLISECONDS)
+        .completeOnTimeout(null, barrierTimeoutMs, TimeUnit.MILLISECONDS)
         .handle((caughtUp, failure) -> brief)
         .thenCompose(
             quick ->

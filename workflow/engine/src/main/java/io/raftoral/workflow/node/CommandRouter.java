@@ -188,10 +188,10 @@ final class CommandRouter {
    */
   private void scheduleOwnerCheck(
       long destination, String name, CompletableFuture<Answer> response, AtomicBoolean settled) {
-    Supplier<@Nullable Answer> look =
+    Supplier<@Nullable Answer> ownerCheck =
         () -> {
-          long present = replica.destination(request);
-          if (present == destination || present == Message.NOBODY) {
+          long currentDestination = replica.destination(request);
+          if (currentDestination == destination || currentDestination == Message.NOBODY) {
             scheduleOwnerCheck(destination, name, response, settled);
           } else if (settled.compareAndSet(false, true)) {
             lastFailure = name + " has not responded and no longer owns the workflow";
@@ -203,7 +203,7 @@ final class CommandRouter {
         OWNER_CHECK_INTERVAL_MS,
         response,
         () -> {
-          if (!threads.trySubmit(answer, look)) {
+          if (!threads.trySubmit(answer, ownerCheck)) {
             scheduleOwnerCheck(destination, name, response, settled);
           }
         });

@@ -72,7 +72,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
   private volatile boolean needsRetention;
 
   /** Whether the data directory was removed or replaced while the node was running. */
-  private volatile boolean gone;
+  private volatile boolean directoryMissing;
 
   /** Why this node rejects new workflows; null if it accepts them. */
   private volatile @Nullable String refusal;
@@ -121,7 +121,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
   /** Returns the current warnings for operators. */
   List<String> warnings() {
     List<String> warnings = new ArrayList<>();
-    if (gone) {
+    if (directoryMissing) {
       warnings.add(directoryMissingWarning());
     }
     if (condition.diskLow()) {
@@ -182,15 +182,15 @@ final class DiskSpaceMonitor implements AutoCloseable {
     try {
       CompletableFuture<Status> status = new CompletableFuture<>();
       group.status(status::complete);
-      LowDiskAction advice =
+      LowDiskAction action =
           LowDiskAction.of(
               condition,
               status.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS),
               transport::condition,
               members::nameOf);
-      updateRefusal(advice.refusal());
+      updateRefusal(action.refusal());
       // A leader does not transfer leadership until its engine is active.
-      if (advice.successor() != Message.NOBODY
+      if (action.successor() != Message.NOBODY
           && transferredTerm != role.term()
           && engine.status().active()) {
         transferredTerm = role.term();
@@ -198,9 +198,9 @@ final class DiskSpaceMonitor implements AutoCloseable {
             "Node {} has only {} of disk left, and transfers leadership to {}, which has {}",
             members.self().name(),
             formatSize(condition.freeDiskBytes()),
-            members.nameOf(advice.successor()),
-            formatSize(transport.condition(advice.successor()).freeDiskBytes()));
-        engine.transferLeadership(advice.successor());
+            members.nameOf(action.successor()),
+            formatSize(transport.condition(action.successor()).freeDiskBytes()));
+        engine.transferLeadership(action.successor());
       }
     } catch (ExecutionException | TimeoutException | RaftoralException e) {
       log.debug("Node {} could not complete its disk space check", members.self().name(), e);
@@ -216,23 +216,23 @@ final class DiskSpaceMonitor implements AutoCloseable {
   }
 
   private void measure() {
-    if (!gone && !directory.isThere()) {
-      gone = true;
+    if (!directoryMissing && !directory.isThere()) {
+      directoryMissing = true;
       log.error("Node {}: {}", members.self().name(), directoryMissingWarning());
     }
     boolean wasLow = condition.diskLow();
     boolean neededRetention = needsRetention;
     try {
-      NodeEnvironment.DiskUsage room = space.usage();
-      long low = Math.min(LOW_SPACE_BYTES, room.totalBytes() / LOW_SPACE_DIVISOR);
+      NodeEnvironment.DiskUsage usage = space.usage();
+      long thresholdBytes = Math.min(LOW_SPACE_BYTES, usage.totalBytes() / LOW_SPACE_DIVISOR);
       // Hysteresis: the condition clears at 1.5 times the threshold, so that it does not flap as
       // space is freed.
       condition =
-          new NodeCondition(room.freeBytes(), room.freeBytes() < (wasLow ? low + low / 2 : low));
+          new NodeCondition(usage.freeBytes(), usage.freeBytes() < (wasLow ? thresholdBytes + thresholdBytes / 2 : thresholdBytes));
       needsRetention =
           unlimitedRetention
-              && room.freeBytes() < room.totalBytes() / RETENTION_WARNING_DIVISOR
-              && stateBytes.getAsLong() >= room.freeBytes() / RELEVANT_STATE_DIVISOR
+              && usage.freeBytes() < usage.totalBytes() / RETENTION_WARNING_DIVISOR
+              && stateBytes.getAsLong() >= usage.freeBytes() / RELEVANT_STATE_DIVISOR
               && engine.status().endedRuns() > 0;
     } catch (IOException | StorageException e) {
       log.debug("Node {} cannot determine its free disk space", members.self().name(), e);
@@ -295,18 +295,18 @@ final class DiskSpaceMonitor implements AutoCloseable {
     /**
      * Decides what the leader should do.
      *
-     * @param own the leader's disk condition
+     * @param leaderCondition the leader's disk condition
      * @param raft the leader's Raft status
      * @param others returns the last known condition of another node
      * @param names returns the name of a node
      */
     static LowDiskAction of(
-        NodeCondition own,
+        NodeCondition leaderCondition,
         Status raft,
         LongFunction<NodeCondition> others,
         LongFunction<@Nullable String> names) {
-      if (own.diskLow()) {
-        long successor = successor(own, raft, others);
+      if (leaderCondition.diskLow()) {
+        long successor = successor(leaderCondition, raft, others);
         return successor != Message.NOBODY
             ? new LowDiskAction(successor, null)
             : new LowDiskAction(
@@ -314,13 +314,13 @@ final class DiskSpaceMonitor implements AutoCloseable {
                 "the leader "
                     + names.apply(raft.node())
                     + " has only "
-                    + formatSize(own.freeDiskBytes())
+                    + formatSize(leaderCondition.freeDiskBytes())
                     + " of disk left, and no other voter is known to have clearly more");
       }
       return new LowDiskAction(
           Message.NOBODY,
           quorumRefusal(
-              raft.confState().voters(), id -> id == raft.node() ? own : others.apply(id), names));
+              raft.confState().voters(), id -> id == raft.node() ? leaderCondition : others.apply(id), names));
     }
 
     /**
@@ -331,14 +331,14 @@ final class DiskSpaceMonitor implements AutoCloseable {
         List<Long> voters,
         LongFunction<NodeCondition> conditions,
         LongFunction<@Nullable String> names) {
-      List<Long> full = voters.stream().filter(id -> conditions.apply(id).diskLow()).toList();
-      if (voters.size() - full.size() > voters.size() / 2) {
+      List<Long> lowSpaceVoters = voters.stream().filter(id -> conditions.apply(id).diskLow()).toList();
+      if (voters.size() - lowSpaceVoters.size() > voters.size() / 2) {
         return null;
       }
       return "most voters are low on disk space: "
           + String.join(
               ", ",
-              full.stream()
+              lowSpaceVoters.stream()
                   .map(
                       id ->
                           names.apply(id) + " " + formatSize(conditions.apply(id).freeDiskBytes()))
@@ -350,11 +350,11 @@ final class DiskSpaceMonitor implements AutoCloseable {
      * this node.
      */
     private static long successor(
-        NodeCondition own, Status raft, LongFunction<NodeCondition> others) {
-      long least = 2 * own.freeDiskBytes() + SUCCESSOR_MARGIN_BYTES;
+        NodeCondition leaderCondition, Status raft, LongFunction<NodeCondition> others) {
+      long minFreeBytes = 2 * leaderCondition.freeDiskBytes() + SUCCESSOR_MARGIN_BYTES;
       return MemberChanges.successors(raft)
           .map(Status.Peer::node)
-          .filter(node -> others.apply(node).freeDiskBytes() >= least)
+          .filter(node -> others.apply(node).freeDiskBytes() >= minFreeBytes)
           .max(Comparator.comparingLong(node -> others.apply(node).freeDiskBytes()))
           .orElse(Message.NOBODY);
     }

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 
 /**
  * Sends this node's divergence reports to the leader, retrying while the leader is unavailable.
- * Thread-safe.
+ * A divergence is a mismatch between workflow code and a run's journal. Thread-safe.
  */
 final class DivergenceReporter {
   /** The limit on queued reports. */
@@ -25,7 +25,7 @@ final class DivergenceReporter {
 
   private final Function<Request.Diverged, CompletableFuture<Answer>> toLeader;
   private final RequestThreads threads;
-  private final BlockingQueue<Request.Diverged> diverged =
+  private final BlockingQueue<Request.Diverged> pendingReports =
       new ArrayBlockingQueue<>(MAX_QUEUED_REPORTS);
   private final AtomicBoolean sending = new AtomicBoolean();
 
@@ -41,7 +41,7 @@ final class DivergenceReporter {
    * are still logged and counted locally, and are reported if they recur.
    */
   void enqueue(Request.Diverged report) {
-    if (diverged.offer(report)) {
+    if (pendingReports.offer(report)) {
       startSending();
     } else {
       log.debug("The report queue is full; dropping {}", report.shown());
@@ -49,13 +49,13 @@ final class DivergenceReporter {
   }
 
   private void startSending() {
-    if (!diverged.isEmpty() && sending.compareAndSet(false, true)) {
+    if (!pendingReports.isEmpty() && sending.compareAndSet(false, true)) {
       threads.schedule(0, () -> sendNext(0));
     }
   }
 
   private void sendNext(int retries) {
-    Request.Diverged report = diverged.peek();
+    Request.Diverged report = pendingReports.peek();
     if (report == null) {
       sending.set(false);
       startSending();
@@ -91,7 +91,7 @@ final class DivergenceReporter {
   }
 
   private void advance() {
-    diverged.remove();
+    pendingReports.remove();
     threads.schedule(0, () -> sendNext(0));
   }
 }

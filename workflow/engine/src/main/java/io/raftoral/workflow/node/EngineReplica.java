@@ -36,9 +36,8 @@ import org.jspecify.annotations.Nullable;
 /** The production {@link Replica}, backed by the workflow engine and its Raft group. */
 final class EngineReplica implements Replica {
   /**
-   * A request for a replica's state waits up to a second for its replay. Other nodes wait three for
-   * the response.
-   */
+ * How many times a request for a run's replica checks whether its replay has finished. That takes up to a second, well within the three seconds that other nodes wait for the response.
+ */
   private static final int MAX_REPLAY_CHECKS = 50;
 
   private static final long REPLAY_CHECK_NANOS = 20_000_000;
@@ -65,7 +64,7 @@ final class EngineReplica implements Replica {
   private static final long LOG_STALL_WARNING_SECONDS = 5;
 
   private final WorkflowEngine engine;
-  private final boolean resultsDiffer;
+  private final boolean needsResultConversion;
 
   /** When the first workflow start was requested in a new cluster. */
   private volatile long firstStartNanos;
@@ -113,7 +112,7 @@ final class EngineReplica implements Replica {
       Set<String> labels,
       Executor workers) {
     this.engine = engine;
-    resultsDiffer = engine.views().needsResultConversion();
+    needsResultConversion = engine.views().needsResultConversion();
     this.group = group;
     this.members = members;
     this.changes = changes;
@@ -145,19 +144,19 @@ final class EngineReplica implements Replica {
       // it.
       return readBarrier().thenComposeAsync(_ -> engine.requests().execute(command), workers);
     }
-    RefusedException early = canStartRuns(command) ? checkBootstrapComplete() : null;
-    if (early == null && canStartRuns(command) && !isAnnounced()) {
-      // The run would miss the versions and markers that this process brings.
-      early =
+    RefusedException refusal = canStartRuns(command) ? checkBootstrapComplete() : null;
+    if (refusal == null && canStartRuns(command) && !isAnnounced()) {
+      // A run that started now would miss this process's workflow versions and version markers.
+      refusal =
           new RefusedException(
               RefusedException.Code.UNAVAILABLE,
               "node "
                   + members.self().name()
                   + " has not announced its workflow types yet; try again");
     }
-    return early == null
+    return refusal == null
         ? engine.requests().execute(command)
-        : CompletableFuture.failedFuture(early);
+        : CompletableFuture.failedFuture(refusal);
   }
 
   @Override
@@ -213,8 +212,8 @@ final class EngineReplica implements Replica {
     if (owner == null) {
       return role().leader();
     }
-    boolean former = owner.node() == ownership.self().node() && !owner.equals(ownership.self());
-    return former ? Message.NOBODY : owner.node();
+    boolean ownedByOtherGeneration = owner.node() == ownership.self().node() && !owner.equals(ownership.self());
+    return ownedByOtherGeneration ? Message.NOBODY : owner.node();
   }
 
   @Override
@@ -244,8 +243,8 @@ final class EngineReplica implements Replica {
     }
     boolean allUp = engine.views().unannouncedMembers().stream().allMatch(this::isUp);
     long waitedMs = TimeUnit.NANOSECONDS.toMillis(now - firstStartNanos);
-    boolean enough = !allUp && waitedMs > DOWN_MEMBER_TIMEOUT_MS;
-    if (waitedMs > ANNOUNCEMENT_TIMEOUT_MS || enough && !engine.raiseFormatIfNew()) {
+    boolean downMembersTimedOut = !allUp && waitedMs > DOWN_MEMBER_TIMEOUT_MS;
+    if (waitedMs > ANNOUNCEMENT_TIMEOUT_MS || downMembersTimedOut && !engine.raiseFormatIfNew()) {
       startsAdmitted = true;
       return null;
     }
@@ -318,15 +317,15 @@ final class EngineReplica implements Replica {
 
   @Override
   public CompletableFuture<Answer> await(Request.Wait wait) {
-    if (!resultsDiffer || !(wait instanceof Request.AwaitEnd await)) {
+    if (!needsResultConversion || !(wait instanceof Request.AwaitEnd await)) {
       return engine.waits().await(wait);
     }
     CompletableFuture<RunEnd> end = engine.waits().awaitEnd(await.workflowId(), await.run());
-    CompletableFuture<Answer> readable =
+    CompletableFuture<Answer> convertedResult =
         end.thenApplyAsync(found -> engine.views().toClientEncoding(found).answer(), workers);
     // An abandoned wait is removed from the engine.
-    Futures.whenEnded(readable, () -> end.cancel(false));
-    return readable;
+    Futures.whenEnded(convertedResult, () -> end.cancel(false));
+    return convertedResult;
   }
 
   @Override
@@ -347,12 +346,12 @@ final class EngineReplica implements Replica {
   }
 
   @Override
-  public RunReplica replica(Request.Replicas asked) {
-    String id = asked.workflowId();
-    if (asked.threads()) {
+  public RunReplica replica(Request.Replicas request) {
+    String id = request.workflowId();
+    if (request.threads()) {
       return engine.views().replicaWithThreads(id);
     }
-    Request.Replicas.Decision decision = asked.decision(members.self().name());
+    Request.Replicas.Decision decision = request.decision(members.self().name());
     if (decision != Request.Replicas.Decision.NONE) {
       var _ = engine.views().resolveBlocked(id, decision == Request.Replicas.Decision.RETRY);
     }
@@ -361,9 +360,8 @@ final class EngineReplica implements Replica {
   }
 
   /**
-   * A replica that was just rebuilt or restarted looks healthy until its replay reaches the problem
-   * again.
-   */
+ * Waits briefly for a run's replay to finish. A replica of a blocked run that was just rebuilt or restarted looks healthy until its replay reaches the problem again.
+ */
   private void awaitReplay(String id) {
     for (int checks = 0; checks < MAX_REPLAY_CHECKS && engine.views().isReplaying(id); checks++) {
       LockSupport.parkNanos(REPLAY_CHECK_NANOS);

@@ -52,19 +52,21 @@ final class FileReplay {
   private static final long DEFAULT_TIMEOUT_MS = 30_000;
   private static final int MAX_OUTSTANDING = 64;
 
-  /** An owner that has not ended a run this long after its last entry is not about to. */
+  /**
+ * If a run is still open this long after its last journal entry, its original code is assumed to be waiting rather than about to return.
+ */
   private static final long SETTLED_MS = 1_000;
 
-  private record Outstanding(
+  private record PendingReplay(
       RunInfo run, boolean open, boolean settled, CompletableFuture<ReplayResult> result) {}
 
   private final NodeProvider.Replay request;
   private final KeyLayout keys = new KeyLayout(NodeComponents.GROUP);
   private final long timeoutMs;
-  private final Queue<Outstanding> outstanding = new ArrayDeque<>();
+  private final Queue<PendingReplay> pendingReplays = new ArrayDeque<>();
   private final List<ReplayReport.Failure> failures = new ArrayList<>();
   private final Set<String> excluded;
-  private long takenMs;
+  private long fileCreatedMs;
   private long replayedRuns;
   private long failedRuns;
 
@@ -125,19 +127,19 @@ final class FileReplay {
   }
 
   /**
-   * Prefers the copies in the file, because the cluster's store deletes the values of expired runs.
-   */
+ * Returns the store for large values. Prefers the copies in the file, because the cluster's store deletes the values of expired runs.
+ */
   private @Nullable PayloadStore payloadStore(ObjectStore embedded) throws IOException {
-    PayloadStore given = request.payloadStore();
+    PayloadStore configuredStore = request.payloadStore();
     if (embedded.list("", "", 1).isEmpty()) {
-      return given;
+      return configuredStore;
     }
     PayloadStore copies = PayloadStore.of(embedded);
-    return given == null
+    return configuredStore == null
         ? copies
         : copies
-            .withThresholdBytes(given.thresholdBytes())
-            .withMaxValueBytes(given.maxValueBytes());
+            .withThresholdBytes(configuredStore.thresholdBytes())
+            .withMaxValueBytes(configuredStore.maxValueBytes());
   }
 
   private Backup unpack(StateStore store, ObjectStore embedded) {
@@ -148,7 +150,7 @@ final class FileReplay {
               ? BackupFile.readExport(request.file(), staging::add, embedded)
               : BackupFile.read(request.file(), staging::add);
       staging.install();
-      takenMs = header.takenAt().toEpochMilli();
+      fileCreatedMs = header.takenAt().toEpochMilli();
       return header;
     } catch (IllegalArgumentException e) {
       throw new ConfigurationException(request.file() + " cannot be read: " + e.getMessage(), e);
@@ -156,31 +158,33 @@ final class FileReplay {
   }
 
   private void replayRuns(StateReader reader, JournalReplays replays) {
-    String only = request.workflowId();
+    String selectedId = request.workflowId();
     if (request.export()) {
       reader.scanRuns(
           0,
           0,
           (run, _) ->
-              (only == null || only.equals(run.workflowId())) && submit(reader, replays, run));
-    } else if (only == null) {
+              (selectedId == null || selectedId.equals(run.workflowId())) && submit(reader, replays, run));
+    } else if (selectedId == null) {
       reader.scanOpenRuns(0, 0, (run, _) -> submit(reader, replays, run));
     } else {
-      Optional.ofNullable(reader.info(only)).ifPresent(run -> submit(reader, replays, run));
+      Optional.ofNullable(reader.info(selectedId)).ifPresent(run -> submit(reader, replays, run));
     }
-    boolean expectsOneRun = request.export() || only != null;
-    if (expectsOneRun && outstanding.isEmpty()) {
+    boolean expectsOneRun = request.export() || selectedId != null;
+    if (expectsOneRun && pendingReplays.isEmpty()) {
       throw new ConfigurationException(
           request.file()
               + " contains no run"
-              + (only == null ? "" : " of workflow \"" + only + "\""));
+              + (selectedId == null ? "" : " of workflow \"" + selectedId + "\""));
     }
-    while (!outstanding.isEmpty()) {
-      record(outstanding.remove(), expectsOneRun);
+    while (!pendingReplays.isEmpty()) {
+      record(pendingReplays.remove(), expectsOneRun);
     }
   }
 
-  /** A test need not register the types that have only schedules. */
+  /**
+ * Checks a schedule against the registered code. A missing workflow type is not a failure, so a test need not register types that have schedules but no runs.
+ */
   private void checkSchedule(DefinitionCheck definitions, Schedule schedule) {
     RunProblem problem =
         excluded.contains(schedule.id()) ? null : definitions.checkSchedule(schedule);
@@ -194,7 +198,9 @@ final class FileReplay {
     }
   }
 
-  /** Whether the recorded build has had time to continue the run after its last entry. */
+  /**
+ * Whether the build that wrote the file had time to continue the run after its last journal entry.
+ */
   private boolean isSettled(StateReader reader, RunInfo run, RunHead head) {
     long lastMs =
         reader.newestEntries(run, head.main().next(), 1).stream()
@@ -203,7 +209,7 @@ final class FileReplay {
             .orElse(run.startedMs());
     return !reader.isQueued(run)
         && (head.wakeMs() != RunHead.AWAKE
-            || takenMs - Math.max(lastMs, reader.dispatchedMs(run)) > SETTLED_MS);
+            || fileCreatedMs - Math.max(lastMs, reader.dispatchedMs(run)) > SETTLED_MS);
   }
 
   private boolean submit(StateReader reader, JournalReplays replays, RunInfo run) {
@@ -211,11 +217,11 @@ final class FileReplay {
       return true;
     }
     RunHead head = reader.head(run);
-    if (outstanding.size() == MAX_OUTSTANDING) {
-      record(outstanding.remove(), false);
+    if (pendingReplays.size() == MAX_OUTSTANDING) {
+      record(pendingReplays.remove(), false);
     }
-    return outstanding.add(
-        new Outstanding(
+    return pendingReplays.add(
+        new PendingReplay(
             run.withoutLargeInput(),
             !head.status().ended(),
             isSettled(reader, run, head),
@@ -223,19 +229,18 @@ final class FileReplay {
   }
 
   /**
-   * Waits for a replay. A type that runs only on some nodes may be missing, unless its run was
-   * asked for.
-   */
-  private void record(Outstanding replay, boolean required) {
+ * Waits for a replay and adds its result to the report. A skipped run, whose type is registered only on some nodes, is a failure only if it is {@code required}.
+ */
+  private void record(PendingReplay replay, boolean required) {
     switch (replay.result().join()) {
       case ReplayResult.Replayed(ReplayGuard.Frontier frontier) -> {
-        boolean harmed =
+        boolean incompatible =
             switch (frontier.kind()) {
               case WAITS, PROCEEDS -> false;
               case ENDS -> replay.settled();
               case THROWS, SUSPENDS -> true;
             };
-        if (replay.open() && harmed) {
+        if (replay.open() && incompatible) {
           fail(
               replay.run(),
               RunProblem.of(

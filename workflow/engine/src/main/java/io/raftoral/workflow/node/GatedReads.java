@@ -8,8 +8,7 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.SearchConditions;
 
 /**
- * Forwards the reads that depend on workflow code while the replay check gates this node. Its code
- * may misread the state, for example if a replicated field was renamed.
+ * Forwards reads that depend on workflow code to another node while this node is gated. A node is <i>gated</i> until its build passes the replay check, which replays the open runs after a deployment. Until then its code may misread the state, for example if a replicated field was renamed.
  */
 record GatedReads(Replica replica, Members members, RequestThreads threads, ReadRequests local) {
   /** Serves a read, on another node if necessary. Does not block. */
@@ -31,7 +30,9 @@ record GatedReads(Replica replica, Members members, RequestThreads threads, Read
     attempt(pending, 0);
   }
 
-  /** A search for a version marker is excluded, because it must consult the code of every node. */
+  /**
+ * Whether a gated node must forward the request. A search for a version marker is not forwarded, because it must consult the code of every node.
+ */
   private static boolean dependsOnCode(Request request) {
     return request instanceof Request.Query query && !query.isSettle()
         || request instanceof Request.AskTypes

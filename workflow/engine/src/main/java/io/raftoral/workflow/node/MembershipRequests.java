@@ -70,9 +70,9 @@ record MembershipRequests(
       // The responding node may not have applied the addition yet.
       do {
         Answer answer = cluster.ask(new Request.AskMembers(linearizable), deadline);
-        if (answer instanceof Answer.Members known
-            && known.roster().member(settings.name()).isPresent()) {
-          return new NodeIdentity.ClusterInfo(known.roster(), known.founders(), known.origin());
+        if (answer instanceof Answer.Members membership
+            && membership.roster().member(settings.name()).isPresent()) {
+          return new NodeIdentity.ClusterInfo(membership.roster(), membership.founders(), membership.origin());
         }
         problem =
             "it has no member named "
@@ -159,8 +159,8 @@ record MembershipRequests(
   }
 
   private static NodeIdentity.ClusterInfo clusterInfo(Answer answer) {
-    if (answer instanceof Answer.Members known) {
-      return new NodeIdentity.ClusterInfo(known.roster(), known.founders(), known.origin());
+    if (answer instanceof Answer.Members membership) {
+      return new NodeIdentity.ClusterInfo(membership.roster(), membership.founders(), membership.origin());
     }
     throw new RefusedException(RefusedException.Code.UNAVAILABLE, answer.toString());
   }

@@ -116,14 +116,15 @@ final class NodeAccess {
     return why == null ? null : denied(why);
   }
 
-  /** Released clients know no other refusal code that stops their retries. */
+  /**
+ * Creates a denial. It uses {@code BAD_REQUEST}, because released clients have no dedicated code for denials, and must not retry.
+ */
   private static Answer.Refused denied(String why) {
     return new Answer.Refused(Refusal.BAD_REQUEST, why);
   }
 
   /**
-   * Adds the verified name to the requester that a run records. Signals without a requester stay
-   * so, or an application's signals would displace the operators' actions from a run's description.
+   * Adds the verified name to the requester that a run records. A signal that names no requester is left unchanged. Otherwise an application's signals would displace the operators' actions from a run's description.
    */
   private static Request attribute(Request request, String name) {
     return switch (request) {
@@ -154,7 +155,9 @@ final class NodeAccess {
     };
   }
 
-  /** The verified name comes first, so that truncation cannot remove it. */
+  /**
+ * Combines the name in the certificate with the name that the client claims. The verified name comes first, so that truncation cannot remove it.
+ */
   private static String requester(String verified, String claimed) {
     return claimed.isEmpty() || claimed.equals(verified) ? verified : verified + " for " + claimed;
   }

@@ -24,21 +24,23 @@ import org.slf4j.event.Level;
 final class NodeAudit {
   private static final String LOGGER = "io.raftoral.audit";
 
-  /** The memory of requests that wait for their entries. */
+  /**
+ * The limit on the total size of requests that wait for their audit entries to be written.
+ */
   static final int MAX_WAITING_BYTES = 64 << 20;
 
   /** Charged for each waiting request in addition to its size, which bounds their number. */
   private static final int OVERHEAD_BYTES = 8 << 10;
 
-  private static final Answer.Refused BEHIND =
+  private static final Answer.Refused AUDIT_LOG_OVERLOADED =
       new Answer.Refused(
           Answer.Refusal.OVERLOADED,
           "the node cannot write its audit log fast enough: try again later");
 
   private final String node;
-  private final Logger operations;
-  private final Logger routine;
-  private final Logger refusals;
+  private final Logger operatorLog;
+  private final Logger routineLog;
+  private final Logger refusalLog;
   private final @Nullable Executor writer;
   private final Semaphore capacity = new Semaphore(MAX_WAITING_BYTES);
 
@@ -46,19 +48,19 @@ final class NodeAudit {
    * Creates the log.
    *
    * @param loggers returns loggers by name; they may block only if there is a writer
-   * @param refusals must not block
+   * @param refusalLog must not block
    * @param writer writes each entry before its request is executed; null to log without waiting
    */
   NodeAudit(
-      String node, Function<String, Logger> loggers, Logger refusals, @Nullable Executor writer) {
+      String node, Function<String, Logger> loggers, Logger refusalLog, @Nullable Executor writer) {
     this.node = node;
-    this.operations = loggers.apply(LOGGER);
-    this.routine = loggers.apply(LOGGER + ".routine");
-    this.refusals = refusals;
+    this.operatorLog = loggers.apply(LOGGER);
+    this.routineLog = loggers.apply(LOGGER + ".routine");
+    this.refusalLog = refusalLog;
     this.writer = writer;
   }
 
-  /** Returns a log that never delays a request, and has routine requests at debug level. */
+  /** Returns a log that never delays a request, and logs routine requests, such as starts and signals, at debug level. */
   static NodeAudit bestEffort(String node) {
     return new NodeAudit(node, QueuedLog::of, QueuedLog.of(LOGGER), null);
   }
@@ -74,7 +76,7 @@ final class NodeAudit {
   }
 
   void denied(@Nullable CertificateIdentity sender, Request request, Answer.Refused denial) {
-    refusals.warn("{}: denied: {}", entry(sender, request), denial.message());
+    refusalLog.warn("{}: denied: {}", entry(sender, request), denial.message());
   }
 
   /** Logs a request if it is a change or an export, and executes it. Does not block. */
@@ -85,16 +87,16 @@ final class NodeAudit {
       Deadline deadline,
       Supplier<CompletableFuture<Answer>> execution) {
     Logger log = loggerOf(request);
-    Level level = writer == null && routine.equals(log) ? Level.DEBUG : Level.INFO;
+    Level level = writer == null && routineLog.equals(log) ? Level.DEBUG : Level.INFO;
     if (log == null || !(level == Level.DEBUG ? log.isDebugEnabled() : log.isInfoEnabled())) {
       return execution.get();
     }
     int cost = bytes + OVERHEAD_BYTES;
     if (!capacity.tryAcquire(cost)) {
-      return CompletableFuture.completedFuture(BEHIND);
+      return CompletableFuture.completedFuture(AUDIT_LOG_OVERLOADED);
     }
     String entry = entry(sender, request);
-    Supplier<CompletableFuture<Answer>> logged =
+    Supplier<CompletableFuture<Answer>> logAndExecute =
         () -> {
           try {
             if (level == Level.DEBUG) {
@@ -106,35 +108,35 @@ final class NodeAudit {
             capacity.release(cost);
           }
           return writer != null && deadline.isOver()
-              ? CompletableFuture.completedFuture(BEHIND)
+              ? CompletableFuture.completedFuture(AUDIT_LOG_OVERLOADED)
               : execution.get();
         };
     CompletableFuture<Answer> answer =
         writer == null
-            ? logged.get()
-            : CompletableFuture.completedFuture(logged).thenComposeAsync(Supplier::get, writer);
+            ? logAndExecute.get()
+            : CompletableFuture.completedFuture(logAndExecute).thenComposeAsync(Supplier::get, writer);
     Futures.whenDone(
         answer,
         done -> {
           if (done instanceof Answer.Refused refused) {
-            refusals.info("{}: ended with {}", entry, refused.refusal());
+            refusalLog.info("{}: ended with {}", entry, refused.refusal());
           }
         },
-        failure -> refusals.warn("{}: failed", entry, failure));
+        failure -> refusalLog.warn("{}: failed", entry, failure));
     return answer;
   }
 
   private @Nullable Logger loggerOf(Request request) {
     return switch (Permission.of(request)) {
       case OPERATE ->
-          request instanceof Request.TakeBackup part && !part.view().isEmpty() ? null : operations;
-      case START, UPDATE, COMPLETE -> routine;
+          request instanceof Request.TakeBackup part && !part.view().isEmpty() ? null : operatorLog;
+      case START, UPDATE, COMPLETE -> routineLog;
       // A node cannot tell whether the client shows these pages or exports them.
       case READ ->
           request instanceof Request.History
                   || request instanceof Request.ListRuns
                   || request instanceof Request.Search
-              ? routine
+              ? routineLog
               : null;
       case DISCOVER, READ_TASKS, WORK, MEMBER -> null;
     };

@@ -144,19 +144,19 @@ final class NodeComponents {
       engine.clock().enableSkewCheck();
       logStore.onSync(engine.latencies()::logSynced);
       RosterFile rosterFile = new RosterFile(directory);
-      Roster known = rosterFile.newest(engine.roster());
-      Roster founders = known.revision() == 0 ? self.roster().get() : known;
+      Roster storedRoster = rosterFile.newest(engine.roster());
+      Roster initialRoster = storedRoster.revision() == 0 ? self.roster().get() : storedRoster;
       members =
           new Members(
               settings.cluster(),
               directory.identity().origin(),
               id,
               settings.peers(),
-              founders,
+              initialRoster,
               this::channel,
               this::controlChannel);
-      if (founders.revision() > known.revision()) {
-        rosterFile.write(founders);
+      if (initialRoster.revision() > storedRoster.revision()) {
+        rosterFile.write(initialRoster);
       }
       members.overrideAddresses(Members.addresses(settings.addresses()));
       NodeAssembly.Options options = options(settings);
@@ -183,16 +183,16 @@ final class NodeComponents {
       AccessMonitor access = new AccessMonitor(members, accessFile);
       EngineMembership membership = new EngineMembership(engine);
       MemberChanges changes =
-          new MemberChanges(membership, group, members, founders, requestThreads::schedule);
-      NodeEnvironment.DiskSpace given = environment.space();
-      NodeEnvironment.DiskSpace room =
-          given == null ? NodeEnvironment.DiskSpace.of(directory) : given;
+          new MemberChanges(membership, group, members, initialRoster, requestThreads::schedule);
+      NodeEnvironment.DiskSpace diskSpaceOverride = environment.space();
+      NodeEnvironment.DiskSpace diskSpace =
+          diskSpaceOverride == null ? NodeEnvironment.DiskSpace.of(directory) : diskSpaceOverride;
       disk =
           open(
               "disk watch",
               new DiskSpaceMonitor(
                   directory,
-                  room,
+                  diskSpace,
                   stateStore::sizeBytes,
                   members,
                   group,
@@ -364,11 +364,9 @@ final class NodeComponents {
   private RequestChannel channel(long node) {
     RequestChannel channel = NodeAssembly.requestChannel(transport, node);
     // The fast path avoids the map's locks, which workflow threads would share with the timer that
-    // renews the owner
-    // lease.
-    WatchedChannel known = channels.get(node);
-    return known != null && known.watches(channel)
-        ? known
+    // renews the owner lease.
+    WatchedChannel cachedChannel = channels.get(node);
+    return cachedChannel != null && cachedChannel.watches(channel) ? cachedChannel
         : channels.compute(
             node,
             (_, before) ->
@@ -376,9 +374,8 @@ final class NodeComponents {
   }
 
   /**
-   * A late response to a lease renewal still extends the grace period, so it is awaited for that
-   * long.
-   */
+ * Returns the timeout of an owner's request. A late response to a lease renewal ({@code AskPermit}) still extends the grace period of running side effects, so it is awaited for that whole period.
+ */
   private static long timeoutMs(Request.OfOwner request, Duration electionTimeout) {
     return request instanceof Request.AskPermit
         ? new LeaseTimes(electionTimeout.toMillis()).graceMs()

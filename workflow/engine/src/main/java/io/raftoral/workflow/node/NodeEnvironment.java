@@ -33,14 +33,14 @@ record NodeEnvironment(@Nullable DiskSpace space, LongSupplier wallClock) {
           List.of(
               Files.getFileStore(directory.logPath()), Files.getFileStore(directory.statePath()));
       return () -> {
-        DiskUsage least = new DiskUsage(Long.MAX_VALUE, Long.MAX_VALUE);
+        DiskUsage fullestDisk = new DiskUsage(Long.MAX_VALUE, Long.MAX_VALUE);
         for (FileStore store : stores) {
           long freeBytes = store.getUsableSpace();
-          if (freeBytes < least.freeBytes()) {
-            least = new DiskUsage(freeBytes, store.getTotalSpace());
+          if (freeBytes < fullestDisk.freeBytes()) {
+            fullestDisk = new DiskUsage(freeBytes, store.getTotalSpace());
           }
         }
-        return least;
+        return fullestDisk;
       };
     }
   }

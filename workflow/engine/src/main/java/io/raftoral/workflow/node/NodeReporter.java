@@ -24,9 +24,8 @@ final class NodeReporter {
   private static final long RECHECK_INTERVAL_MS = 10_000;
 
   /**
-   * After a rollback, the local state may show this build until the node has applied the
-   * announcement of the next.
-   */
+ * How often this node's announcement is compared with the local state. After a rollback, that state may look correct only until the node applies the announcement of the build that was rolled back.
+ */
   private static final long LOCAL_CHECK_INTERVAL_MS = 1_000;
 
   private final WorkflowEngine engine;

@@ -60,21 +60,21 @@ public final class NodeStarter implements NodeProvider {
     return restore(node, file, null);
   }
 
-  /** Like {@link #restore(Restored, Path)}, with another origin unless that is null. */
+  /** Like {@link #restore(Restored, Path)}, but a non-null {@code origin} replaces the backup's ID as the new cluster's origin. */
   public static Backup restore(Restored node, Path file, @Nullable String origin) {
-    Identity owner = identity(node);
+    Identity nodeIdentity = identity(node);
     Backup backup = BackupFile.read(file, part -> {});
-    ConfState members = ConfState.ofVoters(List.copyOf(owner.initialMembers().values()));
+    ConfState members = ConfState.ofVoters(List.copyOf(nodeIdentity.initialMembers().values()));
     BackupSource source = source(backup);
     String clusterId =
-        backup.cluster().equals(owner.cluster()) ? null : clusterId(backup, owner.cluster());
-    NewCluster founding = new NewCluster(members, clusterId);
+        backup.cluster().equals(nodeIdentity.cluster()) ? null : clusterId(backup, nodeIdentity.cluster());
+    NewCluster newCluster = new NewCluster(members, clusterId);
     restoreDirectory(
         node.dataDir(),
-        origin == null ? source.newClusterIdentity(owner) : owner.withOrigin(origin),
+        origin == null ? source.newClusterIdentity(nodeIdentity) : nodeIdentity.withOrigin(origin),
         file,
         backup,
-        founding,
+        newCluster,
         source.newClusterState());
     return backup;
   }
@@ -85,29 +85,29 @@ public final class NodeStarter implements NodeProvider {
    * the same ID without communicating.
    */
   private static String clusterId(Backup backup, String name) {
-    byte[] both = (backup.id() + "/" + name).getBytes(StandardCharsets.UTF_8);
-    return HexFormat.of().toHexDigits(UUID.nameUUIDFromBytes(both).getMostSignificantBits());
+    byte[] seed = (backup.id() + "/" + name).getBytes(StandardCharsets.UTF_8);
+    return HexFormat.of().toHexDigits(UUID.nameUUIDFromBytes(seed).getMostSignificantBits());
   }
 
   /** Restores the directory of a node that rejoins the cluster from which the backup was taken. */
   @Override
   public Backup rejoin(Restored node, Path file) {
-    Identity owner = identity(node);
+    Identity nodeIdentity = identity(node);
     Backup backup = BackupFile.read(file, part -> {});
-    if (!backup.cluster().equals(owner.cluster())) {
+    if (!backup.cluster().equals(nodeIdentity.cluster())) {
       throw new ConfigurationException(
           "backup "
               + file
               + " belongs to cluster '"
               + backup.cluster()
               + "', not to '"
-              + owner.cluster()
+              + nodeIdentity.cluster()
               + "': a node can only rejoin the cluster that it belonged to");
     }
     BackupSource source = source(backup);
     restoreDirectory(
         node.dataDir(),
-        source.rejoiningIdentity(owner),
+        source.rejoiningIdentity(nodeIdentity),
         file,
         backup,
         null,
@@ -132,17 +132,17 @@ public final class NodeStarter implements NodeProvider {
 
   private static void restoreDirectory(
       Path directory,
-      Identity owner,
+      Identity nodeIdentity,
       Path file,
       Backup backup,
-      @Nullable NewCluster founding,
+      @Nullable NewCluster newCluster,
       HardState hardState) {
     try {
       DataDirectory.fill(
           directory,
-          owner,
+          nodeIdentity,
           data -> {
-            SnapshotMetadata applied = restoreState(data, file, backup, founding);
+            SnapshotMetadata applied = restoreState(data, file, backup, newCluster);
             BackupSource.createLog(data, LogLayout.ROCKSDB, hardState, applied);
           });
     } catch (StorageException e) {
@@ -156,10 +156,10 @@ public final class NodeStarter implements NodeProvider {
   }
 
   private static SnapshotMetadata restoreState(
-      DataDirectory data, Path file, Backup backup, @Nullable NewCluster founding) {
+      DataDirectory data, Path file, Backup backup, @Nullable NewCluster newCluster) {
     RocksStateStore store = RocksStateStore.open(data.statePath());
     try (StateImage.Staging staging =
-        new StateImage.Staging(new KeyLayout(NodeComponents.GROUP), store, founding)) {
+        new StateImage.Staging(new KeyLayout(NodeComponents.GROUP), store, newCluster)) {
       BackupFile.read(file, staging::add);
       SnapshotMetadata applied = staging.stagedMetadata();
       if (applied.index() != backup.index() || applied.term() != backup.indexTerm()) {

@@ -65,7 +65,7 @@ final class PauseMonitor implements AutoCloseable {
 
   /**
    * Records a pause if a sleep took too long: {@code nanos} on the monotonic clock, {@code
-   * dayNanos} on the wall clock.
+   * wallClockNanos} on the wall clock.
    */
   void recordSleep(long nanos, long wallClockNanos, long nowNanos) {
     boolean clockJumped = wallClockNanos - nanos >= MIN_CLOCK_JUMP_NANOS;

@@ -10,8 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives a {@link QueryTask} on the request threads, and hands it to the {@link QueryExecutor} when
- * it is ready. A waiting query holds no thread. Each step schedules the next, so none overlap.
+ * Drives a {@link QueryTask} on the request threads, and hands it to the {@link QueryExecutor} when it is ready. A waiting query holds no thread. Each step schedules the next, so none overlap.
+ *
+ * <p>A query first waits for its run to <i>settle</i>: to reach the journal position that the query must see. A node that does not own the run asks the owner for that position with {@link Request.Query#settle}.
  */
 final class PendingQuery {
   /** Most runs settle within one commit, so the first polls follow each other closely. */
@@ -28,10 +29,10 @@ final class PendingQuery {
   private final Members members;
   private final RequestThreads threads;
   private final QueryExecutor.QueryCall call;
-  private volatile @Nullable QueryTask started;
+  private volatile @Nullable QueryTask startedTask;
   private int polls;
   private int refusals;
-  private long askedNode = Message.NOBODY;
+  private long contactedOwner = Message.NOBODY;
   private @Nullable CompletableFuture<Answer> ownerResponse;
 
   PendingQuery(
@@ -51,16 +52,16 @@ final class PendingQuery {
   /** Called on a request thread after the read barrier. */
   void start() {
     QueryTask task = replica.beginQuery(query);
-    started = task;
+    startedTask = task;
     Futures.whenEnded(pending.answer(), task::close);
     step(task);
   }
 
   /** The response at the deadline; null if the query has not started. */
   @Nullable Answer atDeadline() {
-    Answer ofExecutor = call.atDeadline();
-    QueryTask task = started;
-    return ofExecutor != null || task == null ? ofExecutor : task.timeoutResponse();
+    Answer executorResponse = call.atDeadline();
+    QueryTask task = startedTask;
+    return executorResponse != null || task == null ? executorResponse : task.timeoutResponse();
   }
 
   private void step(QueryTask task) {
@@ -99,7 +100,7 @@ final class PendingQuery {
       return;
     }
     CompletableFuture<Answer> response = ownerResponse;
-    if (response == null || owner != askedNode) {
+    if (response == null || owner != contactedOwner) {
       response =
           members
               .request(
@@ -108,12 +109,12 @@ final class PendingQuery {
                   Math.max(1, pending.deadline().leftMs()))
               .exceptionally(_ -> task.timeoutResponse());
       ownerResponse = response;
-      askedNode = owner;
+      contactedOwner = owner;
     }
-    CompletableFuture<@Nullable Void> due = new CompletableFuture<>();
-    Futures.whenEnded(response, () -> due.complete(null));
-    threads.schedule(OWNER_CHECK_MS, due, () -> due.complete(null));
-    Futures.whenEnded(due, () -> submitStep(task));
+    CompletableFuture<@Nullable Void> nextStepDue = new CompletableFuture<>();
+    Futures.whenEnded(response, () -> nextStepDue.complete(null));
+    threads.schedule(OWNER_CHECK_MS, nextStepDue, () -> nextStepDue.complete(null));
+    Futures.whenEnded(nextStepDue, () -> submitStep(task));
   }
 
   private void stepAfter(QueryTask task, long delayMs) {

@@ -97,7 +97,9 @@ final class ReadRequests {
         0);
   }
 
-  /** Changes only the named node's memory, so it needs no leader. */
+  /**
+ * Overrides the replay check of the named node. This changes only that node's memory, so it needs no leader.
+ */
   private void acceptBuild(Request.AcceptBuild request, RequestServer.PendingRequest pending) {
     ClusterMember target = member(request.node());
     if (target != null && members.isSelf(target)) {
@@ -154,12 +156,12 @@ final class ReadRequests {
 
   private @Nullable Answer replicas(
       Request.Replicas request, RequestServer.PendingRequest pending) {
-    RunReplica own = replica.replica(request);
+    RunReplica localResult = replica.replica(request);
     if (pending.forwarded()) {
-      return new Answer.Replicas(List.of(own));
+      return new Answer.Replicas(List.of(localResult));
     }
     respondWhenDone(
-        clusterReads.replicas(request, own, pending.deadline()),
+        clusterReads.replicas(request, localResult, pending.deadline()),
         pending,
         all ->
             all.stream()
@@ -175,14 +177,14 @@ final class ReadRequests {
   private void await(Request.Wait wait, RequestServer.PendingRequest pending) {
     CompletableFuture<Answer> answer = pending.answer();
     threads.completeAtDeadline(pending.deadline(), answer, Answer.StillRunning::new);
-    Runnable waiting =
+    Runnable startWait =
         () -> {
           CompletableFuture<Answer> event = replica.await(wait);
           respondWhenDone(event, pending, Function.identity());
           Futures.whenEnded(answer, () -> event.cancel(false));
         };
     // A wait for an ID that was never started fails immediately.
-    Supplier<@Nullable Answer> unknown =
+    Supplier<@Nullable Answer> refusalIfUnknown =
         () ->
             wait instanceof Request.AwaitEnd end
                     && !answer.isDone()
@@ -193,10 +195,10 @@ final class ReadRequests {
       threads.submit(
           answer,
           () -> {
-            waiting.run();
-            if (unknown.get() != null) {
+            startWait.run();
+            if (refusalIfUnknown.get() != null) {
               // This node may not have applied the start yet, so check again after a read barrier.
-              afterBarrier(pending, unknown, 0);
+              afterBarrier(pending, refusalIfUnknown, 0);
             }
             return null;
           });
@@ -204,13 +206,13 @@ final class ReadRequests {
     }
     // Workflow IDs and request IDs can be reused. Without a barrier, a lagging node would return
     // the previous result.
-    AtomicBoolean begun = new AtomicBoolean();
+    AtomicBoolean waitStarted = new AtomicBoolean();
     afterBarrier(
         pending,
         () -> {
-          begun.set(true);
-          waiting.run();
-          return unknown.get();
+          waitStarted.set(true);
+          startWait.run();
+          return refusalIfUnknown.get();
         },
         0);
     if (wait instanceof Request.AwaitEnd) {
@@ -220,11 +222,11 @@ final class ReadRequests {
           pending.deadline().leftMs() / 2,
           answer,
           () -> {
-            if (!begun.get()) {
+            if (!waitStarted.get()) {
               threads.submit(
                   answer,
                   () -> {
-                    waiting.run();
+                    startWait.run();
                     return null;
                   });
             }
@@ -238,12 +240,12 @@ final class ReadRequests {
    */
   private @Nullable Answer readLocally(Request.Read read, RequestServer.PendingRequest pending) {
     try {
-      Answer own = replica.read(read);
-      return pending.forwarded() ? own : clusterReads.forwardIfBetterInformed(read, own, pending);
-    } catch (RefusedException later) {
-      boolean goesThroughRuns = read instanceof Request.ListRuns || read instanceof Request.Search;
-      if (!goesThroughRuns || later.code() != RefusedException.Code.UNAVAILABLE) {
-        throw later;
+      Answer localResult = replica.read(read);
+      return pending.forwarded() ? localResult : clusterReads.forwardIfBetterInformed(read, localResult, pending);
+    } catch (RefusedException refusal) {
+      boolean scansRuns = read instanceof Request.ListRuns || read instanceof Request.Search;
+      if (!scansRuns || refusal.code() != RefusedException.Code.UNAVAILABLE) {
+        throw refusal;
       }
       threads.schedule(
           PAGE_RETRY_MS,

@@ -120,7 +120,7 @@ interface Replica {
    * Applies the request's retry or skip decision, if any, and describes the local replica of the
    * run. Reads the disk.
    */
-  RunReplica replica(Request.Replicas asked);
+  RunReplica replica(Request.Replicas request);
 
   /** Opens a point-in-time view of the locally applied state. */
   SnapshotView openSnapshotView();
@@ -136,7 +136,9 @@ interface Replica {
   /** Returns this node's status, including the given digest. */
   CompletableFuture<NodeStatus> status(StateImage.Digest digest);
 
-  /** Overrides this node's replay check. */
+  /**
+ * Lets this node take work even if it failed its replay check, which verifies that its build can replay the open runs.
+ */
   default void acceptBuild() {}
 
   /** Whether the replay check keeps work away from this node. */
@@ -150,9 +152,8 @@ interface Replica {
   }
 
   /**
-   * Why the arguments of this process's own client would be misread by the nodes that do the work,
-   * or null.
-   */
+ * Explains why other nodes would misread the arguments that this process's embedded client sends, because this build has reordered parameters; null if they would not.
+ */
   default @Nullable String clientMismatch() {
     return null;
   }

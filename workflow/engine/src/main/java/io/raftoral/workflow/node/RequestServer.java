@@ -201,7 +201,9 @@ final class RequestServer implements RequestHandler {
     return answer;
   }
 
-  /** An older client would hand a reference to its caller as if it were JSON. */
+  /**
+ * Replaces a result that refers to the payload store with a refusal. An older client would hand the reference to its caller as if it were the JSON value.
+ */
   private static Answer withoutReference(Answer answer) {
     ValueReference reference =
         switch (answer) {
@@ -270,12 +272,14 @@ final class RequestServer implements RequestHandler {
    * Measurements#refusalCauses cause}.
    */
   SortedMap<String, Long> refusedStarts() {
-    SortedMap<String, Long> read = new TreeMap<>();
-    refusedStarts.forEach((cause, count) -> read.put(cause, count.sum()));
-    return read;
+    SortedMap<String, Long> counts = new TreeMap<>();
+    refusedStarts.forEach((cause, count) -> counts.put(cause, count.sum()));
+    return counts;
   }
 
-  /** The requests of one kind, which cannot displace those of other kinds. */
+  /**
+ * The in-flight count and limit for one kind of request, so that it cannot displace other kinds.
+ */
   private record Quota(AtomicInteger inFlight, int limit) {}
 
   private Quota quotaOf(Request request) {
@@ -496,8 +500,8 @@ final class RequestServer implements RequestHandler {
         throw new NodeStoppedException(reason);
       }
       // The server retries internally where that helps, so only its own overload rejections are
-      // retried here. An
-      // attempt that starts just before the deadline would end with an unknown outcome.
+      // retried here. An attempt that starts just before the deadline would end with an unknown
+      // outcome.
       long pauseMs = Deadline.pauseMs(retries);
       if (refused.refusal() != Refusal.OVERLOADED || deadline.leftMs() <= 2 * pauseMs) {
         throw toException(request, refused);

@@ -31,7 +31,9 @@ final class RequestThreads implements AutoCloseable {
 
   private static final int MAX_WAITING_TRANSFERS = 64;
 
-  /** Abandons a task that is about to use the payload store. It has had no effect so far. */
+  /**
+ * Aborts a task that is about to use the payload store, so that it can be rerun on {@link #transferWorkers}. The task has had no effect at that point.
+ */
   private static final class NeedsTransfer extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -197,8 +199,8 @@ final class RequestThreads implements AutoCloseable {
   /** Converts {@code failure} into a response for the client. */
   static Answer refusal(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
-    if (cause instanceof RaftoralException known) {
-      return Answer.Refused.of(known);
+    if (cause instanceof RaftoralException expectedFailure) {
+      return Answer.Refused.of(expectedFailure);
     }
     if (cause instanceof CancellationException) {
       return new Answer.Refused(Refusal.UNAVAILABLE, "the request was cancelled");

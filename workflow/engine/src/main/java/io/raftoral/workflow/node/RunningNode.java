@@ -176,22 +176,22 @@ final class RunningNode implements RaftoralNode, MetricsSource {
 
   @Override
   public synchronized Measurements measurements() {
-    Measurements known = lastMeasurements;
-    if (state.get() == State.STOPPED && known != null) {
-      return known;
+    Measurements previousMeasurements = lastMeasurements;
+    if (state.get() == State.STOPPED && previousMeasurements != null) {
+      return previousMeasurements;
     }
     try {
       // The disk and certificate metrics of a failed node still show what has to be fixed.
       Status raft =
-          state.get() == State.FAILED && known != null
-              ? known.raft()
+          state.get() == State.FAILED && previousMeasurements != null
+              ? previousMeasurements.raft()
               : requestRaftStatus()
                   .get(
-                      known == null ? FIRST_MEASURE_TIMEOUT_MS : MEASURE_TIMEOUT_MS,
+                      previousMeasurements == null ? FIRST_MEASURE_TIMEOUT_MS : MEASURE_TIMEOUT_MS,
                       TimeUnit.MILLISECONDS);
       lastMeasurements = components.measurements(settings, raft);
     } catch (ExecutionException | TimeoutException | StorageException e) {
-      if (known == null) {
+      if (previousMeasurements == null) {
         throw new NodeStoppedException("node " + name() + " did not report its metrics");
       }
       log.debug("Node {} cannot be measured at present", name(), e);
@@ -329,20 +329,19 @@ final class RunningNode implements RaftoralNode, MetricsSource {
       // Stop side effects first, so that none is running at close even if the transfer fails.
       components.engine.stopEffects();
       // Transfer before draining: this node no longer serves requests, and the others need a leader
-      // to renew their
-      // leases.
-      boolean follows = tryTransferLeadership();
+      // to renew their leases.
+      boolean isFollower = tryTransferLeadership();
       Ownership ownership = components.engine.ownership();
       if (ownership.isShared()) {
         // Another closing node may transfer leadership to this one in the meantime.
-        BooleanSupplier elected = () -> follows && components.engine.leadership().role().leads();
+        BooleanSupplier elected = () -> isFollower && components.engine.leadership().role().leads();
         await(
             () -> elected.getAsBoolean() || components.engine.tryDrain(),
             Deadline.after(settings.electionTimeout()));
         if (elected.getAsBoolean()) {
           var _ = tryTransferLeadership();
         }
-      } else if (follows && !ownership.execution().followsLeadership()) {
+      } else if (isFollower && !ownership.execution().followsLeadership()) {
         // Only the leader may own workflows, so they could not be handed off before the transfer.
         ownership.lease().beginShutdown(false);
         await(() -> !ownership.ownsAnyWorkflows(), Deadline.after(settings.electionTimeout()));
@@ -411,16 +410,16 @@ final class RunningNode implements RaftoralNode, MetricsSource {
       for (int i = 0; i < TRANSFER_ATTEMPTS && components.engine.leadership().role().leads(); i++) {
         CompletableFuture<Status> status = new CompletableFuture<>();
         components.group.status(status::complete);
-        Optional<Status.Peer> best =
+        Optional<Status.Peer> successor =
             status
                 .get(settings.electionTimeout().toMillis(), TimeUnit.MILLISECONDS)
                 .successors()
                 .stream()
                 .findFirst();
-        if (best.isEmpty()) {
+        if (successor.isEmpty()) {
           break;
         }
-        components.engine.transferLeadership(best.get().node());
+        components.engine.transferLeadership(successor.get().node());
         // The core abandons a transfer after an election timeout. Another follower may be the best
         // choice by then.
         for (Deadline deadline = Deadline.after(settings.electionTimeout());

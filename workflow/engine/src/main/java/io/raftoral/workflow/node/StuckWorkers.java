@@ -24,7 +24,7 @@ final class StuckWorkers {
   private static final Logger LOG = QueuedLog.of(StuckWorkers.class);
 
   private final ThreadPoolExecutor pool;
-  private final int usualThreads;
+  private final int basePoolSize;
   private final Map<Thread, WorkerTask> running = new ConcurrentHashMap<>();
   private volatile Map<Thread, WorkerTask> stuck = Map.of();
 
@@ -43,7 +43,7 @@ final class StuckWorkers {
 
   StuckWorkers(ThreadPoolExecutor pool) {
     this.pool = pool;
-    usualThreads = pool.getCorePoolSize();
+    basePoolSize = pool.getCorePoolSize();
   }
 
   /**
@@ -72,16 +72,16 @@ final class StuckWorkers {
 
   /** Describes the stuck threads; null if there are none. */
   @Nullable String problem() {
-    Map<Thread, WorkerTask> now = stuck;
-    return now.isEmpty()
+    Map<Thread, WorkerTask> stuckTasks = stuck;
+    return stuckTasks.isEmpty()
         ? null
-        : now.size() + " request threads are stuck deserializing a value, such as at " + now.values().iterator().next().location
+        : stuckTasks.size() + " request threads are stuck deserializing a value, such as at " + stuckTasks.values().iterator().next().location
             + ": fix the class and restart the node";
   }
 
   /** Whether every request thread is stuck and no more are added. */
   boolean isExhausted() {
-    return stuck.size() >= usualThreads + MAX_REPLACED;
+    return stuck.size() >= basePoolSize + MAX_REPLACED;
   }
 
   /** Finds stuck threads and resizes the pool. Call this every {@link #CHECK_MS}, from one thread. */
@@ -97,17 +97,17 @@ final class StuckWorkers {
           }
         });
     stuck = found;
-    resize(usualThreads + Math.min(found.size(), MAX_REPLACED));
+    resize(basePoolSize + Math.min(found.size(), MAX_REPLACED));
   }
 
-  /** Only application code called by the serializer counts. Digests, backups and searches may take long too, but they end. */
+  /** Marks a task as stuck if this check and the previous one found it in application code. Only code called by the serializer counts. Digests, backups and searches may take long too, but they end. */
   private static void inspect(Thread thread, WorkerTask task) {
     StackTraceElement[] stack = thread.getStackTrace();
     StackTraceElement[] callees =
         Arrays.stream(stack).takeWhile(frame -> !frame.getClassName().startsWith(Payloads.class.getPackageName())).toArray(StackTraceElement[]::new);
-    boolean before = task.suspected;
+    boolean wasSuspected = task.suspected;
     task.suspected = callees.length < stack.length && ThreadStacks.applicationFrame(callees).isPresent();
-    if (before && task.suspected) {
+    if (wasSuspected && task.suspected) {
       task.location = ThreadStacks.location(stack);
       LOG.warn("Request thread {} is stuck deserializing a value at {}, and is replaced", thread.getName(), task.location);
     }

@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 
 /**
  * Reports application code that holds this node's threads, and moves work away while the node is
- * starved or in safe mode.
+ * starved or in safe mode. A node is <i>starved</i> when all carrier threads are occupied, so that its virtual threads cannot run. In <i>safe mode</i> it executes no workflow code.
  *
  * <p>Work moves only where that helps. Workflow code that starves this node would starve the next
  * one, and every move would leak more threads. A leadership transfer interrupts side effects, so
@@ -35,12 +35,12 @@ final class UserCodeMonitor implements AutoCloseable {
   private static final int THREADS_SHOWN = 3;
 
   /**
-   * Starts the warning of a starved node. Other nodes look for it when they choose a successor, so
+   * The prefix of the warning of a starved node. Other nodes look for it when they choose a successor, so
    * it must not change.
    */
   private static final String STARVED = "virtual threads are starved";
 
-  /** Starts the warning of a node in safe mode; it must not change either. */
+  /** The prefix of the warning of a node in safe mode; it must not change either. */
   private static final String SAFE_MODE = "safe mode is on";
 
   /**
@@ -182,9 +182,9 @@ final class UserCodeMonitor implements AutoCloseable {
 
   private void transferLeadership() throws InterruptedException {
     try {
-      CompletableFuture<Status> asked = new CompletableFuture<>();
-      group.status(asked::complete);
-      Status raft = asked.get(RESPONSE_MS, TimeUnit.MILLISECONDS);
+      CompletableFuture<Status> statusRequest = new CompletableFuture<>();
+      group.status(statusRequest::complete);
+      Status raft = statusRequest.get(RESPONSE_MS, TimeUnit.MILLISECONDS);
       for (Status.Peer successor : raft.successors()) {
         if (transferredTerm != raft.term() && canRunWorkflows(successor.node())) {
           transferredTerm = raft.term();

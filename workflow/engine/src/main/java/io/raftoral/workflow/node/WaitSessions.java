@@ -21,30 +21,37 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves the waits that clients register in batches. Each is served and limited like a request of
- * its own, and its response is kept for the session's next poll. A session can end at any time: its
- * client then registers the waits again. Thread-safe.
+ * Lets a client wait for the results of many runs and updates with a single long poll. The client registers these <i>waits</i> in a session, in batches. Each wait is served and limited like a separate request, and its response is kept for the session's next poll. A session can end at any time: its client then registers the waits again. Thread-safe.
  */
 final class WaitSessions {
-  /** The interval at which a session must be used, and this node must be up to date. */
+  /**
+ * The interval between checks of a session. A session is closed unless, in each interval, its client polls and this node passes a read barrier.
+ */
   static final long CHECK_MS = 6_000;
 
-  /** The limit for the IDs of all waits, and again for the responses that no poll has collected. */
+  /**
+ * The size of each of two memory budgets: one for sessions and their waits, and one for responses that no poll has collected.
+ */
   private static final int MAX_BYTES = 64 << 20;
 
-  /** What a session counts against {@link #MAX_BYTES}, and what a wait counts besides its IDs. */
+  /**
+ * The bytes charged against {@link #MAX_BYTES} for each session.
+ */
   private static final int SESSION_BYTES = 4_096;
 
+/**
+ * The bytes charged for each wait, in addition to its IDs.
+ */
   private static final int WAIT_BYTES = 128;
 
   /** A poll's response ends at this size. The client fetches a larger result separately. */
   private static final int BATCH_BYTES = 256 << 10;
 
-  private static final Answer ENDED =
+  private static final Answer SESSION_ENDED =
       new Answer.Refused(
           Refusal.UNAVAILABLE,
           "the wait session has ended: it was idle, or the node has restarted or is not up to date");
-  private static final Answer FULL =
+  private static final Answer MEMORY_FULL =
       new Answer.Refused(
           Refusal.OVERLOADED, "the memory limit for waits is reached: try again later");
 
@@ -84,7 +91,7 @@ final class WaitSessions {
       case Request.PollWaits poll -> {
         Session session = sessions.get(poll.session());
         if (session == null) {
-          response.complete(ENDED);
+          response.complete(SESSION_ENDED);
         } else {
           session.poll(response);
           threads.schedule(deadline.leftMs(), response, () -> session.respond(response));
@@ -103,13 +110,13 @@ final class WaitSessions {
             ? sessions.computeIfAbsent(update.session(), this::open)
             : sessions.get(update.session());
     if (session == null) {
-      return update.opens() ? FULL : ENDED;
+      return update.opens() ? MEMORY_FULL : SESSION_ENDED;
     }
     update.removed().forEach(session::cancel);
     for (Request.UpdateWaits.Added added : update.added()) {
       if (!session.add(added)) {
         session.close();
-        return FULL;
+        return MEMORY_FULL;
       }
     }
     return new Answer.Accepted();
@@ -133,7 +140,7 @@ final class WaitSessions {
 
     /** Each entry holds {@link #WAIT_BYTES} of wait memory, and its length of reply memory. */
     @GuardedBy("this")
-    private final Queue<EndedWaits.Entry> ended = new ArrayDeque<>();
+    private final Queue<EndedWaits.Entry> endedWaits = new ArrayDeque<>();
 
     @GuardedBy("this")
     private @Nullable CompletableFuture<Answer> poll;
@@ -182,7 +189,7 @@ final class WaitSessions {
       }
       byte[] reply = ClientCodec.encode(new ClientCodec.Reply(answer, ""));
       boolean fits = reply.length <= BATCH_BYTES && replyMemory.tryAcquire(reply.length);
-      ended.add(new EndedWaits.Entry(number, fits ? reply : new byte[0]));
+      endedWaits.add(new EndedWaits.Entry(number, fits ? reply : new byte[0]));
       if (poll != null) {
         respond(poll);
       }
@@ -201,8 +208,8 @@ final class WaitSessions {
     synchronized void poll(CompletableFuture<Answer> response) {
       polled = true;
       if (closed) {
-        response.complete(ENDED);
-      } else if (ended.isEmpty()) {
+        response.complete(SESSION_ENDED);
+      } else if (endedWaits.isEmpty()) {
         poll = response;
       } else {
         respond(response);
@@ -221,8 +228,8 @@ final class WaitSessions {
     private List<EndedWaits.Entry> takeEnded(long maxBytes) {
       List<EndedWaits.Entry> batch = new ArrayList<>();
       long bytes = 0;
-      while (bytes < maxBytes && !ended.isEmpty()) {
-        EndedWaits.Entry entry = ended.remove();
+      while (bytes < maxBytes && !endedWaits.isEmpty()) {
+        EndedWaits.Entry entry = endedWaits.remove();
         batch.add(entry);
         bytes += WAIT_BYTES + entry.reply().length;
         waitMemory.release(WAIT_BYTES);
@@ -231,7 +238,9 @@ final class WaitSessions {
       return batch;
     }
 
-    /** A partitioned or stalled node sees no run end, so its clients must move to another node. */
+    /**
+ * Schedules the check that closes the session if it is idle or this node is out of date. A partitioned or stalled node does not see runs end, so its clients must move to another node.
+ */
     void scheduleCheck() {
       polled = false;
       upToDate = false;
@@ -258,7 +267,7 @@ final class WaitSessions {
         closed = true;
         numbers = List.copyOf(waits.keySet());
         if (poll != null) {
-          poll.complete(ENDED);
+          poll.complete(SESSION_ENDED);
         }
       }
       sessions.remove(id, this);

@@ -7,14 +7,22 @@ import io.raftoral.workflow.wire.TaskReport;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One execution on a worker, as its owner sees it. Guarded by the board's lock. */
+/**
+ * The state of one execution of a task on a worker, kept by the node that owns the task's run. {@link TaskLeases} explains the terms. Guarded by the {@link TaskBoard}'s lock.
+ */
 final class TaskLease {
-  /** The attempt that waits for an execution. */
+  /**
+ * The side effect attempt that waits for the execution's result.
+ */
   interface Listener {
-    /** The execution has progress, or should be recorded, or has been recorded. */
+    /**
+ * Called when the execution reports progress, becomes due for recording, or has been recorded.
+ */
     void onNews();
 
-    /** The worker has sent its final report, or is lost. */
+    /**
+ * Called when the worker has sent its final report, or the execution is lost.
+ */
     void onEnded(TaskLease lease);
   }
 
@@ -28,9 +36,8 @@ final class TaskLease {
   final long leaseMs;
 
   /**
-   * Null while the run of a recorded execution has not replayed up to the attempt, and after the
-   * attempt.
-   */
+ * The waiting attempt. Null after the attempt has ended, and while the run of a recorded execution has not yet replayed up to the attempt.
+ */
   @Nullable Listener listener;
 
   long expiryMs;
@@ -44,10 +51,14 @@ final class TaskLease {
   /** Why the execution's result will never be used, or null. */
   @Nullable String lost;
 
-  /** The request that waits for the verdict on the result. */
+  /**
+ * The worker's request that waits to learn whether its result was accepted.
+ */
   TaskLeases.@Nullable Reporter reporter;
 
-  /** Whether that request has repeated the result. */
+  /**
+ * Whether the worker has sent its result more than once.
+ */
   boolean repeated;
 
   /** Why the result is invalid, or null. */
@@ -59,7 +70,9 @@ final class TaskLease {
   /** The size of a result that arrived while there was no listener. */
   long bufferedBytes;
 
-  /** When the attempt should next propose the record; never if it exists or is not wanted. */
+  /**
+ * When the attempt should next propose the execution's record; {@code Long.MAX_VALUE} if the record exists or is not needed.
+ */
   long recordAtMs = Long.MAX_VALUE;
 
   int recordProposals;

@@ -25,11 +25,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the leases of the executions that this process has issued or adopted, and judges the
- * reports of their workers. Guarded by the board's lock.
+ * Tracks the leases of tasks that run on workers, and responds to the workers' reports. Guarded by the {@link TaskBoard}'s lock.
  *
- * <p>An execution without a record ends with its attempt. A recorded one has a lease on whichever
- * process owns its run, even before the run has replayed. See {@code docs/spec/Adoption.tla}.
+ * <p>An <i>execution</i> is one delivery of a task to a worker, on behalf of a side effect <i>attempt</i> that waits for the result. The worker renews the execution's lease with <i>reports</i> (heartbeats, progress or the result). A <i>receipt</i> is the response to a report.
+ *
+ * <p>A long execution is <i>recorded</i>: it gets a replicated {@link ExecutionRecord}, so that the run's next owner can <i>adopt</i> it. It then has a lease on whichever process owns its run, even before the run has replayed. An execution without a record ends with its attempt.
+ *
+ * <p>The rule names in bold refer to {@code docs/decisions/0049-tasks-and-workers.md}, {@code docs/decisions/0069-task-adoption.md} and {@code docs/spec/Adoption.tla}.
  */
 final class TaskLeases {
   /** Shorter tasks are not recorded, and so cost no extra commit. */
@@ -40,17 +42,21 @@ final class TaskLeases {
 
   private static final int MAX_RESEND_DOUBLINGS = 7;
 
-  /** For how many ended executions a late report gets the exact reason. */
+  /**
+ * How many ended executions are remembered, so that a late report can be told why its execution ended.
+ */
   private static final int MAX_REMEMBERED = 1_024;
 
   /**
-   * The limit on results whose runs have not reached their attempts. Workers resend further ones.
-   */
+ * The limit on results that are buffered until their run has replayed up to the attempt. Beyond it, workers are told to retry.
+ */
   private static final long MAX_BUFFERED_BYTES = 32 << 20;
 
   private static final long NEVER = Long.MAX_VALUE;
 
-  /** What the board does for its leases. */
+  /**
+ * The operations of the {@link TaskBoard} that this class needs.
+ */
   interface Board {
     /** Makes a change under the lock. */
     void update(Runnable change);
@@ -80,7 +86,7 @@ final class TaskLeases {
   /** The applied records of all owners. */
   private final ExecutionIndex records = new ExecutionIndex();
 
-  private final LinkedHashMap<String, Tasks.Receipt> ended = new LinkedHashMap<>();
+  private final LinkedHashMap<String, Tasks.Receipt> endedReceipts = new LinkedHashMap<>();
   private long bufferedBytes;
 
   TaskLeases(EngineRuntime runtime, String node, TaskOwner owner, Board board) {
@@ -211,7 +217,7 @@ final class TaskLeases {
       if (lease.rejection != null) {
         remember(lease.id, lease.rejection);
       }
-      settle(lease, lease.rejection);
+      sendVerdict(lease, lease.rejection);
     } else if (lease.hasResult()) {
       // The outcome is about to delete the record, which may itself still be in flight.
       setTimer(lease, isRecorded(lease) ? RESEND_MS : lease.leaseMs, () -> syncRecord(lease));
@@ -224,33 +230,33 @@ final class TaskLeases {
     leases.remove(lease.id);
     cancelTimer(lease);
     bufferedBytes -= lease.bufferedBytes;
-    settle(lease, verdict);
+    sendVerdict(lease, verdict);
   }
 
   // Reports
 
   /** Handles the reports of a request. */
   void onReports(Request.ExchangeTasks request, Reporter reporter) {
-    List<String> unknown = new ArrayList<>();
+    List<String> unknownIds = new ArrayList<>();
     for (TaskReport report : request.reports()) {
       String id = report.execution();
       TaskLease lease = leases.get(id);
       if (lease != null) {
         reporter.setReceipt(id, onReport(lease, report, reporter));
-      } else if (ended.containsKey(id)) {
-        reporter.setReceipt(id, ended.get(id));
+      } else if (endedReceipts.containsKey(id)) {
+        reporter.setReceipt(id, endedReceipts.get(id));
       } else if (!isAbsent(id)) {
         reporter.setReceipt(id, TaskProtocol.RETRY);
       } else if (request.reattaches()) {
         reporter.setReceipt(id, TaskProtocol.RETRY);
-        unknown.add(id);
+        unknownIds.add(id);
       } else {
         reporter.setReceipt(id, notRunning(id));
       }
     }
-    if (!unknown.isEmpty()) {
+    if (!unknownIds.isEmpty()) {
       reporter.hold();
-      board.defer(() -> confirmAbsence(unknown, reporter, TaskProtocol.holdMs(request.leaseMs())));
+      board.defer(() -> confirmAbsence(unknownIds, reporter, TaskProtocol.holdMs(request.leaseMs())));
     }
   }
 
@@ -262,9 +268,8 @@ final class TaskLeases {
   }
 
   /**
-   * Rule <b>Barrier</b>: a lagging node may not have applied the record yet. Called without the
-   * lock.
-   */
+ * Reports executions as gone if they are still unknown after a read barrier. Rule <b>Barrier</b>: a lagging node may not have applied their records yet. Called without the lock.
+ */
   private void confirmAbsence(List<String> ids, Reporter reporter, long timeoutMs) {
     CompletableFuture<?> barrier = owner.readBarrier();
     runtime.schedule(timeoutMs, () -> barrier.cancel(false));
@@ -336,17 +341,16 @@ final class TaskLeases {
   }
 
   /**
-   * Rule <b>Commit first</b>: the result of a recorded execution is acknowledged only by its
-   * applied outcome.
-   */
+ * Delays the response to a result until its verdict is known, and returns the receipt to use if that takes too long. Rule <b>Commit first</b>: the result of a recorded execution is acknowledged only once its outcome is applied.
+ */
   private static Tasks.@Nullable Receipt awaitVerdict(TaskLease lease, Reporter reporter) {
     reporter.hold();
-    settle(lease, TaskProtocol.RETRY);
+    sendVerdict(lease, TaskProtocol.RETRY);
     lease.reporter = reporter;
     return lease.mayBeRecorded() ? TaskProtocol.RETRY : null;
   }
 
-  private static void settle(TaskLease lease, Tasks.@Nullable Receipt verdict) {
+  private static void sendVerdict(TaskLease lease, Tasks.@Nullable Receipt verdict) {
     Reporter reporter = lease.reporter;
     if (reporter != null) {
       lease.reporter = null;
@@ -356,9 +360,9 @@ final class TaskLeases {
   }
 
   private void remember(String id, Tasks.Receipt receipt) {
-    ended.put(id, receipt);
-    if (ended.size() > MAX_REMEMBERED) {
-      ended.pollFirstEntry();
+    endedReceipts.put(id, receipt);
+    if (endedReceipts.size() > MAX_REMEMBERED) {
+      endedReceipts.pollFirstEntry();
     }
   }
 
@@ -393,7 +397,7 @@ final class TaskLeases {
   }
 
   /**
-   * Has an execution recorded regardless of its age. Returns whether its record is still missing.
+   * Requests an execution's record without the usual delay. Returns whether its record is still missing.
    */
   boolean recordNow(TaskLease lease) {
     boolean missing = lease.isRunning() && lease.recordAtMs != NEVER;
@@ -451,9 +455,9 @@ final class TaskLeases {
     records.remove(id);
     TaskLease lease = leases.get(id);
     if (lease != null && lease.resultUsed && lease.epoch.equals(outcomeEpoch)) {
-      Tasks.Receipt later = Objects.requireNonNullElse(lease.rejection, duplicate(id));
-      remember(id, later);
-      remove(lease, lease.repeated ? later : lease.rejection);
+      Tasks.Receipt repeatReceipt = Objects.requireNonNullElse(lease.rejection, duplicate(id));
+      remember(id, repeatReceipt);
+      remove(lease, lease.repeated ? repeatReceipt : lease.rejection);
       return;
     }
     String reason =
@@ -493,8 +497,7 @@ final class TaskLeases {
   }
 
   /**
-   * Returns the lease of a recorded execution, or null if another process owns its run. Rule
-   * <b>Full lease</b>: the previous owner may have just renewed it.
+   * Returns the lease of a recorded execution, or null if another process owns its run. An adopted lease starts with its full duration, because the previous owner may have just renewed it.
    */
   @Nullable TaskLease leaseIfOwned(ExecutionRecord record) {
     Epoch epoch = owner.epoch(record.ownerSlot());
@@ -506,7 +509,8 @@ final class TaskLeases {
       return lease;
     }
     if (lease != null) {
-      // Its request times out instead, because the caller may hold a run's lock.
+      // Let the worker's waiting request time out instead of responding to it here, because the
+      // caller may hold a run's lock.
       lease.reporter = null;
       remove(lease, null);
     }

@@ -12,8 +12,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The workers that have recently contacted this node. A worker beyond its bounds is served but not
- * listed. Guarded by the board's lock.
+ * The workers that have recently contacted this node. A worker that would exceed {@link #MAX_NAMES} still receives tasks, but is not listed. Guarded by the {@link TaskBoard}'s lock.
  */
 final class WorkerRegistry {
   /** Three times the longest interval between a worker's requests. */
@@ -28,11 +27,13 @@ final class WorkerRegistry {
   /** Least recently seen first. */
   private final LinkedHashMap<String, Contact> workers = new LinkedHashMap<>();
 
-  private int names;
+  private int taskNameCount;
 
   private record Contact(List<String> tasks, long seenMs, Abandoned abandoned) {}
 
-  /** A report expires by itself, because a restarted worker may reuse the name. */
+  /**
+ * A worker's latest report of abandoned handlers: task handlers that still run although they were interrupted. The report expires separately from the worker's entry, because a restarted worker may reuse the name.
+ */
   private record Abandoned(int handlers, boolean hung, long reportedMs) {
     static final Abandoned NONE = new Abandoned(0, false, 0);
 
@@ -43,8 +44,8 @@ final class WorkerRegistry {
 
   /** Records a request of a worker that handles the given tasks. */
   void seen(String worker, List<String> tasks, long nowMs) {
-    Contact known = workers.get(worker);
-    put(worker, tasks, known == null ? Abandoned.NONE : known.abandoned(), nowMs);
+    Contact previousContact = workers.get(worker);
+    put(worker, tasks, previousContact == null ? Abandoned.NONE : previousContact.abandoned(), nowMs);
   }
 
   void onAbandoned(Request.ReportAbandoned report, long nowMs) {
@@ -77,19 +78,18 @@ final class WorkerRegistry {
   private void put(String worker, List<String> tasks, Abandoned abandoned, long nowMs) {
     forget(worker);
     expire(nowMs);
-    if (!worker.isEmpty() && names + tasks.size() <= MAX_NAMES) {
+    if (!worker.isEmpty() && taskNameCount + tasks.size() <= MAX_NAMES) {
       workers.put(worker, new Contact(tasks, nowMs, abandoned));
-      names += tasks.size();
+      taskNameCount += tasks.size();
     }
   }
 
   /**
-   * Records a request that does not list the worker's tasks. {@code tasks} counts only if none are
-   * known.
+   * Records a request that does not list the worker's tasks. {@code tasks} is used only if the worker is not registered.
    */
   void seenAgain(String worker, List<String> tasks, long nowMs) {
-    Contact known = workers.get(worker);
-    seen(worker, known == null ? tasks : known.tasks(), nowMs);
+    Contact previousContact = workers.get(worker);
+    seen(worker, previousContact == null ? tasks : previousContact.tasks(), nowMs);
   }
 
   /** Returns whether a worker other than the excluded ones handles a task. */
@@ -103,7 +103,7 @@ final class WorkerRegistry {
 
   private void forget(String worker) {
     Contact contact = workers.remove(worker);
-    names -= contact == null ? 0 : contact.tasks().size();
+    taskNameCount -= contact == null ? 0 : contact.tasks().size();
   }
 
   private void expire(long nowMs) {

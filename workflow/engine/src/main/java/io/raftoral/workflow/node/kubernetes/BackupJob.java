@@ -15,9 +15,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Takes a backup named {@code CLUSTER-TIME-HISTORY.backup}, and deletes the oldest ones of the same
- * history. A bootstrap or a restore starts a new history, so the backups of a cluster that is empty
- * by mistake never displace those with the data.
+ * The Helm chart's backup job. It writes {@code CLUSTER-TIME-HISTORY.backup}, and deletes the oldest backups with the same {@code HISTORY}. That part is a hash which changes whenever the cluster is bootstrapped or restored, so the backups of a cluster that is empty by mistake never displace those that contain the data.
  */
 final class BackupJob {
   private static final DateTimeFormatter TIME =

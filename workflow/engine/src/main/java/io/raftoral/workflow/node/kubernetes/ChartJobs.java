@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import java.util.logging.Logger;
 
 /**
- * The entry point of the chart's jobs. They run in the service's image, without starting the
+ * The entry point of the Helm chart's Kubernetes jobs. They run in the service's image, without starting the
  * service. Copies of the chart depend on this class's name and on its environment variables.
  */
 public final class ChartJobs {

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster as the chart declares it, and how to connect to it.
+ * A cluster as the Helm chart declares it, and how to connect to it.
  *
  * @param pods the addresses of the nodes that should be members, by name
  * @param timeout how long one request may take

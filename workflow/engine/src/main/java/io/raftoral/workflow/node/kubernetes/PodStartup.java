@@ -31,7 +31,7 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
   /**
    * Prepares the data directory, and sets either the peers or the join addresses.
    *
-   * @param restoreRequest the directory of the release's {@link RestoreRequest}; null if it has
+   * @param restoreRequest the directory of the Helm release's {@link RestoreRequest}; null if it has
    *     none
    * @throws ConfigurationException if the node must not start
    */
@@ -86,18 +86,19 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
   /** Returns the peers of a node that has an identity, or none if it has to join. */
   private Map<String, String> peersWithData(Identity stored, @Nullable RestoreRequest restore)
       throws IOException {
-    // Opening the directory reports a volume of another node.
-    boolean own = stored.cluster().equals(cluster.name()) && stored.node().equals(node);
-    if (own && retireIfObsolete(stored, restore)) {
+    // Another node's volume is left alone here. The node rejects it when it opens the directory.
+    boolean belongsToThisNode = stored.cluster().equals(cluster.name()) && stored.node().equals(node);
+    if (belongsToThisNode && retireIfObsolete(stored, restore)) {
       return Map.of();
     }
     Map<String, String> peers = new TreeMap<>(cluster.pods());
     peers.keySet().retainAll(stored.initialMembers().keySet());
-    // Otherwise the members have changed, so that joining finds the roster in the directory.
-    boolean initial =
+    // If this node or the pods no longer match the initial members, the node starts as a joining
+    // node, which reads the current members from its directory.
+    boolean startsAsInitialMember =
         peers.size() == stored.initialMembers().size()
             && stored.initialMembers().getOrDefault(node, 0L) == stored.nodeId();
-    return initial ? peers : Map.of();
+    return startsAsInitialMember ? peers : Map.of();
   }
 
   /** Empties the directory if a quorum confirms that another member has this node's name. */
@@ -105,19 +106,19 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
       throws IOException {
     // The cluster that a restore replaces may still be running.
     boolean justRestored = restore != null && restore.origin().equals(stored.origin());
-    Map<String, Answer.Members> objections = new TreeMap<>(cluster.viewsOfOthers(node));
-    objections.values().removeIf(view -> !isObsolete(stored, view, justRestored));
-    if (objections.isEmpty()) {
+    Map<String, Answer.Members> conflictingViews = new TreeMap<>(cluster.viewsOfOthers(node));
+    conflictingViews.values().removeIf(view -> !isObsolete(stored, view, justRestored));
+    if (conflictingViews.isEmpty()) {
       return false;
     }
     Answer.Members confirmed;
     try {
-      confirmed = cluster.confirmedMembers(objections.keySet());
+      confirmed = cluster.confirmedMembers(conflictingViews.keySet());
     } catch (RefusedException e) {
       log.warn(
           "Node {} keeps its data: {} do not count it as a member, but no quorum confirms that ({})",
           node,
-          objections.keySet(),
+          conflictingViews.keySet(),
           e.getMessage());
       return false;
     }
@@ -150,7 +151,7 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
     return isSameCluster(stored, view)
         ? view.roster()
             .node(stored.nodeId())
-            .filter(known -> known.standing() == Roster.Standing.REMOVED)
+            .filter(member -> member.standing() == Roster.Standing.REMOVED)
             .isPresent()
         : !justRestored;
   }

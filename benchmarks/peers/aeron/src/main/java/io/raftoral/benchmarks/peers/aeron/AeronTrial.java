@@ -15,24 +15,21 @@ import org.agrona.CloseHelper;
 import org.agrona.concurrent.AgentRunner;
 
 /**
- * Aeron Cluster: three members, each with a media driver and an archive of its own, UDP over
- * loopback; and a client with its driver. Members and client are as Aeron's own samples set them
- * up, with shared threads, because there are fewer cores than threads, and idle strategies that
- * sleep.
+ * Benchmarks a replicated map on Aeron Cluster. Each of three members has its own media driver and archive, and the client has its own driver. They use UDP over loopback. The setup follows Aeron's samples, with shared threads and sleeping idle strategies because there are fewer cores than threads.
  */
 public final class AeronTrial implements Workload {
   private static final int MEMBERS = 3;
 
   private final int valueBytes;
-  private final List<AutoCloseable> parts = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
   private final ClientAgent client;
-  private long begun;
+  private long startedOperations;
 
   private AeronTrial(TrialPlan plan) {
     valueBytes = plan.valueBytes();
     Layout layout = new Layout(MEMBERS, plan.directory());
     for (int id = 0; id < MEMBERS; id++) {
-      parts.addFirst(new Member(id, layout, plan.durable()));
+      resources.addFirst(new Member(id, layout, plan.durable()));
     }
     MediaDriver driver =
         MediaDriver.launch(
@@ -42,7 +39,7 @@ public final class AeronTrial implements Workload {
                 .sharedIdleStrategy(Layout.idleStrategy())
                 .dirDeleteOnStart(true)
                 .dirDeleteOnShutdown(true));
-    parts.addFirst(driver);
+    resources.addFirst(driver);
     client =
         new ClientAgent(
             listener ->
@@ -56,7 +53,7 @@ public final class AeronTrial implements Workload {
                         .egressListener(listener)));
     AgentRunner runner = new AgentRunner(Layout.idleStrategy(), ClientAgent::report, null, client);
     AgentRunner.startOnThread(runner);
-    parts.addFirst(runner);
+    resources.addFirst(runner);
   }
 
   public static void main(String[] arguments) {
@@ -66,22 +63,22 @@ public final class AeronTrial implements Workload {
   @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
-    long first = begun;
+    long firstNumber = startedOperations;
     ClosedLoop loop =
         new ClosedLoop(
             outstanding,
-            (number, self) -> client.send(Assignments.command(first + number, valueBytes)));
-    client.report(loop, first);
+            (number, self) -> client.send(Assignments.command(firstNumber + number, valueBytes)));
+    client.report(loop, firstNumber);
     try {
       return loop.run(warmSeconds, seconds);
     } finally {
-      begun += loop.begun();
+      startedOperations += loop.begun();
       client.report(null, 0);
     }
   }
 
   @Override
   public void close() {
-    CloseHelper.quietCloseAll(parts);
+    CloseHelper.quietCloseAll(resources);
   }
 }

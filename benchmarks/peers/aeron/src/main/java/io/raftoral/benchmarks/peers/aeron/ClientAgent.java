@@ -89,9 +89,9 @@ final class ClientAgent implements Agent, EgressListener {
       int offset,
       int length,
       Header header) {
-    Receiver to = receiver;
-    if (to != null) {
-      to.loop().completed(response.getLong(offset) - to.first());
+    Receiver currentReceiver = receiver;
+    if (currentReceiver != null) {
+      currentReceiver.loop().completed(response.getLong(offset) - currentReceiver.first());
     }
   }
 

@@ -16,9 +16,8 @@ import org.agrona.concurrent.IdleStrategy;
 /** The directories and ports of a cluster's members. */
 final class Layout {
   /**
-   * Endpoints of a member in the order in which {@code clusterMembers} wants them, and one for the
-   * log's control.
-   */
+ * A member's endpoints in the order of Aeron's {@code clusterMembers} setting, followed by the log's control endpoint.
+ */
   enum Port {
     INGRESS,
     CONSENSUS,
@@ -36,11 +35,11 @@ final class Layout {
   Layout(int members, Path directory) {
     this.directory = directory;
     for (int id = 0; id < members; id++) {
-      Map<Port, Integer> own = new EnumMap<>(Port.class);
+      Map<Port, Integer> memberPorts = new EnumMap<>(Port.class);
       for (Port port : Port.values()) {
-        own.put(port, FreePorts.next());
+        memberPorts.put(port, FreePorts.next());
       }
-      ports.add(own);
+      ports.add(memberPorts);
     }
   }
 

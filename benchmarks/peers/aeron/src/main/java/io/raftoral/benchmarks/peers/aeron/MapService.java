@@ -16,7 +16,9 @@ import org.agrona.concurrent.NoOpIdleStrategy;
 import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
-/** The replicated map on one member. Answers every assignment with its number. */
+/**
+ * The benchmark's replicated map as an Aeron service. It stores each command of {@link Assignments}, and responds with the command's sequence number.
+ */
 final class MapService implements ClusteredService {
   private final HeapValues values = new HeapValues();
   private final UnsafeBuffer response = new UnsafeBuffer(new byte[Long.BYTES]);

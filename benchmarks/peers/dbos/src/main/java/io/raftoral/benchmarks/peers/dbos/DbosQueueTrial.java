@@ -15,7 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * DBOS Transact with queued workflows. Its handles poll for results only once per second, so the
+ * Benchmarks DBOS Transact with queued workflows. Its handles poll for results only once per second, so the
  * workflow code reports completion instead, just before its result is stored.
  */
 public final class DbosQueueTrial implements Workload {
@@ -40,12 +40,12 @@ public final class DbosQueueTrial implements Workload {
                 .withDbUser(Postgres.USER)
                 .withDbPassword("unused: local connections are trusted")
                 .withAppVersion("1"));
-    Queue named = new Queue("bench");
+    Queue baseQueue = new Queue("bench");
     // The enqueue-only variant effectively disables polling.
     queue =
         awaitResults
-            ? named.withConcurrency(Trial.QUEUE_CONCURRENCY).withPollingInterval(POLLING_INTERVAL)
-            : named.withPollingInterval(Duration.ofHours(1));
+            ? baseQueue.withConcurrency(Trial.QUEUE_CONCURRENCY).withPollingInterval(POLLING_INTERVAL)
+            : baseQueue.withPollingInterval(Duration.ofHours(1));
     dbos.registerQueue(queue);
     workflow = new QueuedWorkflow(dbos, new SampleOrders(plan.valueBytes()));
     workflows = dbos.registerProxy(Queued.class, workflow);

@@ -15,8 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * DBOS Transact with steps that commit with a row of the application, in the PostgreSQL that also
- * has its own tables.
+ * Benchmarks DBOS Transact with transactional steps. Each step inserts an application row in the PostgreSQL database that also holds the DBOS system tables.
  */
 public final class DbosRowsTrial implements Workload {
   private final Postgres postgres;

@@ -11,7 +11,9 @@ import io.raftoral.benchmarks.load.Workload;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** DBOS Transact in this JVM on a PostgreSQL that is started here: one database, no replica. */
+/**
+ * Benchmarks workflow steps on DBOS Transact, which runs in this JVM and uses a temporary, unreplicated PostgreSQL server.
+ */
 public final class DbosTrial implements Workload {
   private final Postgres postgres;
   private final DBOS dbos;

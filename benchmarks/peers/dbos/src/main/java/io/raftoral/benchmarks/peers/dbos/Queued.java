@@ -1,7 +1,11 @@
 package io.raftoral.benchmarks.peers.dbos;
 
-/** A workflow that comes from a queue. */
+/**
+ * The DBOS workflow that {@link DbosQueueTrial} enqueues.
+ */
 public interface Queued {
-  /** Runs one step, and returns the operation's number. */
+  /**
+ * Runs one step, and returns the sequence number that the load generator gave this workflow.
+ */
   long run(long number);
 }

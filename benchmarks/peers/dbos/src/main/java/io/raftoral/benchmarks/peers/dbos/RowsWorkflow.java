@@ -15,16 +15,18 @@ import java.util.concurrent.atomic.LongAdder;
 public final class RowsWorkflow implements Steps {
   private final JdbcStepFactory transactions;
   private final SampleOrders values;
-  private final LongAdder done = new LongAdder();
+  private final LongAdder completedSteps = new LongAdder();
 
   RowsWorkflow(JdbcStepFactory transactions, SampleOrders values) {
     this.transactions = transactions;
     this.values = values;
   }
 
-  /** Steps of all runs so far. */
+  /**
+ * Returns the number of steps that all runs have completed so far.
+ */
   long done() {
-    return done.sum();
+    return completedSteps.sum();
   }
 
   @Override
@@ -37,7 +39,7 @@ public final class RowsWorkflow implements Steps {
       } catch (SQLException failed) {
         throw new IllegalStateException(failed);
       }
-      done.increment();
+      completedSteps.increment();
     }
     return steps;
   }

@@ -10,16 +10,18 @@ import java.util.concurrent.atomic.LongAdder;
 public final class StepsWorkflow implements Steps {
   private final DBOS dbos;
   private final SampleOrders values;
-  private final LongAdder done = new LongAdder();
+  private final LongAdder completedSteps = new LongAdder();
 
   StepsWorkflow(DBOS dbos, SampleOrders values) {
     this.dbos = dbos;
     this.values = values;
   }
 
-  /** Steps of all runs so far. */
+  /**
+ * Returns the number of steps that all runs have completed so far.
+ */
   long done() {
-    return done.sum();
+    return completedSteps.sum();
   }
 
   @Override
@@ -32,7 +34,7 @@ public final class StepsWorkflow implements Steps {
   }
 
   private SampleOrder step() {
-    done.increment();
+    completedSteps.increment();
     return values.next();
   }
 }

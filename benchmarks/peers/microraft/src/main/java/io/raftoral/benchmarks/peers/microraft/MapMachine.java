@@ -6,7 +6,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The replicated map on one node. */
+/**
+ * The benchmark's replicated map as a MicroRaft state machine. It keeps the latest command of {@link Assignments} for each key.
+ */
 final class MapMachine implements StateMachine {
   /** What a new leader commits first. */
   private static final String NEW_TERM = "new term";

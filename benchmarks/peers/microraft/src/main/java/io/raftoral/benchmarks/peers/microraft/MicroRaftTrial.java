@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * MicroRaft: three nodes with in-memory logs that pass messages by reference. It shows the upper
+ * Benchmarks a replicated map on MicroRaft: three nodes with in-memory logs that pass messages by reference. It shows the upper
  * bound for a Raft core on this machine, and is not comparable with the durable systems.
  */
 public final class MicroRaftTrial implements Workload {
@@ -43,7 +43,7 @@ public final class MicroRaftTrial implements Workload {
               .setGroupId("bench")
               .setLocalEndpoint(member)
               .setInitialGroupMembers(MEMBERS)
-              .setTransport(new ByReference())
+              .setTransport(new InMemoryTransport())
               .setStateMachine(new MapMachine())
               .build());
     }
@@ -55,7 +55,7 @@ public final class MicroRaftTrial implements Workload {
             node -> node.getLocalEndpoint().equals(node.getTerm().getLeaderEndpoint()));
   }
 
-  private final class ByReference implements Transport {
+  private final class InMemoryTransport implements Transport {
     @Override
     public void send(RaftEndpoint target, RaftMessage message) {
       RaftNode node = nodes.get(target);

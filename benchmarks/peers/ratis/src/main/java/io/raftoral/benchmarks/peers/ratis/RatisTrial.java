@@ -31,7 +31,7 @@ import org.apache.ratis.util.NetUtils;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Apache Ratis: three servers with segmented logs, gRPC over loopback; requests are handed to the
+ * Benchmarks a replicated map on Apache Ratis: three servers with segmented logs, gRPC over loopback; requests are handed to the
  * leader in process.
  */
 public final class RatisTrial implements Workload {

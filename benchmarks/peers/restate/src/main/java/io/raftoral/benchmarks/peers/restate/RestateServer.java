@@ -18,7 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** A Restate server of one node, for one run, and a client of its HTTP ports. */
+/**
+ * Runs a single-node Restate server process for one benchmark trial, and calls its HTTP APIs.
+ */
 final class RestateServer implements AutoCloseable {
   private static final String PROGRAM = "restate-server";
 
@@ -95,10 +97,10 @@ final class RestateServer implements AutoCloseable {
 
   /** Registers a service in this JVM, retrying until the server is up. */
   void register(int servicePort) {
-    Await.until("Restate", () -> registered(servicePort));
+    Await.until("Restate", () -> tryRegister(servicePort));
   }
 
-  private boolean registered(int servicePort) {
+  private boolean tryRegister(int servicePort) {
     process.requireAlive();
     try {
       return post(

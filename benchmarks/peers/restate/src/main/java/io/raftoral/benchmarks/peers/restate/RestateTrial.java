@@ -19,14 +19,14 @@ import io.raftoral.benchmarks.load.Workload;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** A single-node Restate server, and a service in this JVM that uses its Java SDK. */
+/** Benchmarks workflow steps on a single-node Restate server, with a service in this JVM that uses its Java SDK. */
 public final class RestateTrial implements Workload {
   private static final String SERVICE = "Bench";
   private static final String HANDLER = "steps";
 
   private final int steps;
   private final RestateServer server;
-  private final LongAdder done = new LongAdder();
+  private final LongAdder completedSteps = new LongAdder();
 
   private RestateTrial(TrialPlan plan) throws Exception {
     steps = plan.steps();
@@ -47,7 +47,7 @@ public final class RestateTrial implements Workload {
                     "step",
                     SampleOrder.class,
                     () -> {
-                      done.increment();
+                      completedSteps.increment();
                       return values.next();
                     });
               }
@@ -78,7 +78,7 @@ public final class RestateTrial implements Workload {
     return new ClosedLoop(
             outstanding,
             (number, loop) -> loop.endsWith(number, server.call(SERVICE, HANDLER, input)))
-        .counting(done::sum)
+        .counting(completedSteps::sum)
         .run(warmSeconds, seconds);
   }
 

@@ -21,7 +21,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Consumer;
 
-/** The replicated map on one node. */
+/**
+ * The benchmark's replicated map as a SOFAJRaft state machine. It stores each command under the key in its first four bytes.
+ */
 final class MapMachine extends StateMachineAdapter {
   private static final String FILE = "values";
 

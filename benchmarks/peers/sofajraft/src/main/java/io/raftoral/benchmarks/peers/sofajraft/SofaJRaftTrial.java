@@ -26,7 +26,7 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * SOFAJRaft: three nodes with their logs in RocksDB, Bolt over loopback; commands are applied at
+ * Benchmarks a replicated map on SOFAJRaft: three nodes with their logs in RocksDB, Bolt over loopback; commands are applied at
  * the leader.
  */
 public final class SofaJRaftTrial implements Workload {

@@ -3,7 +3,9 @@ package io.raftoral.benchmarks.peers.temporal;
 import io.raftoral.benchmarks.load.SampleOrder;
 import io.temporal.activity.ActivityInterface;
 
-/** One step: returns a value, which the history keeps. */
+/**
+ * The activity that the benchmark workflows call for each step. Temporal stores its result in the event history.
+ */
 @ActivityInterface
 public interface Step {
   SampleOrder make();

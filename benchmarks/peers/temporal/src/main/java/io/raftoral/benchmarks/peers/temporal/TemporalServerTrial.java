@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The real Temporal server in its development configuration (one process on SQLite), with a worker
+ * Benchmarks the real Temporal server in its development configuration (one process on SQLite), with a worker
  * in this JVM. A step is a local activity, or a regular activity in the variant {@link
  * Trial#WORKERS}.
  */
@@ -37,7 +37,7 @@ public final class TemporalServerTrial implements Workload {
   private final WorkflowServiceStubs service;
   private final WorkflowClient client;
   private final WorkerFactory workers;
-  private final LongAdder done = new LongAdder();
+  private final LongAdder completedSteps = new LongAdder();
   private final ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor();
   private final AtomicLong runs = new AtomicLong();
 
@@ -66,7 +66,7 @@ public final class TemporalServerTrial implements Workload {
     worker.registerActivitiesImplementations(
         (Step)
             () -> {
-              done.increment();
+              completedSteps.increment();
               return values.next();
             });
     workers.start();
@@ -80,7 +80,7 @@ public final class TemporalServerTrial implements Workload {
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
     return ClosedLoop.blocking(outstanding, callers, this::runWorkflow)
-        .counting(done::sum)
+        .counting(completedSteps::sum)
         .run(warmSeconds, seconds);
   }
 

@@ -13,14 +13,14 @@ import io.temporal.worker.Worker;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Temporal's in-memory test server with a worker in this JVM: nothing is durable and nothing is
+ * Benchmarks Temporal's in-memory test server with a worker in this JVM: nothing is durable and nothing is
  * replicated. A step is a local activity, the cheapest that Temporal has.
  */
 public final class TemporalTrial implements Workload {
   private static final String QUEUE = "bench";
 
   private final int steps;
-  private final LongAdder done = new LongAdder();
+  private final LongAdder completedSteps = new LongAdder();
   private final TestWorkflowEnvironment environment = TestWorkflowEnvironment.newInstance();
   private long runs;
 
@@ -32,7 +32,7 @@ public final class TemporalTrial implements Workload {
     worker.registerActivitiesImplementations(
         (Step)
             () -> {
-              done.increment();
+              completedSteps.increment();
               return values.next();
             });
     environment.start();
@@ -45,7 +45,7 @@ public final class TemporalTrial implements Workload {
   @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
-    return new ClosedLoop(outstanding, this::start).counting(done::sum).run(warmSeconds, seconds);
+    return new ClosedLoop(outstanding, this::start).counting(completedSteps::sum).run(warmSeconds, seconds);
   }
 
   private void start(long number, ClosedLoop loop) {

@@ -14,7 +14,9 @@ import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 
-/** Three nodes in this JVM, whose workflow steps each commit an application row in PostgreSQL. */
+/**
+ * Benchmarks Raftoral's transactional steps on three nodes in this JVM. Each step commits an application row in PostgreSQL.
+ */
 public final class TransactionsTrial implements Workload {
   private static final int NODES = 3;
 
