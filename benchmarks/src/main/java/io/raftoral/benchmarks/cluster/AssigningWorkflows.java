@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  * Endless workflows that assign a replicated variable, on three durable nodes in this JVM. {@code
  * set} is asynchronous, so assignments count only after the next {@code commit}.
  *
- * <p>A <i>caller</i> is a benchmark thread that measures latency. Each caller has its own workflow, which assigns only during {@link #assign}. The other workflows never
- * pause.
+ * <p>A <i>caller</i> is a benchmark thread that measures latency. Each caller has its own workflow,
+ * which assigns only during {@link #assign}. The other workflows never pause.
  */
 public final class AssigningWorkflows implements AutoCloseable {
   private static final int NODES = 3;

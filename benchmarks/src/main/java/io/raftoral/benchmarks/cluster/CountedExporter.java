@@ -12,7 +12,8 @@ import java.util.concurrent.atomic.LongAdder;
 import javax.sql.DataSource;
 
 /**
- * Exports finished runs during a benchmark and counts them, to show whether the export kept up with the load.
+ * Exports finished runs during a benchmark and counts them, to show whether the export kept up with
+ * the load.
  */
 public final class CountedExporter implements HistoryExporter {
   private final HistoryExporter exporter;

@@ -188,8 +188,9 @@ public final class CpuLoadCluster implements AutoCloseable {
   }
 
   /**
- * Returns the names of the active leaders. The status request omits the state digests, whose computation would disturb the next workflow.
- */
+   * Returns the names of the active leaders. The status request omits the state digests, whose
+   * computation would disturb the next workflow.
+   */
   private List<String> leaders() {
     return client.clusterStatus(false).nodes().stream()
         .filter(NodeStatus::active)

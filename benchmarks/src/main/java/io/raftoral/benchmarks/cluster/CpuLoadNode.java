@@ -25,8 +25,9 @@ public final class CpuLoadNode {
   public record Work(int effects, int micros, long sleepMs) {}
 
   /**
- * A workflow that performs the given {@link Work}, and returns the name of the node that executed its last side effect.
- */
+   * A workflow that performs the given {@link Work}, and returns the name of the node that executed
+   * its last side effect.
+   */
   public static final WorkflowType<Work, String> TYPE =
       WorkflowType.of("burn", 1, Work.class, String.class, CpuLoadNode::runEffects);
 

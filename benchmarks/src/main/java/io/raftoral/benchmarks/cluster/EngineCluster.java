@@ -27,7 +27,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of workflow nodes for benchmarks, all embedded in this JVM. The <i>active</i> node is the leader, once it is ready to execute workflows.
+ * A cluster of workflow nodes for benchmarks, all embedded in this JVM. The <i>active</i> node is
+ * the leader, once it is ready to execute workflows.
  */
 public final class EngineCluster implements AutoCloseable {
   /** The ID prefix of the runs that {@link #awaitLength} can wait for. */
@@ -82,7 +83,7 @@ public final class EngineCluster implements AutoCloseable {
       // A node that misses the bootstrap cannot vote at first, so no other node may fail yet.
       Await.until(
           "all nodes caught up",
-          () -> cluster.running.values().stream().allMatch(node -> node.health().caughtUp()));
+          () -> cluster.runningNodes.values().stream().allMatch(node -> node.health().caughtUp()));
       complete = true;
       return cluster;
     } finally {
@@ -179,7 +180,10 @@ public final class EngineCluster implements AutoCloseable {
   public String killFollower() {
     String active = awaitActive();
     String name =
-        runningNodes.keySet().stream().filter(each -> !each.equals(active)).findFirst().orElseThrow();
+        runningNodes.keySet().stream()
+            .filter(each -> !each.equals(active))
+            .findFirst()
+            .orElseThrow();
     node(name).kill();
     runningNodes.remove(name);
     return name;

@@ -15,9 +15,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Keeps the benchmark's replicated map on the heap, like the systems that Raftoral is compared with, and periodically dumps it so that the log can
- * be compacted. Dumps alternate between two files, which are overwritten in place and synced in
- * small, throttled chunks. Log syncs therefore never wait for a file deletion or a large sync.
+ * Keeps the benchmark's replicated map on the heap, like the systems that Raftoral is compared
+ * with, and periodically dumps it so that the log can be compacted. Dumps alternate between two
+ * files, which are overwritten in place and synced in small, throttled chunks. Log syncs therefore
+ * never wait for a file deletion or a large sync.
  *
  * <p>Assignments continue during a dump. That is safe, because replay would start at the index
  * where the dump began, and repeating assignments in order is idempotent.

@@ -22,7 +22,9 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Benchmarks Raft replication without the workflow engine: a replicated map on several nodes in this JVM, and a client that proposes {@link Assignments}. The keys are partitioned among the Raft groups.
+ * Benchmarks Raft replication without the workflow engine: a replicated map on several nodes in
+ * this JVM, and a client that proposes {@link Assignments}. The keys are partitioned among the Raft
+ * groups.
  */
 public final class MapCluster implements Workload.Paced {
   /** The timeout of a single assignment. */

@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine of a replicated map. A command is a 4-byte key, an 8-byte operation number and the value. The operation
- * with that number is complete when the leader has applied it.
+ * The state machine of a replicated map. A command is a 4-byte key, an 8-byte operation number and
+ * the value. The operation with that number is complete when the leader has applied it.
  */
 final class MapMachine implements StateMachine, AutoCloseable {
   private final int group;

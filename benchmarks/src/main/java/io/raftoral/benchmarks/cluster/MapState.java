@@ -1,8 +1,14 @@
 package io.raftoral.benchmarks.cluster;
 
-/** One node's storage for the replicated map of a {@link MapCluster}. Only {@link #durableIndex} is thread-safe. */
+/**
+ * One node's storage for the replicated map of a {@link MapCluster}. Only {@link #durableIndex} is
+ * thread-safe.
+ */
 interface MapState extends AutoCloseable {
-  /** Stores a command: a 4-byte key, an 8-byte operation number and the value. The caller must not modify it later. */
+  /**
+   * Stores a command: a 4-byte key, an 8-byte operation number and the value. The caller must not
+   * modify it later.
+   */
   void assign(int key, byte[] command);
 
   /** Ends a batch of {@code bytes} bytes whose last entry is {@code index}. */

@@ -6,7 +6,10 @@ import java.util.Arrays;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Keeps the benchmark's replicated map in the state store, where the workflow engine keeps its journals. */
+/**
+ * Keeps the benchmark's replicated map in the state store, where the workflow engine keeps its
+ * journals.
+ */
 final class StoredMap implements MapState {
   /** The applied bytes between flushes, as in the engine. A flush allows log compaction. */
   private static final long FLUSH_BYTES = 32L << 20;

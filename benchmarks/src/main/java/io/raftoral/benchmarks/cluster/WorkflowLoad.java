@@ -18,7 +18,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * A benchmark workload that keeps a number of workflows running on a cluster in this JVM. The embedded client starts a new workflow whenever one returns its result.
+ * A benchmark workload that keeps a number of workflows running on a cluster in this JVM. The
+ * embedded client starts a new workflow whenever one returns its result.
  */
 public final class WorkflowLoad implements Workload.Paced {
 

@@ -99,9 +99,7 @@ final class CheckpointsCommand extends InProcessCommand {
       description = "Make one node the leader of all groups, instead of using the elected leaders.")
   private boolean oneLeader;
 
-  /**
- * The configuration of one measured cluster.
- */
+  /** The configuration of one measured cluster. */
   private record Setup(LogStoreType log, int groups) {}
 
   @Override
@@ -196,7 +194,8 @@ final class CheckpointsCommand extends InProcessCommand {
           List<String> ratios = new ArrayList<>();
           for (int i = 0; i < outstanding.size(); i++) {
             ratios.add(
-                String.format("%.2f at %d", setupRates.get(i) / baseline.get(i), outstanding.get(i)));
+                String.format(
+                    "%.2f at %d", setupRates.get(i) / baseline.get(i), outstanding.get(i)));
           }
           String pair = name(setup) + " against " + name(base);
           print("", pair + ", ops/s: " + String.join(", ", ratios) + " outstanding.");

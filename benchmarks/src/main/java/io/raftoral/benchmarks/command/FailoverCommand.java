@@ -129,7 +129,11 @@ final class FailoverCommand extends InProcessCommand {
             .add("p50 ms", "p50_ms", WHOLE, failoverMillis.getValueAtPercentile(50))
             .add("p99 ms", "p99_ms", WHOLE, failoverMillis.getValueAtPercentile(99))
             .add("max ms", "max_ms", WHOLE, failoverMillis.getMaxValue())
-            .add("resume p50 ms", "resume_p50_ms", TENTHS, resumeMicros.getValueAtPercentile(50) / 1e3)
+            .add(
+                "resume p50 ms",
+                "resume_p50_ms",
+                TENTHS,
+                resumeMicros.getValueAtPercentile(50) / 1e3)
             .add("resume max ms", "resume_max_ms", TENTHS, resumeMicros.getMaxValue() / 1e3));
   }
 }

@@ -119,13 +119,17 @@ final class MemoryCommand extends InProcessCommand {
       long awakeRunCount = countAwakeRuns(cluster);
       long awakeHeapBytes = Footprint.liveHeapBytes();
       progress("open " + count + ": waiting until all are at rest");
-      Await.until("all workflows to be at rest", SUSPEND_TIMEOUT, () -> countAwakeRuns(cluster) == 0);
+      Await.until(
+          "all workflows to be at rest", SUSPEND_TIMEOUT, () -> countAwakeRuns(cluster) == 0);
       long suspendedHeapBytes = Footprint.settledHeapBytes();
       // The first workflows may already be suspended when the last one starts.
-      heapBytesPerAwakeRun = (double) (awakeHeapBytes - suspendedHeapBytes) / Math.max(1, awakeRunCount);
-      suspendedMibPerNode = Math.max(0, (double) (suspendedHeapBytes - before) / nodes() / (1 << 20));
+      heapBytesPerAwakeRun =
+          (double) (awakeHeapBytes - suspendedHeapBytes) / Math.max(1, awakeRunCount);
+      suspendedMibPerNode =
+          Math.max(0, (double) (suspendedHeapBytes - before) / nodes() / (1 << 20));
     }
-    double diskBytesPerRun = (double) ScratchDirectories.bytes(directory) / ((long) nodes() * count);
+    double diskBytesPerRun =
+        (double) ScratchDirectories.bytes(directory) / ((long) nodes() * count);
     progress("open " + count + ": cold start");
     long restartNanos = System.nanoTime();
     long coldStartMs;
@@ -172,7 +176,8 @@ final class MemoryCommand extends InProcessCommand {
         double last = runRange(cluster, workflows, ended - tenth, ended);
         show(result, "CPU us per run, last tenth", "last_cpu_us_per_run", last);
       }
-      logBytesPerCheckpoint = (double) cluster.measurements(cluster.awaitActive()).log().bytes() / count;
+      logBytesPerCheckpoint =
+          (double) cluster.measurements(cluster.awaitActive()).log().bytes() / count;
       show(
           result, "Live heap MiB per node", "heap_mib_per_node", heapMibAbove(emptyHeap) / nodes());
     }
@@ -183,7 +188,9 @@ final class MemoryCommand extends InProcessCommand {
             "A checkpoint of %d bytes takes %,.0f bytes of the state on each node's disk, for as long as its run is kept; %,.0f"
                 + " bytes were written to the log for it.",
             VALUE_BYTES, stateBytes / count, logBytesPerCheckpoint));
-    result.field("state_bytes_each", stateBytes / count).field("log_bytes_each", logBytesPerCheckpoint);
+    result
+        .field("state_bytes_each", stateBytes / count)
+        .field("log_bytes_each", logBytesPerCheckpoint);
     show(result, "State bytes per run", "state_bytes_per_run", stateBytes / ended);
     try (EngineCluster cluster = start(directory, workflows)) {
       measureIndex(cluster, result);

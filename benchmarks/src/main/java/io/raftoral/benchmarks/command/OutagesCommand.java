@@ -140,7 +140,11 @@ final class OutagesCommand extends MeasuringCommand {
   }
 
   private static void measureOutage(
-      OutageCluster cluster, Outage outage, int victim, Histogram victimStallsMs, Histogram otherStallsMs)
+      OutageCluster cluster,
+      Outage outage,
+      int victim,
+      Histogram victimStallsMs,
+      Histogram otherStallsMs)
       throws IOException, InterruptedException {
     cluster.awaitBalanced();
     Thread.sleep(TimeUnit.SECONDS.toMillis(1)); // Rebalancing may be in progress.
@@ -152,12 +156,16 @@ final class OutagesCommand extends MeasuringCommand {
     while (System.nanoTime() - faultNanos < TIMEOUT_MS * NANOS_PER_MS
         && (System.nanoTime() - faultNanos < WATCH_MS * NANOS_PER_MS
             || steps.values().stream()
-                .anyMatch(workflowSteps -> workflowSteps.stream().noneMatch(step -> step.node() != victim)))) {
+                .anyMatch(
+                    workflowSteps ->
+                        workflowSteps.stream().noneMatch(step -> step.node() != victim)))) {
       Thread.sleep(50);
       steps = cluster.since(faultNanos);
     }
-    for (List<Step> workflowSteps : cluster.since(faultNanos - TimeUnit.MINUTES.toNanos(1)).values()) {
-      List<Step> before = workflowSteps.stream().filter(step -> step.nanos() - faultNanos < 0).toList();
+    for (List<Step> workflowSteps :
+        cluster.since(faultNanos - TimeUnit.MINUTES.toNanos(1)).values()) {
+      List<Step> before =
+          workflowSteps.stream().filter(step -> step.nanos() - faultNanos < 0).toList();
       List<Step> after =
           workflowSteps.stream()
               .filter(step -> step.nanos() - faultNanos >= 0 && step.node() != victim)

@@ -189,7 +189,10 @@ final class OwnersCommand extends MeasuringCommand {
             .add("p50 later ms", "p50_later_ms", "%+.2f", addedLatencyMs));
   }
 
-  /** Warms up a cluster. Omits the CPU work, because slow side effects are too few to trigger JIT compilation. */
+  /**
+   * Warms up a cluster. Omits the CPU work, because slow side effects are too few to trigger JIT
+   * compilation.
+   */
   private void warm(CpuLoadCluster cluster) throws IOException, InterruptedException {
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
     for (int i = 0; System.nanoTime() - endNanos < 0; i++) {

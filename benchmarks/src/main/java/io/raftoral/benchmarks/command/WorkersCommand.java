@@ -40,8 +40,9 @@ final class WorkersCommand extends MeasuringCommand {
   private static final int WARM_SERIES_SECONDS = 3;
 
   /**
- * How many pairs of workflows the latency measurement may run to get samples from both a leader and a follower. It takes several, because a workflow's ID decides which node owns it.
- */
+   * How many pairs of workflows the latency measurement may run to get samples from both a leader
+   * and a follower. It takes several, because a workflow's ID decides which node owns it.
+   */
   private static final int MAX_PAIRS_WITHOUT_SAMPLES = 100;
 
   /** The smallest quota that a cgroup with a period of at most one second can enforce. */
@@ -128,7 +129,10 @@ final class WorkersCommand extends MeasuringCommand {
     }
   }
 
-  /** Warms up the cluster with the shortest tasks, because 10 ms tasks are too few to trigger JIT compilation. */
+  /**
+   * Warms up the cluster with the shortest tasks, because 10 ms tasks are too few to trigger JIT
+   * compilation.
+   */
   private void warm(CpuLoadCluster cluster) throws IOException, InterruptedException {
     progress("warming up");
     long endNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(prewarm);
@@ -176,7 +180,8 @@ final class WorkersCommand extends MeasuringCommand {
   }
 
   /** Reports the mean of the rounds. The speedup is omitted if {@code singleWorkerRate} is zero. */
-  private void report(TaskLoad load, List<Round> series, double singleWorkerRate) throws IOException {
+  private void report(TaskLoad load, List<Round> series, double singleWorkerRate)
+      throws IOException {
     double perSecond = mean(series, Round::tasksPerSecond);
     double workerShare = mean(series, Round::workerCores) / workerCores;
     double nodeShare = mean(series, each -> each.nodeCores().max().orElseThrow()) / nodeCores;

@@ -139,7 +139,8 @@ final class WorkflowsCommand extends InProcessCommand {
     }
   }
 
-  private void report(StepWorkflows.Kind kind, int concurrency, ClosedLoop.Outcome outcome, String export)
+  private void report(
+      StepWorkflows.Kind kind, int concurrency, ClosedLoop.Outcome outcome, String export)
       throws IOException {
     long completedSteps = outcome.steps();
 
@@ -157,7 +158,11 @@ final class WorkflowsCommand extends InProcessCommand {
             .cell("step p50 us", TENTHS, outcome.micros(50) / steps)
             .add("CPU us/step", "cpu_us_per_step", TENTHS, usage.cpuMicrosPer(completedSteps))
             .add("cores", "cores_used", TENTHS, usage.cores())
-            .add("alloc B/step", "alloc_bytes_per_step", WHOLE, usage.allocatedBytesPer(completedSteps))
+            .add(
+                "alloc B/step",
+                "alloc_bytes_per_step",
+                WHOLE,
+                usage.allocatedBytesPer(completedSteps))
             .field("workflows_ended", outcome.operations())
             .field("longest_pause_ms", outcome.longestPauseNanos() / 1e6)
             .field("secs", usage.seconds()));

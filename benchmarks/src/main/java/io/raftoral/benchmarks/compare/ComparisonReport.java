@@ -6,13 +6,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * Formats the results of a {@link Comparison} of systems as text tables and as an SVG chart.
- */
+/** Formats the results of a {@link Comparison} of systems as text tables and as an SVG chart. */
 public final class ComparisonReport {
-  /**
- * The only concurrency at which the chart shows step and queue results.
- */
+  /** The only concurrency at which the chart shows step and queue results. */
   private static final int DRAWN_STEPS_LOAD = 256;
 
   private final List<RoundResult> results;

@@ -20,7 +20,8 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * The main class of Raftoral's own {@linkplain Trial trials} in a comparison with other systems. The plan's variant selects the workload, which runs on three nodes.
+ * The main class of Raftoral's own {@linkplain Trial trials} in a comparison with other systems.
+ * The plan's variant selects the workload, which runs on three nodes.
  */
 final class RaftoralTrial {
   static final String ASSIGNMENTS = "assignments";

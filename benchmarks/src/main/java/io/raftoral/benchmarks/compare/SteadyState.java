@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Detects the end of a warm-up from consecutive measurement windows. Constant throughput is not enough: throughput also stays constant while the JIT compiler works through its queue.
+ * Detects the end of a warm-up from consecutive measurement windows. Constant throughput is not
+ * enough: throughput also stays constant while the JIT compiler works through its queue.
  */
 final class SteadyState {
   static final double WINDOW_SECONDS = 5;

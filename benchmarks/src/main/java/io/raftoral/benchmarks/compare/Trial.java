@@ -31,8 +31,9 @@ public final class Trial {
   public static final int QUEUE_CONCURRENCY = 100;
 
   /**
- * The bytes of commands between snapshots, for both RaftServer and SOFAJRaft. This is RaftServer's default.
- */
+   * The bytes of commands between snapshots, for both RaftServer and SOFAJRaft. This is
+   * RaftServer's default.
+   */
   public static final long SNAPSHOT_BYTES = 64L << 20;
 
   /** The system property that overrides the path of the {@code temporal} executable. */

@@ -49,7 +49,9 @@ final class ThreeCores {
           madeProgress = true;
         }
       }
-      for (Message message = messagesInFlight.pollFirst(); message != null; message = messagesInFlight.pollFirst()) {
+      for (Message message = messagesInFlight.pollFirst();
+          message != null;
+          message = messagesInFlight.pollFirst()) {
         nodes[(int) message.to() - 1].step(message);
         madeProgress = true;
       }

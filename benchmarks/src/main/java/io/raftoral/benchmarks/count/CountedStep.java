@@ -2,9 +2,7 @@ package io.raftoral.benchmarks.count;
 
 import java.util.Locale;
 
-/**
- * The kinds of step whose {@linkplain Cost costs} {@link StepCounts} measures.
- */
+/** The kinds of step whose {@linkplain Cost costs} {@link StepCounts} measures. */
 public enum CountedStep {
   /** A committed assignment on an otherwise idle cluster. */
   LONE_ASSIGNMENT(1),

@@ -17,7 +17,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Runs the workflows whose costs {@link StepCounts} measures, on three nodes. Each workflow repeats one kind of {@link CountedStep}.
+ * Runs the workflows whose costs {@link StepCounts} measures, on three nodes. Each workflow repeats
+ * one kind of {@link CountedStep}.
  */
 final class CountedWorkflows implements AutoCloseable {
   private static final int NODES = 3;

@@ -61,7 +61,8 @@ final class Meter {
     long allocated = HEAP.getTotalThreadAllocatedBytes() - allocatedBefore;
     long contextSwitches = 0;
     for (Map.Entry<Path, Long> thread : contextSwitches().entrySet()) {
-      contextSwitches += thread.getValue() - contextSwitchesBefore.getOrDefault(thread.getKey(), 0L);
+      contextSwitches +=
+          thread.getValue() - contextSwitchesBefore.getOrDefault(thread.getKey(), 0L);
     }
     Traffic now = traffic.get();
     Map<Cost, Double> perStep = new EnumMap<>(Cost.class);
@@ -91,7 +92,8 @@ final class Meter {
     try (Stream<String> lines = Files.lines(thread.resolve("status"))) {
       return lines
           .filter(line -> line.startsWith(CONTEXT_SWITCHES_FIELD))
-          .mapToLong(line -> Long.parseLong(line.substring(CONTEXT_SWITCHES_FIELD.length()).strip()))
+          .mapToLong(
+              line -> Long.parseLong(line.substring(CONTEXT_SWITCHES_FIELD.length()).strip()))
           .sum();
     } catch (IOException | UncheckedIOException ended) {
       // The thread has exited.

@@ -29,9 +29,7 @@ public final class StepCounts {
    */
   static final Duration PAUSE = Duration.ofMillis(5);
 
-  /**
- * A long Raft tick interval, so that the nodes are idle between steps.
- */
+  /** A long Raft tick interval, so that the nodes are idle between steps. */
   private static final Duration SLOW_TICK = Duration.ofMillis(50);
 
   private static final int VALUE_BYTES = 256;
@@ -58,7 +56,8 @@ public final class StepCounts {
           if (step != CountedStep.RAW_ENTRY) {
             perStep.put(
                 step,
-                count(bytes -> workflows.runSteps(new Work(step, STEPS, bytes)), workflows::traffic));
+                count(
+                    bytes -> workflows.runSteps(new Work(step, STEPS, bytes)), workflows::traffic));
           }
         }
       }

@@ -3,9 +3,9 @@ package io.raftoral.benchmarks.load;
 import java.nio.ByteBuffer;
 
 /**
- * The commands of all replicated-map benchmarks. A command consists of a 4-byte key, an 8-byte operation number and a value. It assigns the number
- * and value to one of 100,000 keys, or fewer keys if values are large. Every system gets the same
- * bytes.
+ * The commands of all replicated-map benchmarks. A command consists of a 4-byte key, an 8-byte
+ * operation number and a value. It assigns the number and value to one of 100,000 keys, or fewer
+ * keys if values are large. Every system gets the same bytes.
  */
 public final class Assignments {
   /** The exclusive upper bound of keys. */

@@ -160,7 +160,10 @@ public final class ChildProcess implements AutoCloseable {
     return new IllegalStateException(name + " " + problem + "; output: " + tail);
   }
 
-  /** Kills the process tree, because a surviving descendant could write to a directory that is about to be deleted. */
+  /**
+   * Kills the process tree, because a surviving descendant could write to a directory that is about
+   * to be deleted.
+   */
   private void killWithDescendants() {
     if (process.isAlive()) {
       List<ProcessHandle> descendants = process.descendants().toList();

@@ -8,7 +8,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A reproducible pool of orders, all of the same JSON size, that benchmarks use as payloads. They are generated in advance, so that generation is not measured.
+ * A reproducible pool of orders, all of the same JSON size, that benchmarks use as payloads. They
+ * are generated in advance, so that generation is not measured.
  */
 public final class SampleOrders {
   /** Far more than a compression block, so that a repeated value saves no space. */

@@ -18,7 +18,9 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Measures the overhead that bytecode weaving adds to {@code count++} on a replicated field. Weaving rewrites the workflow class so that it reports each assignment to its run. This class stands in for the run, so the cost of the checkpoint itself is excluded.
+ * Measures the overhead that bytecode weaving adds to {@code count++} on a replicated field.
+ * Weaving rewrites the workflow class so that it reports each assignment to its run. This class
+ * stands in for the run, so the cost of the checkpoint itself is excluded.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)

@@ -26,7 +26,9 @@ class StepCountsTest {
   void stepCostsAreWithinToleranceOfTheBaseline() {
     int code = bench("parts", "--check");
     assertThat(code)
-        .as("If the higher costs are intended, update the baseline: ./raftoral bench parts --check --accept\n%s", out)
+        .as(
+            "If the higher costs are intended, update the baseline: ./raftoral bench parts --check --accept\n%s",
+            out)
         .isZero();
     assertThat(out.toString()).contains("lone-effect", "wake-ups", "Nothing has grown");
   }

@@ -11,7 +11,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Annotated equivalents of some scenarios' workflows; see {@link Scenario#annotatedAs}. They use default settings, and cover behaviour that depends on bytecode weaving and on the static analysis of workflow code.
+ * Annotated equivalents of some scenarios' workflows; see {@link Scenario#annotatedAs}. They use
+ * default settings, and cover behaviour that depends on bytecode weaving and on the static analysis
+ * of workflow code.
  */
 final class AnnotatedWorkflows {
   private AnnotatedWorkflows() {}

@@ -7,9 +7,13 @@ import io.raftoral.workflow.ParentClosePolicy;
 import java.util.List;
 
 /**
- * Scenarios for child workflows and for messages between workflows, which {@link TemporalDifferentialTest} runs on both Temporal and Raftoral. Temporal's test server does not implement parent close policies, so no child outlives its parent there.
+ * Scenarios for child workflows and for messages between workflows, which {@link
+ * TemporalDifferentialTest} runs on both Temporal and Raftoral. Temporal's test server does not
+ * implement parent close policies, so no child outlives its parent there.
  *
- * <p>In each workflow, {@code f} is its {@link Flow}, and times are in hours. Calls whose name starts with "bad" always fail. {@link Scenario#differs} gives Temporal's and then Raftoral's result, as {@code [client responses] [external calls] [workflow outcomes]}.
+ * <p>In each workflow, {@code f} is its {@link Flow}, and times are in hours. Calls whose name
+ * starts with "bad" always fail. {@link Scenario#differs} gives Temporal's and then Raftoral's
+ * result, as {@code [client responses] [external calls] [workflow outcomes]}.
  */
 final class ChildScenarios {
   private static final Flow.Program RESERVATION =

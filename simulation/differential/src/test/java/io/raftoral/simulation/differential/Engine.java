@@ -3,7 +3,8 @@ package io.raftoral.simulation.differential;
 import java.time.Duration;
 
 /**
- * The client operations that a {@link Scenario} performs on either Temporal or Raftoral, in virtual time. Methods without an ID address the workflow {@link Scenario#MAIN}.
+ * The client operations that a {@link Scenario} performs on either Temporal or Raftoral, in virtual
+ * time. Methods without an ID address the workflow {@link Scenario#MAIN}.
  */
 interface Engine extends AutoCloseable {
   void start(String id);

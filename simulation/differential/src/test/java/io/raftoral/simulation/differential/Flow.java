@@ -9,7 +9,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A common workflow API, so that a {@link Scenario}'s code runs on both Temporal and Raftoral. Each implementation uses its engine as that engine's users would. Every workflow has a string as its state. A query reads it, and the signal {@code append} and the update {@code add} append to it.
+ * A common workflow API, so that a {@link Scenario}'s code runs on both Temporal and Raftoral. Each
+ * implementation uses its engine as that engine's users would. Every workflow has a string as its
+ * state. A query reads it, and the signal {@code append} and the update {@code add} append to it.
  */
 interface Flow {
   /** Workflow code. */

@@ -7,9 +7,12 @@ import static io.raftoral.simulation.differential.Scenario.unstarted;
 import java.util.List;
 
 /**
- * Scenarios for signals, updates and queries, also across continue-as-new, which {@link TemporalDifferentialTest} runs on both Temporal and Raftoral.
+ * Scenarios for signals, updates and queries, also across continue-as-new, which {@link
+ * TemporalDifferentialTest} runs on both Temporal and Raftoral.
  *
- * <p>In each workflow, {@code f} is its {@link Flow}, and times are in hours. Calls whose name starts with "bad" always fail. {@link Scenario#differs} gives Temporal's and then Raftoral's result, as {@code [client responses] [external calls] [workflow outcomes]}.
+ * <p>In each workflow, {@code f} is its {@link Flow}, and times are in hours. Calls whose name
+ * starts with "bad" always fail. {@link Scenario#differs} gives Temporal's and then Raftoral's
+ * result, as {@code [client responses] [external calls] [workflow outcomes]}.
  */
 final class MessageScenarios {
   private static final Flow.Program IDLE =

@@ -12,7 +12,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A test case that runs on both Temporal and Raftoral: the code of each workflow, by workflow ID, and a sequence of client requests. Built by chaining calls.
+ * A test case that runs on both Temporal and Raftoral: the code of each workflow, by workflow ID,
+ * and a sequence of client requests. Built by chaining calls.
  */
 final class Scenario {
   static final String MAIN = "main";
@@ -26,9 +27,7 @@ final class Scenario {
   private final String name;
   private final Map<String, Flow.Program> programs = new LinkedHashMap<>();
 
-  /**
- * The client's steps, in order. Each returns the response that the client observed, or null.
- */
+  /** The client's steps, in order. Each returns the response that the client observed, or null. */
   private final List<Function<Engine, @Nullable String>> steps = new ArrayList<>();
 
   private @Nullable Class<?> annotated;
@@ -48,9 +47,7 @@ final class Scenario {
     return new Scenario(name, main);
   }
 
-/**
- * Defines the code of another workflow, such as a child, without starting it.
- */
+  /** Defines the code of another workflow, such as a child, without starting it. */
   Scenario with(String id, Flow.Program program) {
     programs.put(id, program);
     return this;
@@ -62,9 +59,7 @@ final class Scenario {
     return this;
   }
 
-/**
- * Declares an intended difference, with each engine's result in the format of {@link #run}.
- */
+  /** Declares an intended difference, with each engine's result in the format of {@link #run}. */
   Scenario differs(String topic, String temporal, String raftoral) {
     difference = new Difference(topic, temporal, raftoral);
     return this;

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs each scenario on both Temporal and Raftoral, and compares the results. A difference must be declared, with both results, and listed
- * in the manual.
+ * Runs each scenario on both Temporal and Raftoral, and compares the results. A difference must be
+ * declared, with both results, and listed in the manual.
  */
 class TemporalDifferentialTest {
   private static final Path MANUAL = Path.of("../../docs/compare-api.md");

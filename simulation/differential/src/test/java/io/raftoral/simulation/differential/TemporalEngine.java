@@ -93,7 +93,8 @@ final class TemporalEngine implements Engine {
 
   @Override
   public void signalWithStart(String name, String value) {
-    newWorkflowStub(Scenario.MAIN).signalWithStart(SIGNAL, new Object[] {name, value}, new Object[] {""});
+    newWorkflowStub(Scenario.MAIN)
+        .signalWithStart(SIGNAL, new Object[] {name, value}, new Object[] {""});
   }
 
   @Override

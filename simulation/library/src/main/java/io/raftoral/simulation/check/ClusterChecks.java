@@ -18,12 +18,15 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the {@linkplain Invariant invariants} of a simulated cluster as its nodes and disks report events, and keeps the first violation. The membership configurations of each Raft group are numbered in commit order, from 0.
+ * Checks the {@linkplain Invariant invariants} of a simulated cluster as its nodes and disks report
+ * events, and keeps the first violation. The membership configurations of each Raft group are
+ * numbered in commit order, from 0.
  */
 public final class ClusterChecks implements DiskObserver {
   /**
- * The invariants that hold even after most initial members have lost their data and bootstrapped the group again.
- */
+   * The invariants that hold even after most initial members have lost their data and bootstrapped
+   * the group again.
+   */
   private static final Set<Invariant> AFTER_SECOND_BOOTSTRAP =
       Set.of(
           Invariant.I5_SAME_STATE,
@@ -185,9 +188,7 @@ public final class ClusterChecks implements DiskObserver {
     return group(group).committed().newest();
   }
 
-  /**
- * Checks a message that a node is about to send.
- */
+  /** Checks a message that a node is about to send. */
   public void sending(int node, long group, Message message) {
     if (secondBootstrap == null) {
       group(group).sending(node, message);

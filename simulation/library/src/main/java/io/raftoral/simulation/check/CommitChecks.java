@@ -9,7 +9,9 @@ import io.raftoral.simulation.disk.LogImage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the commits of a simulated Raft group, and checks that nodes act only on committed entries. It covers {@link Invariant#I3_COMMITTED_STAYS}, {@link Invariant#I5_SAME_STATE} and, for commits, {@link Invariant#I7_DURABLE_FIRST}.
+ * Tracks the commits of a simulated Raft group, and checks that nodes act only on committed
+ * entries. It covers {@link Invariant#I3_COMMITTED_STAYS}, {@link Invariant#I5_SAME_STATE} and, for
+ * commits, {@link Invariant#I7_DURABLE_FIRST}.
  */
 final class CommitChecks {
   private final GroupScope scope;
@@ -34,7 +36,10 @@ final class CommitChecks {
           Invariant.I7_DURABLE_FIRST,
           node,
           "entry " + index + " to be durable on some node before node " + node + " commits it",
-          "it holds term " + log.termAt(index) + " there; durable logs: " + describeDurableLogs(index));
+          "it holds term "
+              + log.termAt(index)
+              + " there; durable logs: "
+              + describeDurableLogs(index));
       return;
     }
     LogImage durableLog = scope.media(holder);
@@ -122,8 +127,8 @@ final class CommitChecks {
   /**
    * Returns a node whose durable log reaches {@code index}, or 0.
    *
-   * @param expectedHash the required hash at that index, or {@link LogImage#NO_HASH} if the leader has
-   *     not written the entry yet; it must then have the leader's term
+   * @param expectedHash the required hash at that index, or {@link LogImage#NO_HASH} if the leader
+   *     has not written the entry yet; it must then have the leader's term
    */
   private int holder(long index, long expectedHash, long leaderTerm) {
     for (int holder = 1; holder <= scope.nodes(); holder++) {
@@ -132,7 +137,9 @@ final class CommitChecks {
           expectedHash == LogImage.NO_HASH
               ? durableLog.termAt(index) == leaderTerm
               : durableLog.hashAt(index) == expectedHash;
-      if (matches && durableLog.startIndex() <= committed.last() && index > durableLog.startIndex()) {
+      if (matches
+          && durableLog.startIndex() <= committed.last()
+          && index > durableLog.startIndex()) {
         return holder;
       }
     }

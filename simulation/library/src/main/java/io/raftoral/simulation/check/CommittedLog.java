@@ -11,7 +11,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The simulator's own record of what a Raft group has committed, against which the nodes are checked. For each entry it has the term, the hash of the log up to that entry, and the digest of the resulting state. It also has the membership configurations, numbered from 0.
+ * The simulator's own record of what a Raft group has committed, against which the nodes are
+ * checked. For each entry it has the term, the hash of the log up to that entry, and the digest of
+ * the resulting state. It also has the membership configurations, numbered from 0.
  */
 final class CommittedLog {
   private long[] hash = new long[1024];

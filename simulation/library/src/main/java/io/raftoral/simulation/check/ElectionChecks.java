@@ -13,8 +13,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the elections of a simulated Raft group for {@link Invariant#I1_ONE_LEADER_PER_TERM}, {@link Invariant#I4_LEADER_COMPLETENESS} and {@link Invariant#LEASE}. It counts the votes on the simulated disks, and
- * ignores the core's own tally.
+ * Checks the elections of a simulated Raft group for {@link Invariant#I1_ONE_LEADER_PER_TERM},
+ * {@link Invariant#I4_LEADER_COMPLETENESS} and {@link Invariant#LEASE}. It counts the votes on the
+ * simulated disks, and ignores the core's own tally.
  */
 final class ElectionChecks {
   private final GroupScope scope;
@@ -68,7 +69,8 @@ final class ElectionChecks {
     }
     boolean behind =
         voteRequest.lastTerm() < log.lastTerm()
-            || voteRequest.lastTerm() == log.lastTerm() && voteRequest.lastIndex() < log.lastIndex();
+            || voteRequest.lastTerm() == log.lastTerm()
+                && voteRequest.lastIndex() < log.lastIndex();
     if (behind) {
       scope.violated(
           Invariant.I4_LEADER_COMPLETENESS,
@@ -140,7 +142,8 @@ final class ElectionChecks {
     long[] votesByNode = votes.getOrDefault(term, new long[scope.nodes() + 1]);
     long[] formerVotesByNode = formerVotes.getOrDefault(term, new long[scope.nodes() + 1]);
     if (!ClusterChecks.quorum(
-        configuration, voter -> votesByNode[(int) voter] == node || formerVotesByNode[(int) voter] == node)) {
+        configuration,
+        voter -> votesByNode[(int) voter] == node || formerVotesByNode[(int) voter] == node)) {
       scope.violated(
           Invariant.I1_ONE_LEADER_PER_TERM,
           node,

@@ -258,7 +258,8 @@ final class GroupChecks {
           "term " + accepted.term() + " durable before an append is acknowledged",
           "on its disk: " + durableState[node]);
     }
-    if (durableLog.lastIndex() < accepted.matchIndex() && durableState[node].term() == accepted.term()) {
+    if (durableLog.lastIndex() < accepted.matchIndex()
+        && durableState[node].term() == accepted.term()) {
       scope.violated(
           Invariant.I7_DURABLE_FIRST,
           node,
@@ -272,7 +273,9 @@ final class GroupChecks {
     if (log != null && log.hardState().term() == accepted.term()) {
       long followerHash = durableLog.hashAt(accepted.matchIndex());
       long leaderHash = log.hashAt(accepted.matchIndex());
-      if (followerHash != LogImage.NO_HASH && leaderHash != LogImage.NO_HASH && followerHash != leaderHash) {
+      if (followerHash != LogImage.NO_HASH
+          && leaderHash != LogImage.NO_HASH
+          && followerHash != leaderHash) {
         scope.violated(
             Invariant.I7_DURABLE_FIRST,
             node,

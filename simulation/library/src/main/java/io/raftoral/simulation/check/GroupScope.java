@@ -18,9 +18,8 @@ final class GroupScope {
   private final Marks marks;
   private final Report report;
   private final CommittedLog committed;
-/**
- * For each node, the number of its active configuration in the {@link CommittedLog}.
- */
+
+  /** For each node, the number of its active configuration in the {@link CommittedLog}. */
   private final int[] configurationNumbers;
 
   /** The kind of each core's latest event. */
@@ -76,9 +75,7 @@ final class GroupScope {
     return view.holdsLease(node, group);
   }
 
-/**
- * Records that the simulation has covered a rare path.
- */
+  /** Records that the simulation has covered a rare path. */
   void mark(Mark mark) {
     marks.hit(mark);
   }
@@ -97,7 +94,9 @@ final class GroupScope {
    * this is the one that it would start with.
    */
   int configurationNumber(int node) {
-    return issued(node) != null ? configurationNumbers[node] : committed.configurationAt(durableState(node));
+    return issued(node) != null
+        ? configurationNumbers[node]
+        : committed.configurationAt(durableState(node));
   }
 
   /** Tracks and checks a node's active configuration. */

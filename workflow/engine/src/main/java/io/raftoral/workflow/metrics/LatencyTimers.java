@@ -137,7 +137,9 @@ final class LatencyTimers implements LatencyRecorder {
    * these maps with the node's own threads.
    */
   private static <K, V> V getOrCreate(Map<K, V> map, K key, Function<K, V> factory) {
-    V existing = map.get(key); if (existing != null) { return existing;
+    V existing = map.get(key);
+    if (existing != null) {
+      return existing;
     }
     V newValue = factory.apply(key);
     return Objects.requireNonNullElse(map.putIfAbsent(key, newValue), newValue);
@@ -234,11 +236,14 @@ final class LatencyTimers implements LatencyRecorder {
 
     /** Returns the value itself, or {@link #OTHER} if it exceeds the limit. */
     String bounded(String value) {
-      return admittedValues.contains(value) || admittedValues.size() < max && admit(value) ? value : OTHER;
+      return admittedValues.contains(value) || admittedValues.size() < max && admit(value)
+          ? value
+          : OTHER;
     }
 
     private synchronized boolean admit(String value) {
-      return admittedValues.contains(value) || admittedValues.size() < max && admittedValues.add(value);
+      return admittedValues.contains(value)
+          || admittedValues.size() < max && admittedValues.add(value);
     }
   }
 }

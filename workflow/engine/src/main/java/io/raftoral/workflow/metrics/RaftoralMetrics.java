@@ -127,7 +127,9 @@ public final class RaftoralMetrics implements MeterBinder {
   @Override
   public void bindTo(MeterRegistry registry) {
     Binding binding =
-        new Binding(registry, Tags.of("cluster", cachedMeasurements.cluster(), "node", cachedMeasurements.node()));
+        new Binding(
+            registry,
+            Tags.of("cluster", cachedMeasurements.cluster(), "node", cachedMeasurements.node()));
     bindRaft(binding);
     bindLog(binding);
     bindDisk(binding);
@@ -283,7 +285,9 @@ public final class RaftoralMetrics implements MeterBinder {
         "Unresponsive members; 0 unless this node is the leader",
         sample -> sample.raft().peers().stream().filter(RaftoralMetrics::isUnresponsive).count());
     binding.liveGauge(
-        "raftoral.raft.leader.id", "ID of the known leader; 0 if none", sample -> sample.raft().leader());
+        "raftoral.raft.leader.id",
+        "ID of the known leader; 0 if none",
+        sample -> sample.raft().leader());
     binding.counter(
         "raftoral.raft.leader.changes",
         "Leader changes observed by this node",
@@ -331,7 +335,8 @@ public final class RaftoralMetrics implements MeterBinder {
     binding.liveGauge(
         "raftoral.raft.snapshots.sending",
         "Followers that are being sent a snapshot",
-        sample -> sample.raft().peers().stream().filter(peer -> peer.pendingSnapshot() > 0).count());
+        sample ->
+            sample.raft().peers().stream().filter(peer -> peer.pendingSnapshot() > 0).count());
     binding.liveGauge(
         "raftoral.raft.log.held",
         "bytes",
@@ -371,7 +376,9 @@ public final class RaftoralMetrics implements MeterBinder {
   private static void bindLog(Binding binding) {
     binding.counter("raftoral.log.calls", "Write calls to the log", sample -> sample.log().calls());
     binding.counter(
-        "raftoral.log.batches", "Batches written (group commits)", sample -> sample.log().batches());
+        "raftoral.log.batches",
+        "Batches written (group commits)",
+        sample -> sample.log().batches());
     binding.counter("raftoral.log.syncs", "Batches synced", sample -> sample.log().syncs());
     binding.counter("raftoral.log.entries", "Entries written", sample -> sample.log().entries());
     binding.counter(
@@ -380,7 +387,8 @@ public final class RaftoralMetrics implements MeterBinder {
         "Size of all batches",
         Tags.empty(),
         sample -> sample.log().bytes());
-    binding.liveGauge("raftoral.log.waiting", "Queued log writes", sample -> sample.log().waiting());
+    binding.liveGauge(
+        "raftoral.log.waiting", "Queued log writes", sample -> sample.log().waiting());
     binding.quantiles(
         "raftoral.log.sync",
         "Recent log sync latency, within a factor of two",
@@ -409,7 +417,10 @@ public final class RaftoralMetrics implements MeterBinder {
         "bytes",
         "Free space on this node's data disk",
         Tags.empty(),
-        sample -> sample.condition().freeDiskBytes() < 0 ? Double.NaN : sample.condition().freeDiskBytes());
+        sample ->
+            sample.condition().freeDiskBytes() < 0
+                ? Double.NaN
+                : sample.condition().freeDiskBytes());
     binding.gauge(
         "raftoral.disk.low",
         "1 if free disk space is too low to lead",
@@ -575,7 +586,9 @@ public final class RaftoralMetrics implements MeterBinder {
         "Slots received from other nodes",
         sample -> sample.engine().receivedSlots());
     binding.gauge(
-        "raftoral.engine.runs.open", "Runs that have not ended", sample -> sample.engine().openRuns());
+        "raftoral.engine.runs.open",
+        "Runs that have not ended",
+        sample -> sample.engine().openRuns());
     binding.gauge(
         "raftoral.engine.runs.ended",
         "Ended runs that are retained",
@@ -614,7 +627,9 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.replay.unchecked",
         "Open runs that the replay check has not reached, or whose replay was inconclusive",
         sample ->
-            sample.build().totalRuns() - sample.build().checkedRuns() + sample.build().inconclusiveRuns());
+            sample.build().totalRuns()
+                - sample.build().checkedRuns()
+                + sample.build().inconclusiveRuns());
     binding.counter(
         "raftoral.engine.divergences",
         "Mismatches between workflow code and the journal on this node",
@@ -683,7 +698,11 @@ public final class RaftoralMetrics implements MeterBinder {
     String runs = "raftoral.engine.memory.runs";
     String what = "Awake runs by their state in this node's memory";
     binding.liveGauge(
-        runs, "", what, Tags.of("state", "loaded"), sample -> sample.engine().memory().loadedRuns());
+        runs,
+        "",
+        what,
+        Tags.of("state", "loaded"),
+        sample -> sample.engine().memory().loadedRuns());
     binding.liveGauge(
         runs,
         "",
@@ -697,7 +716,11 @@ public final class RaftoralMetrics implements MeterBinder {
         Tags.of("state", "suspended"),
         sample -> sample.engine().memory().suspendedRuns());
     binding.liveGauge(
-        runs, "", what, Tags.of("state", "queued"), sample -> sample.engine().memory().queuedRuns());
+        runs,
+        "",
+        what,
+        Tags.of("state", "queued"),
+        sample -> sample.engine().memory().queuedRuns());
   }
 
   private static void bindQueue(Binding binding, String name) {

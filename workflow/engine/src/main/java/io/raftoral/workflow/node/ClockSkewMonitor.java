@@ -158,7 +158,8 @@ final class ClockSkewMonitor implements AutoCloseable {
     boolean startingUp = runtime.nanoTime() - startedNanos < QUORUM_TIMEOUT_NANOS;
     var _ =
         runtime.schedule(
-            !allClocksKnown && startingUp ? STARTUP_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, this::checkPeriodically);
+            !allClocksKnown && startingUp ? STARTUP_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS,
+            this::checkPeriodically);
   }
 
   /** Compares the clocks and reacts to skew. Returns whether the clocks of all voters are known. */
@@ -281,7 +282,8 @@ final class ClockSkewMonitor implements AutoCloseable {
      * Computes the median. All offsets are in milliseconds ahead of this node's clock.
      *
      * @param voters the number of voters
-     * @param clockOffsetsMs the known clock offsets of voters, including this node's if it is a voter
+     * @param clockOffsetsMs the known clock offsets of voters, including this node's if it is a
+     *     voter
      * @param group the offset of workflow time, if there is one yet. It breaks a tie in favour of
      *     the clock that has not jumped. Without it the earlier clock wins, because workflow time
      *     can jump forward later but never back

@@ -25,7 +25,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves reads that involve other nodes: reads for which the run's owner or the leader has better information than this node, and reads that are sent to all members.
+ * Serves reads that involve other nodes: reads for which the run's owner or the leader has better
+ * information than this node, and reads that are sent to all members.
  */
 final class ClusterReads {
   /** How long a node has to respond before it is reported as unreachable. */
@@ -67,8 +68,7 @@ final class ClusterReads {
    * a blocked shadow would report its own problem.
    *
    * @param local this node's response, which is used if the other node has no better one
-   * @return {@code local}, or null if the request was forwarded and is completed
-   *     asynchronously
+   * @return {@code local}, or null if the request was forwarded and is completed asynchronously
    */
   @Nullable Answer forwardIfBetterInformed(
       Request.Read request, Answer local, RequestServer.PendingRequest pending) {
@@ -103,9 +103,10 @@ final class ClusterReads {
     return null;
   }
 
-/**
- * Whether the request searches for runs that still need the old branch of a version marker, and the response lists none.
- */
+  /**
+   * Whether the request searches for runs that still need the old branch of a version marker, and
+   * the response lists none.
+   */
   private static boolean reportsOldCodeUnused(Request.Read request, Answer local) {
     return switch (request) {
       case Request.ListRuns list ->
@@ -180,10 +181,7 @@ final class ClusterReads {
         && !localRun.description().activities().isEmpty();
   }
 
-  /**
-   * Returns every node's replica of a run, ordered by node name; {@code local} is this
-   * node's.
-   */
+  /** Returns every node's replica of a run, ordered by node name; {@code local} is this node's. */
   CompletableFuture<List<RunReplica>> replicas(
       Request.Replicas request, RunReplica local, Deadline deadline) {
     return requestFromAll(
@@ -211,7 +209,8 @@ final class ClusterReads {
    */
   private CompletableFuture<StateImage.Digest> digest() {
     CompletableFuture<StateImage.Digest> computation = new CompletableFuture<>();
-    CompletableFuture<StateImage.Digest> existingComputation = digestInFlight.compareAndExchange(null, computation);
+    CompletableFuture<StateImage.Digest> existingComputation =
+        digestInFlight.compareAndExchange(null, computation);
     if (existingComputation == null) {
       Futures.whenEnded(computation, () -> digestInFlight.set(null));
       try {

@@ -14,9 +14,13 @@ import java.nio.file.StandardCopyOption;
 import org.slf4j.Logger;
 
 /**
- * A {@link CrashStore} in the node's data directory, which lets the node quarantine runs that repeatedly crash its process. One file is the table of what each thread is executing. The other lists the runs that are suspected of causing earlier crashes.
+ * A {@link CrashStore} in the node's data directory, which lets the node quarantine runs that
+ * repeatedly crash its process. One file is the table of what each thread is executing. The other
+ * lists the runs that are suspected of causing earlier crashes.
  *
- * <p>The table is memory-mapped and never synced: the operating system keeps its pages when the process dies. Disk errors are only logged, so a node with a full disk still starts, although it may miss a crash.
+ * <p>The table is memory-mapped and never synced: the operating system keeps its pages when the
+ * process dies. Disk errors are only logged, so a node with a full disk still starts, although it
+ * may miss a crash.
  */
 final class CrashFiles implements CrashStore {
   private static final Logger LOG = QueuedLog.of(CrashFiles.class);

@@ -228,7 +228,9 @@ final class DiskSpaceMonitor implements AutoCloseable {
       // Hysteresis: the condition clears at 1.5 times the threshold, so that it does not flap as
       // space is freed.
       condition =
-          new NodeCondition(usage.freeBytes(), usage.freeBytes() < (wasLow ? thresholdBytes + thresholdBytes / 2 : thresholdBytes));
+          new NodeCondition(
+              usage.freeBytes(),
+              usage.freeBytes() < (wasLow ? thresholdBytes + thresholdBytes / 2 : thresholdBytes));
       needsRetention =
           unlimitedRetention
               && usage.freeBytes() < usage.totalBytes() / RETENTION_WARNING_DIVISOR
@@ -320,7 +322,9 @@ final class DiskSpaceMonitor implements AutoCloseable {
       return new LowDiskAction(
           Message.NOBODY,
           quorumRefusal(
-              raft.confState().voters(), id -> id == raft.node() ? leaderCondition : others.apply(id), names));
+              raft.confState().voters(),
+              id -> id == raft.node() ? leaderCondition : others.apply(id),
+              names));
     }
 
     /**
@@ -331,7 +335,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
         List<Long> voters,
         LongFunction<NodeCondition> conditions,
         LongFunction<@Nullable String> names) {
-      List<Long> lowSpaceVoters = voters.stream().filter(id -> conditions.apply(id).diskLow()).toList();
+      List<Long> lowSpaceVoters =
+          voters.stream().filter(id -> conditions.apply(id).diskLow()).toList();
       if (voters.size() - lowSpaceVoters.size() > voters.size() / 2) {
         return null;
       }

@@ -14,8 +14,8 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 
 /**
- * Sends this node's divergence reports to the leader, retrying while the leader is unavailable.
- * A divergence is a mismatch between workflow code and a run's journal. Thread-safe.
+ * Sends this node's divergence reports to the leader, retrying while the leader is unavailable. A
+ * divergence is a mismatch between workflow code and a run's journal. Thread-safe.
  */
 final class DivergenceReporter {
   /** The limit on queued reports. */

@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
 /** The production {@link Replica}, backed by the workflow engine and its Raft group. */
 final class EngineReplica implements Replica {
   /**
- * How many times a request for a run's replica checks whether its replay has finished. That takes up to a second, well within the three seconds that other nodes wait for the response.
- */
+   * How many times a request for a run's replica checks whether its replay has finished. That takes
+   * up to a second, well within the three seconds that other nodes wait for the response.
+   */
   private static final int MAX_REPLAY_CHECKS = 50;
 
   private static final long REPLAY_CHECK_NANOS = 20_000_000;
@@ -212,7 +213,8 @@ final class EngineReplica implements Replica {
     if (owner == null) {
       return role().leader();
     }
-    boolean ownedByOtherGeneration = owner.node() == ownership.self().node() && !owner.equals(ownership.self());
+    boolean ownedByOtherGeneration =
+        owner.node() == ownership.self().node() && !owner.equals(ownership.self());
     return ownedByOtherGeneration ? Message.NOBODY : owner.node();
   }
 
@@ -360,8 +362,9 @@ final class EngineReplica implements Replica {
   }
 
   /**
- * Waits briefly for a run's replay to finish. A replica of a blocked run that was just rebuilt or restarted looks healthy until its replay reaches the problem again.
- */
+   * Waits briefly for a run's replay to finish. A replica of a blocked run that was just rebuilt or
+   * restarted looks healthy until its replay reaches the problem again.
+   */
   private void awaitReplay(String id) {
     for (int checks = 0; checks < MAX_REPLAY_CHECKS && engine.views().isReplaying(id); checks++) {
       LockSupport.parkNanos(REPLAY_CHECK_NANOS);

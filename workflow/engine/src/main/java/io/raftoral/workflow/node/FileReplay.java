@@ -53,8 +53,9 @@ final class FileReplay {
   private static final int MAX_OUTSTANDING = 64;
 
   /**
- * If a run is still open this long after its last journal entry, its original code is assumed to be waiting rather than about to return.
- */
+   * If a run is still open this long after its last journal entry, its original code is assumed to
+   * be waiting rather than about to return.
+   */
   private static final long SETTLED_MS = 1_000;
 
   private record PendingReplay(
@@ -127,8 +128,9 @@ final class FileReplay {
   }
 
   /**
- * Returns the store for large values. Prefers the copies in the file, because the cluster's store deletes the values of expired runs.
- */
+   * Returns the store for large values. Prefers the copies in the file, because the cluster's store
+   * deletes the values of expired runs.
+   */
   private @Nullable PayloadStore payloadStore(ObjectStore embedded) throws IOException {
     PayloadStore configuredStore = request.payloadStore();
     if (embedded.list("", "", 1).isEmpty()) {
@@ -164,7 +166,8 @@ final class FileReplay {
           0,
           0,
           (run, _) ->
-              (selectedId == null || selectedId.equals(run.workflowId())) && submit(reader, replays, run));
+              (selectedId == null || selectedId.equals(run.workflowId()))
+                  && submit(reader, replays, run));
     } else if (selectedId == null) {
       reader.scanOpenRuns(0, 0, (run, _) -> submit(reader, replays, run));
     } else {
@@ -183,8 +186,9 @@ final class FileReplay {
   }
 
   /**
- * Checks a schedule against the registered code. A missing workflow type is not a failure, so a test need not register types that have schedules but no runs.
- */
+   * Checks a schedule against the registered code. A missing workflow type is not a failure, so a
+   * test need not register types that have schedules but no runs.
+   */
   private void checkSchedule(DefinitionCheck definitions, Schedule schedule) {
     RunProblem problem =
         excluded.contains(schedule.id()) ? null : definitions.checkSchedule(schedule);
@@ -199,8 +203,9 @@ final class FileReplay {
   }
 
   /**
- * Whether the build that wrote the file had time to continue the run after its last journal entry.
- */
+   * Whether the build that wrote the file had time to continue the run after its last journal
+   * entry.
+   */
   private boolean isSettled(StateReader reader, RunInfo run, RunHead head) {
     long lastMs =
         reader.newestEntries(run, head.main().next(), 1).stream()
@@ -229,8 +234,9 @@ final class FileReplay {
   }
 
   /**
- * Waits for a replay and adds its result to the report. A skipped run, whose type is registered only on some nodes, is a failure only if it is {@code required}.
- */
+   * Waits for a replay and adds its result to the report. A skipped run, whose type is registered
+   * only on some nodes, is a failure only if it is {@code required}.
+   */
   private void record(PendingReplay replay, boolean required) {
     switch (replay.result().join()) {
       case ReplayResult.Replayed(ReplayGuard.Frontier frontier) -> {

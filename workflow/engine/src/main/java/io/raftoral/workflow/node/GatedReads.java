@@ -8,7 +8,10 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.SearchConditions;
 
 /**
- * Forwards reads that depend on workflow code to another node while this node is gated. A node is <i>gated</i> until its build passes the replay check, which replays the open runs after a deployment. Until then its code may misread the state, for example if a replicated field was renamed.
+ * Forwards reads that depend on workflow code to another node while this node is gated. A node is
+ * <i>gated</i> until its build passes the replay check, which replays the open runs after a
+ * deployment. Until then its code may misread the state, for example if a replicated field was
+ * renamed.
  */
 record GatedReads(Replica replica, Members members, RequestThreads threads, ReadRequests local) {
   /** Serves a read, on another node if necessary. Does not block. */
@@ -31,8 +34,9 @@ record GatedReads(Replica replica, Members members, RequestThreads threads, Read
   }
 
   /**
- * Whether a gated node must forward the request. A search for a version marker is not forwarded, because it must consult the code of every node.
- */
+   * Whether a gated node must forward the request. A search for a version marker is not forwarded,
+   * because it must consult the code of every node.
+   */
   private static boolean dependsOnCode(Request request) {
     return request instanceof Request.Query query && !query.isSettle()
         || request instanceof Request.AskTypes

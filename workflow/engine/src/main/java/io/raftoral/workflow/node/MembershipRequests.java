@@ -72,7 +72,8 @@ record MembershipRequests(
         Answer answer = cluster.ask(new Request.AskMembers(linearizable), deadline);
         if (answer instanceof Answer.Members membership
             && membership.roster().member(settings.name()).isPresent()) {
-          return new NodeIdentity.ClusterInfo(membership.roster(), membership.founders(), membership.origin());
+          return new NodeIdentity.ClusterInfo(
+              membership.roster(), membership.founders(), membership.origin());
         }
         problem =
             "it has no member named "
@@ -160,7 +161,8 @@ record MembershipRequests(
 
   private static NodeIdentity.ClusterInfo clusterInfo(Answer answer) {
     if (answer instanceof Answer.Members membership) {
-      return new NodeIdentity.ClusterInfo(membership.roster(), membership.founders(), membership.origin());
+      return new NodeIdentity.ClusterInfo(
+          membership.roster(), membership.founders(), membership.origin());
     }
     throw new RefusedException(RefusedException.Code.UNAVAILABLE, answer.toString());
   }

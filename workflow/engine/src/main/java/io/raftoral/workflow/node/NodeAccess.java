@@ -117,14 +117,17 @@ final class NodeAccess {
   }
 
   /**
- * Creates a denial. It uses {@code BAD_REQUEST}, because released clients have no dedicated code for denials, and must not retry.
- */
+   * Creates a denial. It uses {@code BAD_REQUEST}, because released clients have no dedicated code
+   * for denials, and must not retry.
+   */
   private static Answer.Refused denied(String why) {
     return new Answer.Refused(Refusal.BAD_REQUEST, why);
   }
 
   /**
-   * Adds the verified name to the requester that a run records. A signal that names no requester is left unchanged. Otherwise an application's signals would displace the operators' actions from a run's description.
+   * Adds the verified name to the requester that a run records. A signal that names no requester is
+   * left unchanged. Otherwise an application's signals would displace the operators' actions from a
+   * run's description.
    */
   private static Request attribute(Request request, String name) {
     return switch (request) {
@@ -156,8 +159,9 @@ final class NodeAccess {
   }
 
   /**
- * Combines the name in the certificate with the name that the client claims. The verified name comes first, so that truncation cannot remove it.
- */
+   * Combines the name in the certificate with the name that the client claims. The verified name
+   * comes first, so that truncation cannot remove it.
+   */
   private static String requester(String verified, String claimed) {
     return claimed.isEmpty() || claimed.equals(verified) ? verified : verified + " for " + claimed;
   }

@@ -24,9 +24,7 @@ import org.slf4j.event.Level;
 final class NodeAudit {
   private static final String LOGGER = "io.raftoral.audit";
 
-  /**
- * The limit on the total size of requests that wait for their audit entries to be written.
- */
+  /** The limit on the total size of requests that wait for their audit entries to be written. */
   static final int MAX_WAITING_BYTES = 64 << 20;
 
   /** Charged for each waiting request in addition to its size, which bounds their number. */
@@ -60,7 +58,10 @@ final class NodeAudit {
     this.writer = writer;
   }
 
-  /** Returns a log that never delays a request, and logs routine requests, such as starts and signals, at debug level. */
+  /**
+   * Returns a log that never delays a request, and logs routine requests, such as starts and
+   * signals, at debug level.
+   */
   static NodeAudit bestEffort(String node) {
     return new NodeAudit(node, QueuedLog::of, QueuedLog.of(LOGGER), null);
   }
@@ -114,7 +115,8 @@ final class NodeAudit {
     CompletableFuture<Answer> answer =
         writer == null
             ? logAndExecute.get()
-            : CompletableFuture.completedFuture(logAndExecute).thenComposeAsync(Supplier::get, writer);
+            : CompletableFuture.completedFuture(logAndExecute)
+                .thenComposeAsync(Supplier::get, writer);
     Futures.whenDone(
         answer,
         done -> {

@@ -366,7 +366,8 @@ final class NodeComponents {
     // The fast path avoids the map's locks, which workflow threads would share with the timer that
     // renews the owner lease.
     WatchedChannel cachedChannel = channels.get(node);
-    return cachedChannel != null && cachedChannel.watches(channel) ? cachedChannel
+    return cachedChannel != null && cachedChannel.watches(channel)
+        ? cachedChannel
         : channels.compute(
             node,
             (_, before) ->
@@ -374,8 +375,10 @@ final class NodeComponents {
   }
 
   /**
- * Returns the timeout of an owner's request. A late response to a lease renewal ({@code AskPermit}) still extends the grace period of running side effects, so it is awaited for that whole period.
- */
+   * Returns the timeout of an owner's request. A late response to a lease renewal ({@code
+   * AskPermit}) still extends the grace period of running side effects, so it is awaited for that
+   * whole period.
+   */
   private static long timeoutMs(Request.OfOwner request, Duration electionTimeout) {
     return request instanceof Request.AskPermit
         ? new LeaseTimes(electionTimeout.toMillis()).graceMs()

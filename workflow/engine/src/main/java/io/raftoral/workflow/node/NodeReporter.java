@@ -24,8 +24,10 @@ final class NodeReporter {
   private static final long RECHECK_INTERVAL_MS = 10_000;
 
   /**
- * How often this node's announcement is compared with the local state. After a rollback, that state may look correct only until the node applies the announcement of the build that was rolled back.
- */
+   * How often this node's announcement is compared with the local state. After a rollback, that
+   * state may look correct only until the node applies the announcement of the build that was
+   * rolled back.
+   */
   private static final long LOCAL_CHECK_INTERVAL_MS = 1_000;
 
   private final WorkflowEngine engine;

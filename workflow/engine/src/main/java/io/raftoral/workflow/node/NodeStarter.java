@@ -60,14 +60,19 @@ public final class NodeStarter implements NodeProvider {
     return restore(node, file, null);
   }
 
-  /** Like {@link #restore(Restored, Path)}, but a non-null {@code origin} replaces the backup's ID as the new cluster's origin. */
+  /**
+   * Like {@link #restore(Restored, Path)}, but a non-null {@code origin} replaces the backup's ID
+   * as the new cluster's origin.
+   */
   public static Backup restore(Restored node, Path file, @Nullable String origin) {
     Identity nodeIdentity = identity(node);
     Backup backup = BackupFile.read(file, part -> {});
     ConfState members = ConfState.ofVoters(List.copyOf(nodeIdentity.initialMembers().values()));
     BackupSource source = source(backup);
     String clusterId =
-        backup.cluster().equals(nodeIdentity.cluster()) ? null : clusterId(backup, nodeIdentity.cluster());
+        backup.cluster().equals(nodeIdentity.cluster())
+            ? null
+            : clusterId(backup, nodeIdentity.cluster());
     NewCluster newCluster = new NewCluster(members, clusterId);
     restoreDirectory(
         node.dataDir(),

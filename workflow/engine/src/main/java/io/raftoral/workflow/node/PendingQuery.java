@@ -10,9 +10,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives a {@link QueryTask} on the request threads, and hands it to the {@link QueryExecutor} when it is ready. A waiting query holds no thread. Each step schedules the next, so none overlap.
+ * Drives a {@link QueryTask} on the request threads, and hands it to the {@link QueryExecutor} when
+ * it is ready. A waiting query holds no thread. Each step schedules the next, so none overlap.
  *
- * <p>A query first waits for its run to <i>settle</i>: to reach the journal position that the query must see. A node that does not own the run asks the owner for that position with {@link Request.Query#settle}.
+ * <p>A query first waits for its run to <i>settle</i>: to reach the journal position that the query
+ * must see. A node that does not own the run asks the owner for that position with {@link
+ * Request.Query#settle}.
  */
 final class PendingQuery {
   /** Most runs settle within one commit, so the first polls follow each other closely. */

@@ -98,8 +98,9 @@ final class ReadRequests {
   }
 
   /**
- * Overrides the replay check of the named node. This changes only that node's memory, so it needs no leader.
- */
+   * Overrides the replay check of the named node. This changes only that node's memory, so it needs
+   * no leader.
+   */
   private void acceptBuild(Request.AcceptBuild request, RequestServer.PendingRequest pending) {
     ClusterMember target = member(request.node());
     if (target != null && members.isSelf(target)) {
@@ -241,7 +242,9 @@ final class ReadRequests {
   private @Nullable Answer readLocally(Request.Read read, RequestServer.PendingRequest pending) {
     try {
       Answer localResult = replica.read(read);
-      return pending.forwarded() ? localResult : clusterReads.forwardIfBetterInformed(read, localResult, pending);
+      return pending.forwarded()
+          ? localResult
+          : clusterReads.forwardIfBetterInformed(read, localResult, pending);
     } catch (RefusedException refusal) {
       boolean scansRuns = read instanceof Request.ListRuns || read instanceof Request.Search;
       if (!scansRuns || refusal.code() != RefusedException.Code.UNAVAILABLE) {

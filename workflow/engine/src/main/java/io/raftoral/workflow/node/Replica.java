@@ -137,8 +137,9 @@ interface Replica {
   CompletableFuture<NodeStatus> status(StateImage.Digest digest);
 
   /**
- * Lets this node take work even if it failed its replay check, which verifies that its build can replay the open runs.
- */
+   * Lets this node take work even if it failed its replay check, which verifies that its build can
+   * replay the open runs.
+   */
   default void acceptBuild() {}
 
   /** Whether the replay check keeps work away from this node. */
@@ -152,8 +153,9 @@ interface Replica {
   }
 
   /**
- * Explains why other nodes would misread the arguments that this process's embedded client sends, because this build has reordered parameters; null if they would not.
- */
+   * Explains why other nodes would misread the arguments that this process's embedded client sends,
+   * because this build has reordered parameters; null if they would not.
+   */
   default @Nullable String clientMismatch() {
     return null;
   }

@@ -202,8 +202,9 @@ final class RequestServer implements RequestHandler {
   }
 
   /**
- * Replaces a result that refers to the payload store with a refusal. An older client would hand the reference to its caller as if it were the JSON value.
- */
+   * Replaces a result that refers to the payload store with a refusal. An older client would hand
+   * the reference to its caller as if it were the JSON value.
+   */
   private static Answer withoutReference(Answer answer) {
     ValueReference reference =
         switch (answer) {
@@ -278,8 +279,8 @@ final class RequestServer implements RequestHandler {
   }
 
   /**
- * The in-flight count and limit for one kind of request, so that it cannot displace other kinds.
- */
+   * The in-flight count and limit for one kind of request, so that it cannot displace other kinds.
+   */
   private record Quota(AtomicInteger inFlight, int limit) {}
 
   private Quota quotaOf(Request request) {

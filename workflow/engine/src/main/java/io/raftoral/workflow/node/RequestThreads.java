@@ -32,8 +32,9 @@ final class RequestThreads implements AutoCloseable {
   private static final int MAX_WAITING_TRANSFERS = 64;
 
   /**
- * Aborts a task that is about to use the payload store, so that it can be rerun on {@link #transferWorkers}. The task has had no effect at that point.
- */
+   * Aborts a task that is about to use the payload store, so that it can be rerun on {@link
+   * #transferWorkers}. The task has had no effect at that point.
+   */
   private static final class NeedsTransfer extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -14,7 +14,9 @@ import java.nio.file.StandardOpenOption;
 import org.slf4j.Logger;
 
 /**
- * Stores the newest roster (the members' names, IDs and addresses) that a node has seen. It needs a separate file because the state store is flushed rarely, and because a node that has lost its data learns the roster before it has any state.
+ * Stores the newest roster (the members' names, IDs and addresses) that a node has seen. It needs a
+ * separate file because the state store is flushed rarely, and because a node that has lost its
+ * data learns the roster before it has any state.
  */
 record RosterFile(DataDirectory directory) {
   private static final Logger log = QueuedLog.of(RosterFile.class);

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Replaces request threads that are stuck in application code. Request threads deserialize inputs and signals to validate them, which
- * runs the constructors, deserializers and codecs of the application. Thread-safe.
+ * Replaces request threads that are stuck in application code. Request threads deserialize inputs
+ * and signals to validate them, which runs the constructors, deserializers and codecs of the
+ * application. Thread-safe.
  */
 final class StuckWorkers {
   /** A task counts as stuck when two consecutive checks find it in application code. */
@@ -75,7 +76,9 @@ final class StuckWorkers {
     Map<Thread, WorkerTask> stuckTasks = stuck;
     return stuckTasks.isEmpty()
         ? null
-        : stuckTasks.size() + " request threads are stuck deserializing a value, such as at " + stuckTasks.values().iterator().next().location
+        : stuckTasks.size()
+            + " request threads are stuck deserializing a value, such as at "
+            + stuckTasks.values().iterator().next().location
             + ": fix the class and restart the node";
   }
 
@@ -84,7 +87,9 @@ final class StuckWorkers {
     return stuck.size() >= basePoolSize + MAX_REPLACED;
   }
 
-  /** Finds stuck threads and resizes the pool. Call this every {@link #CHECK_MS}, from one thread. */
+  /**
+   * Finds stuck threads and resizes the pool. Call this every {@link #CHECK_MS}, from one thread.
+   */
   void check() {
     Map<Thread, WorkerTask> found = new HashMap<>();
     running.forEach(
@@ -100,16 +105,26 @@ final class StuckWorkers {
     resize(basePoolSize + Math.min(found.size(), MAX_REPLACED));
   }
 
-  /** Marks a task as stuck if this check and the previous one found it in application code. Only code called by the serializer counts. Digests, backups and searches may take long too, but they end. */
+  /**
+   * Marks a task as stuck if this check and the previous one found it in application code. Only
+   * code called by the serializer counts. Digests, backups and searches may take long too, but they
+   * end.
+   */
   private static void inspect(Thread thread, WorkerTask task) {
     StackTraceElement[] stack = thread.getStackTrace();
     StackTraceElement[] callees =
-        Arrays.stream(stack).takeWhile(frame -> !frame.getClassName().startsWith(Payloads.class.getPackageName())).toArray(StackTraceElement[]::new);
+        Arrays.stream(stack)
+            .takeWhile(frame -> !frame.getClassName().startsWith(Payloads.class.getPackageName()))
+            .toArray(StackTraceElement[]::new);
     boolean wasSuspected = task.suspected;
-    task.suspected = callees.length < stack.length && ThreadStacks.applicationFrame(callees).isPresent();
+    task.suspected =
+        callees.length < stack.length && ThreadStacks.applicationFrame(callees).isPresent();
     if (wasSuspected && task.suspected) {
       task.location = ThreadStacks.location(stack);
-      LOG.warn("Request thread {} is stuck deserializing a value at {}, and is replaced", thread.getName(), task.location);
+      LOG.warn(
+          "Request thread {} is stuck deserializing a value at {}, and is replaced",
+          thread.getName(),
+          task.location);
     }
   }
 

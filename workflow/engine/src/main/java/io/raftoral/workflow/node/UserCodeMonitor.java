@@ -21,7 +21,8 @@ import org.slf4j.Logger;
 
 /**
  * Reports application code that holds this node's threads, and moves work away while the node is
- * starved or in safe mode. A node is <i>starved</i> when all carrier threads are occupied, so that its virtual threads cannot run. In <i>safe mode</i> it executes no workflow code.
+ * starved or in safe mode. A node is <i>starved</i> when all carrier threads are occupied, so that
+ * its virtual threads cannot run. In <i>safe mode</i> it executes no workflow code.
  *
  * <p>Work moves only where that helps. Workflow code that starves this node would starve the next
  * one, and every move would leak more threads. A leadership transfer interrupts side effects, so
@@ -35,8 +36,8 @@ final class UserCodeMonitor implements AutoCloseable {
   private static final int THREADS_SHOWN = 3;
 
   /**
-   * The prefix of the warning of a starved node. Other nodes look for it when they choose a successor, so
-   * it must not change.
+   * The prefix of the warning of a starved node. Other nodes look for it when they choose a
+   * successor, so it must not change.
    */
   private static final String STARVED = "virtual threads are starved";
 

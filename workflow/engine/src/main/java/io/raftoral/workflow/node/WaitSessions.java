@@ -21,27 +21,28 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a client wait for the results of many runs and updates with a single long poll. The client registers these <i>waits</i> in a session, in batches. Each wait is served and limited like a separate request, and its response is kept for the session's next poll. A session can end at any time: its client then registers the waits again. Thread-safe.
+ * Lets a client wait for the results of many runs and updates with a single long poll. The client
+ * registers these <i>waits</i> in a session, in batches. Each wait is served and limited like a
+ * separate request, and its response is kept for the session's next poll. A session can end at any
+ * time: its client then registers the waits again. Thread-safe.
  */
 final class WaitSessions {
   /**
- * The interval between checks of a session. A session is closed unless, in each interval, its client polls and this node passes a read barrier.
- */
+   * The interval between checks of a session. A session is closed unless, in each interval, its
+   * client polls and this node passes a read barrier.
+   */
   static final long CHECK_MS = 6_000;
 
   /**
- * The size of each of two memory budgets: one for sessions and their waits, and one for responses that no poll has collected.
- */
+   * The size of each of two memory budgets: one for sessions and their waits, and one for responses
+   * that no poll has collected.
+   */
   private static final int MAX_BYTES = 64 << 20;
 
-  /**
- * The bytes charged against {@link #MAX_BYTES} for each session.
- */
+  /** The bytes charged against {@link #MAX_BYTES} for each session. */
   private static final int SESSION_BYTES = 4_096;
 
-/**
- * The bytes charged for each wait, in addition to its IDs.
- */
+  /** The bytes charged for each wait, in addition to its IDs. */
   private static final int WAIT_BYTES = 128;
 
   /** A poll's response ends at this size. The client fetches a larger result separately. */
@@ -239,8 +240,9 @@ final class WaitSessions {
     }
 
     /**
- * Schedules the check that closes the session if it is idle or this node is out of date. A partitioned or stalled node does not see runs end, so its clients must move to another node.
- */
+     * Schedules the check that closes the session if it is idle or this node is out of date. A
+     * partitioned or stalled node does not see runs end, so its clients must move to another node.
+     */
     void scheduleCheck() {
       polled = false;
       upToDate = false;

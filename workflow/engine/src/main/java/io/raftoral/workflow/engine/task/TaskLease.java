@@ -8,21 +8,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one execution of a task on a worker, kept by the node that owns the task's run. {@link TaskLeases} explains the terms. Guarded by the {@link TaskBoard}'s lock.
+ * The state of one execution of a task on a worker, kept by the node that owns the task's run.
+ * {@link TaskLeases} explains the terms. Guarded by the {@link TaskBoard}'s lock.
  */
 final class TaskLease {
-  /**
- * The side effect attempt that waits for the execution's result.
- */
+  /** The side effect attempt that waits for the execution's result. */
   interface Listener {
     /**
- * Called when the execution reports progress, becomes due for recording, or has been recorded.
- */
+     * Called when the execution reports progress, becomes due for recording, or has been recorded.
+     */
     void onNews();
 
-    /**
- * Called when the worker has sent its final report, or the execution is lost.
- */
+    /** Called when the worker has sent its final report, or the execution is lost. */
     void onEnded(TaskLease lease);
   }
 
@@ -36,8 +33,9 @@ final class TaskLease {
   final long leaseMs;
 
   /**
- * The waiting attempt. Null after the attempt has ended, and while the run of a recorded execution has not yet replayed up to the attempt.
- */
+   * The waiting attempt. Null after the attempt has ended, and while the run of a recorded
+   * execution has not yet replayed up to the attempt.
+   */
   @Nullable Listener listener;
 
   long expiryMs;
@@ -51,14 +49,10 @@ final class TaskLease {
   /** Why the execution's result will never be used, or null. */
   @Nullable String lost;
 
-  /**
- * The worker's request that waits to learn whether its result was accepted.
- */
+  /** The worker's request that waits to learn whether its result was accepted. */
   TaskLeases.@Nullable Reporter reporter;
 
-  /**
- * Whether the worker has sent its result more than once.
- */
+  /** Whether the worker has sent its result more than once. */
   boolean repeated;
 
   /** Why the result is invalid, or null. */
@@ -71,8 +65,9 @@ final class TaskLease {
   long bufferedBytes;
 
   /**
- * When the attempt should next propose the execution's record; {@code Long.MAX_VALUE} if the record exists or is not needed.
- */
+   * When the attempt should next propose the execution's record; {@code Long.MAX_VALUE} if the
+   * record exists or is not needed.
+   */
   long recordAtMs = Long.MAX_VALUE;
 
   int recordProposals;

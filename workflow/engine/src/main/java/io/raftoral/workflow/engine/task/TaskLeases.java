@@ -25,13 +25,20 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the leases of tasks that run on workers, and responds to the workers' reports. Guarded by the {@link TaskBoard}'s lock.
+ * Tracks the leases of tasks that run on workers, and responds to the workers' reports. Guarded by
+ * the {@link TaskBoard}'s lock.
  *
- * <p>An <i>execution</i> is one delivery of a task to a worker, on behalf of a side effect <i>attempt</i> that waits for the result. The worker renews the execution's lease with <i>reports</i> (heartbeats, progress or the result). A <i>receipt</i> is the response to a report.
+ * <p>An <i>execution</i> is one delivery of a task to a worker, on behalf of a side effect
+ * <i>attempt</i> that waits for the result. The worker renews the execution's lease with
+ * <i>reports</i> (heartbeats, progress or the result). A <i>receipt</i> is the response to a
+ * report.
  *
- * <p>A long execution is <i>recorded</i>: it gets a replicated {@link ExecutionRecord}, so that the run's next owner can <i>adopt</i> it. It then has a lease on whichever process owns its run, even before the run has replayed. An execution without a record ends with its attempt.
+ * <p>A long execution is <i>recorded</i>: it gets a replicated {@link ExecutionRecord}, so that the
+ * run's next owner can <i>adopt</i> it. It then has a lease on whichever process owns its run, even
+ * before the run has replayed. An execution without a record ends with its attempt.
  *
- * <p>The rule names in bold refer to {@code docs/decisions/0049-tasks-and-workers.md}, {@code docs/decisions/0069-task-adoption.md} and {@code docs/spec/Adoption.tla}.
+ * <p>The rule names in bold refer to {@code docs/decisions/0049-tasks-and-workers.md}, {@code
+ * docs/decisions/0069-task-adoption.md} and {@code docs/spec/Adoption.tla}.
  */
 final class TaskLeases {
   /** Shorter tasks are not recorded, and so cost no extra commit. */
@@ -43,20 +50,20 @@ final class TaskLeases {
   private static final int MAX_RESEND_DOUBLINGS = 7;
 
   /**
- * How many ended executions are remembered, so that a late report can be told why its execution ended.
- */
+   * How many ended executions are remembered, so that a late report can be told why its execution
+   * ended.
+   */
   private static final int MAX_REMEMBERED = 1_024;
 
   /**
- * The limit on results that are buffered until their run has replayed up to the attempt. Beyond it, workers are told to retry.
- */
+   * The limit on results that are buffered until their run has replayed up to the attempt. Beyond
+   * it, workers are told to retry.
+   */
   private static final long MAX_BUFFERED_BYTES = 32 << 20;
 
   private static final long NEVER = Long.MAX_VALUE;
 
-  /**
- * The operations of the {@link TaskBoard} that this class needs.
- */
+  /** The operations of the {@link TaskBoard} that this class needs. */
   interface Board {
     /** Makes a change under the lock. */
     void update(Runnable change);
@@ -256,7 +263,8 @@ final class TaskLeases {
     }
     if (!unknownIds.isEmpty()) {
       reporter.hold();
-      board.defer(() -> confirmAbsence(unknownIds, reporter, TaskProtocol.holdMs(request.leaseMs())));
+      board.defer(
+          () -> confirmAbsence(unknownIds, reporter, TaskProtocol.holdMs(request.leaseMs())));
     }
   }
 
@@ -268,8 +276,9 @@ final class TaskLeases {
   }
 
   /**
- * Reports executions as gone if they are still unknown after a read barrier. Rule <b>Barrier</b>: a lagging node may not have applied their records yet. Called without the lock.
- */
+   * Reports executions as gone if they are still unknown after a read barrier. Rule <b>Barrier</b>:
+   * a lagging node may not have applied their records yet. Called without the lock.
+   */
   private void confirmAbsence(List<String> ids, Reporter reporter, long timeoutMs) {
     CompletableFuture<?> barrier = owner.readBarrier();
     runtime.schedule(timeoutMs, () -> barrier.cancel(false));
@@ -341,8 +350,10 @@ final class TaskLeases {
   }
 
   /**
- * Delays the response to a result until its verdict is known, and returns the receipt to use if that takes too long. Rule <b>Commit first</b>: the result of a recorded execution is acknowledged only once its outcome is applied.
- */
+   * Delays the response to a result until its verdict is known, and returns the receipt to use if
+   * that takes too long. Rule <b>Commit first</b>: the result of a recorded execution is
+   * acknowledged only once its outcome is applied.
+   */
   private static Tasks.@Nullable Receipt awaitVerdict(TaskLease lease, Reporter reporter) {
     reporter.hold();
     sendVerdict(lease, TaskProtocol.RETRY);
@@ -397,7 +408,8 @@ final class TaskLeases {
   }
 
   /**
-   * Requests an execution's record without the usual delay. Returns whether its record is still missing.
+   * Requests an execution's record without the usual delay. Returns whether its record is still
+   * missing.
    */
   boolean recordNow(TaskLease lease) {
     boolean missing = lease.isRunning() && lease.recordAtMs != NEVER;
@@ -497,7 +509,8 @@ final class TaskLeases {
   }
 
   /**
-   * Returns the lease of a recorded execution, or null if another process owns its run. An adopted lease starts with its full duration, because the previous owner may have just renewed it.
+   * Returns the lease of a recorded execution, or null if another process owns its run. An adopted
+   * lease starts with its full duration, because the previous owner may have just renewed it.
    */
   @Nullable TaskLease leaseIfOwned(ExecutionRecord record) {
     Epoch epoch = owner.epoch(record.ownerSlot());

@@ -4,7 +4,9 @@ import io.raftoral.workflow.engine.state.model.Epoch;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Gives the {@link TaskBoard} access to this node's ownership of runs. A slot is a partition of the workflow IDs, and an {@link Epoch} identifies one assignment of a slot to an owner. No method blocks or takes a run's lock.
+ * Gives the {@link TaskBoard} access to this node's ownership of runs. A slot is a partition of the
+ * workflow IDs, and an {@link Epoch} identifies one assignment of a slot to an owner. No method
+ * blocks or takes a run's lock.
  */
 public interface TaskOwner {
   /** Returns the epoch under which this process owns a slot, or {@link Epoch#NONE}. */

@@ -12,7 +12,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The workers that have recently contacted this node. A worker that would exceed {@link #MAX_NAMES} still receives tasks, but is not listed. Guarded by the {@link TaskBoard}'s lock.
+ * The workers that have recently contacted this node. A worker that would exceed {@link #MAX_NAMES}
+ * still receives tasks, but is not listed. Guarded by the {@link TaskBoard}'s lock.
  */
 final class WorkerRegistry {
   /** Three times the longest interval between a worker's requests. */
@@ -32,8 +33,10 @@ final class WorkerRegistry {
   private record Contact(List<String> tasks, long seenMs, Abandoned abandoned) {}
 
   /**
- * A worker's latest report of abandoned handlers: task handlers that still run although they were interrupted. The report expires separately from the worker's entry, because a restarted worker may reuse the name.
- */
+   * A worker's latest report of abandoned handlers: task handlers that still run although they were
+   * interrupted. The report expires separately from the worker's entry, because a restarted worker
+   * may reuse the name.
+   */
   private record Abandoned(int handlers, boolean hung, long reportedMs) {
     static final Abandoned NONE = new Abandoned(0, false, 0);
 
@@ -45,7 +48,11 @@ final class WorkerRegistry {
   /** Records a request of a worker that handles the given tasks. */
   void seen(String worker, List<String> tasks, long nowMs) {
     Contact previousContact = workers.get(worker);
-    put(worker, tasks, previousContact == null ? Abandoned.NONE : previousContact.abandoned(), nowMs);
+    put(
+        worker,
+        tasks,
+        previousContact == null ? Abandoned.NONE : previousContact.abandoned(),
+        nowMs);
   }
 
   void onAbandoned(Request.ReportAbandoned report, long nowMs) {
@@ -85,7 +92,8 @@ final class WorkerRegistry {
   }
 
   /**
-   * Records a request that does not list the worker's tasks. {@code tasks} is used only if the worker is not registered.
+   * Records a request that does not list the worker's tasks. {@code tasks} is used only if the
+   * worker is not registered.
    */
   void seenAgain(String worker, List<String> tasks, long nowMs) {
     Contact previousContact = workers.get(worker);

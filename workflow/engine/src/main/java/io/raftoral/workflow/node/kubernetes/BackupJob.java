@@ -15,7 +15,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The Helm chart's backup job. It writes {@code CLUSTER-TIME-HISTORY.backup}, and deletes the oldest backups with the same {@code HISTORY}. That part is a hash which changes whenever the cluster is bootstrapped or restored, so the backups of a cluster that is empty by mistake never displace those that contain the data.
+ * The Helm chart's backup job. It writes {@code CLUSTER-TIME-HISTORY.backup}, and deletes the
+ * oldest backups with the same {@code HISTORY}. That part is a hash which changes whenever the
+ * cluster is bootstrapped or restored, so the backups of a cluster that is empty by mistake never
+ * displace those that contain the data.
  */
 final class BackupJob {
   private static final DateTimeFormatter TIME =

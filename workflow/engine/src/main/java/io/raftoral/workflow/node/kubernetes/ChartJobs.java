@@ -16,8 +16,9 @@ import java.util.TreeMap;
 import java.util.logging.Logger;
 
 /**
- * The entry point of the Helm chart's Kubernetes jobs. They run in the service's image, without starting the
- * service. Copies of the chart depend on this class's name and on its environment variables.
+ * The entry point of the Helm chart's Kubernetes jobs. They run in the service's image, without
+ * starting the service. Copies of the chart depend on this class's name and on its environment
+ * variables.
  */
 public final class ChartJobs {
   /** How long a rejected membership change is retried: a node may be pausing or restarting. */

@@ -11,9 +11,10 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Adds and removes cluster members to match the pods that a Helm release declares, before Kubernetes starts or stops
- * any of them. New members are learners until they have caught up, so a pod that never starts does
- * not affect the quorum. Members that are not named like pods are never removed. The job is idempotent.
+ * Adds and removes cluster members to match the pods that a Helm release declares, before
+ * Kubernetes starts or stops any of them. New members are learners until they have caught up, so a
+ * pod that never starts does not affect the quorum. Members that are not named like pods are never
+ * removed. The job is idempotent.
  */
 record MemberJob(ManagedCluster cluster, Consumer<String> progress) {
   /**
@@ -70,8 +71,9 @@ record MemberJob(ManagedCluster cluster, Consumer<String> progress) {
   }
 
   /**
- * Requires all nodes that remain after a scale-down to be running voters. A bare majority is not enough, because the same upgrade may restart one of its nodes.
- */
+   * Requires all nodes that remain after a scale-down to be running voters. A bare majority is not
+   * enough, because the same upgrade may restart one of its nodes.
+   */
   private void requireRemainingVoters(RaftoralClient client) {
     Set<String> missing = new TreeSet<>(cluster.pods().keySet());
     for (NodeStatus node : client.clusterStatus(false).nodes()) {

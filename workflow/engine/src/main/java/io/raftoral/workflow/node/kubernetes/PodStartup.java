@@ -31,8 +31,8 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
   /**
    * Prepares the data directory, and sets either the peers or the join addresses.
    *
-   * @param restoreRequest the directory of the Helm release's {@link RestoreRequest}; null if it has
-   *     none
+   * @param restoreRequest the directory of the Helm release's {@link RestoreRequest}; null if it
+   *     has none
    * @throws ConfigurationException if the node must not start
    */
   public void configure(
@@ -87,7 +87,8 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
   private Map<String, String> peersWithData(Identity stored, @Nullable RestoreRequest restore)
       throws IOException {
     // Another node's volume is left alone here. The node rejects it when it opens the directory.
-    boolean belongsToThisNode = stored.cluster().equals(cluster.name()) && stored.node().equals(node);
+    boolean belongsToThisNode =
+        stored.cluster().equals(cluster.name()) && stored.node().equals(node);
     if (belongsToThisNode && retireIfObsolete(stored, restore)) {
       return Map.of();
     }

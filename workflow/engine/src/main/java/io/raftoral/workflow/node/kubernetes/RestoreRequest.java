@@ -33,7 +33,8 @@ import org.slf4j.Logger;
  * DIR/NODE.pending  exists until that node has restored the backup
  * </pre>
  *
- * @param origin identifies the restored cluster. It differs between restores of the same backup, because the cluster that is being replaced may still be running
+ * @param origin identifies the restored cluster. It differs between restores of the same backup,
+ *     because the cluster that is being replaced may still be running
  */
 record RestoreRequest(Path directory, Path backup, String origin, SortedSet<String> members) {
   private static final Logger log = QueuedLog.of(RestoreRequest.class);

@@ -15,7 +15,10 @@ import org.agrona.CloseHelper;
 import org.agrona.concurrent.AgentRunner;
 
 /**
- * Benchmarks a replicated map on Aeron Cluster. Each of three members has its own media driver and archive, and the client has its own driver. They use UDP over loopback. The setup follows Aeron's samples, with shared threads and sleeping idle strategies because there are fewer cores than threads.
+ * Benchmarks a replicated map on Aeron Cluster. Each of three members has its own media driver and
+ * archive, and the client has its own driver. They use UDP over loopback. The setup follows Aeron's
+ * samples, with shared threads and sleeping idle strategies because there are fewer cores than
+ * threads.
  */
 public final class AeronTrial implements Workload {
   private static final int MEMBERS = 3;

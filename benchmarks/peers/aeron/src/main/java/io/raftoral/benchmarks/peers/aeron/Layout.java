@@ -16,8 +16,9 @@ import org.agrona.concurrent.IdleStrategy;
 /** The directories and ports of a cluster's members. */
 final class Layout {
   /**
- * A member's endpoints in the order of Aeron's {@code clusterMembers} setting, followed by the log's control endpoint.
- */
+   * A member's endpoints in the order of Aeron's {@code clusterMembers} setting, followed by the
+   * log's control endpoint.
+   */
   enum Port {
     INGRESS,
     CONSENSUS,

@@ -17,7 +17,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The benchmark's replicated map as an Aeron service. It stores each command of {@link Assignments}, and responds with the command's sequence number.
+ * The benchmark's replicated map as an Aeron service. It stores each command of {@link
+ * Assignments}, and responds with the command's sequence number.
  */
 final class MapService implements ClusteredService {
   private final HeapValues values = new HeapValues();

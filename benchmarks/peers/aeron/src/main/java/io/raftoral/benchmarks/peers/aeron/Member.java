@@ -14,7 +14,9 @@ import org.agrona.CloseHelper;
 import org.agrona.ErrorHandler;
 import org.agrona.concurrent.NoOpLock;
 
-/** One member of the benchmarked Aeron cluster: media driver, archive, consensus module and service. */
+/**
+ * One member of the benchmarked Aeron cluster: media driver, archive, consensus module and service.
+ */
 final class Member implements AutoCloseable {
   private static final String LOCAL_CONTROL = "aeron:ipc?term-length=64k";
 
@@ -25,8 +27,8 @@ final class Member implements AutoCloseable {
   private final ClusteredServiceContainer service;
 
   /**
-   * Starts the member. If {@code durable} is set, the archive's recording is forced to disk before a position in it is
-   * acknowledged.
+   * Starts the member. If {@code durable} is set, the archive's recording is forced to disk before
+   * a position in it is acknowledged.
    */
   Member(int id, Layout layout, boolean durable) {
     String media = layout.mediaDirectory("member-" + id);

@@ -15,8 +15,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Benchmarks DBOS Transact with queued workflows. Its handles poll for results only once per second, so the
- * workflow code reports completion instead, just before its result is stored.
+ * Benchmarks DBOS Transact with queued workflows. Its handles poll for results only once per
+ * second, so the workflow code reports completion instead, just before its result is stored.
  */
 public final class DbosQueueTrial implements Workload {
   /** The default is a second. */
@@ -44,7 +44,9 @@ public final class DbosQueueTrial implements Workload {
     // The enqueue-only variant effectively disables polling.
     queue =
         awaitResults
-            ? baseQueue.withConcurrency(Trial.QUEUE_CONCURRENCY).withPollingInterval(POLLING_INTERVAL)
+            ? baseQueue
+                .withConcurrency(Trial.QUEUE_CONCURRENCY)
+                .withPollingInterval(POLLING_INTERVAL)
             : baseQueue.withPollingInterval(Duration.ofHours(1));
     dbos.registerQueue(queue);
     workflow = new QueuedWorkflow(dbos, new SampleOrders(plan.valueBytes()));

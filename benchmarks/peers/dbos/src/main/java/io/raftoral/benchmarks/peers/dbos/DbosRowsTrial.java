@@ -15,7 +15,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Benchmarks DBOS Transact with transactional steps. Each step inserts an application row in the PostgreSQL database that also holds the DBOS system tables.
+ * Benchmarks DBOS Transact with transactional steps. Each step inserts an application row in the
+ * PostgreSQL database that also holds the DBOS system tables.
  */
 public final class DbosRowsTrial implements Workload {
   private final Postgres postgres;

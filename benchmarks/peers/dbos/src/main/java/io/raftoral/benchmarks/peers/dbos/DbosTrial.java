@@ -12,7 +12,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Benchmarks workflow steps on DBOS Transact, which runs in this JVM and uses a temporary, unreplicated PostgreSQL server.
+ * Benchmarks workflow steps on DBOS Transact, which runs in this JVM and uses a temporary,
+ * unreplicated PostgreSQL server.
  */
 public final class DbosTrial implements Workload {
   private final Postgres postgres;

@@ -15,18 +15,16 @@ import java.util.concurrent.atomic.LongAdder;
 public final class RowsWorkflow implements Steps {
   private final JdbcStepFactory transactions;
   private final SampleOrders values;
-  private final LongAdder completedSteps = new LongAdder();
+  private final LongAdder done = new LongAdder();
 
   RowsWorkflow(JdbcStepFactory transactions, SampleOrders values) {
     this.transactions = transactions;
     this.values = values;
   }
 
-  /**
- * Returns the number of steps that all runs have completed so far.
- */
+  /** Returns the number of steps that all runs have completed so far. */
   long done() {
-    return completedSteps.sum();
+    return done.sum();
   }
 
   @Override
@@ -39,7 +37,7 @@ public final class RowsWorkflow implements Steps {
       } catch (SQLException failed) {
         throw new IllegalStateException(failed);
       }
-      completedSteps.increment();
+      done.increment();
     }
     return steps;
   }

@@ -10,18 +10,16 @@ import java.util.concurrent.atomic.LongAdder;
 public final class StepsWorkflow implements Steps {
   private final DBOS dbos;
   private final SampleOrders values;
-  private final LongAdder completedSteps = new LongAdder();
+  private final LongAdder done = new LongAdder();
 
   StepsWorkflow(DBOS dbos, SampleOrders values) {
     this.dbos = dbos;
     this.values = values;
   }
 
-  /**
- * Returns the number of steps that all runs have completed so far.
- */
+  /** Returns the number of steps that all runs have completed so far. */
   long done() {
-    return completedSteps.sum();
+    return done.sum();
   }
 
   @Override
@@ -34,7 +32,7 @@ public final class StepsWorkflow implements Steps {
   }
 
   private SampleOrder step() {
-    completedSteps.increment();
+    done.increment();
     return values.next();
   }
 }

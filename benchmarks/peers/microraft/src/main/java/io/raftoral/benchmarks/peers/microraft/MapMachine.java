@@ -7,7 +7,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The benchmark's replicated map as a MicroRaft state machine. It keeps the latest command of {@link Assignments} for each key.
+ * The benchmark's replicated map as a MicroRaft state machine. It keeps the latest command of
+ * {@link Assignments} for each key.
  */
 final class MapMachine implements StateMachine {
   /** What a new leader commits first. */

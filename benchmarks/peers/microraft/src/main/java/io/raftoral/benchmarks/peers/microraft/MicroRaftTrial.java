@@ -16,8 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Benchmarks a replicated map on MicroRaft: three nodes with in-memory logs that pass messages by reference. It shows the upper
- * bound for a Raft core on this machine, and is not comparable with the durable systems.
+ * Benchmarks a replicated map on MicroRaft: three nodes with in-memory logs that pass messages by
+ * reference. It shows the upper bound for a Raft core on this machine, and is not comparable with
+ * the durable systems.
  */
 public final class MicroRaftTrial implements Workload {
   private static final List<RaftEndpoint> MEMBERS =

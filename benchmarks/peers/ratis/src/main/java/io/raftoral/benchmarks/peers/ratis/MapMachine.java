@@ -9,7 +9,8 @@ import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 
 /**
- * The benchmark's replicated map as a Ratis state machine. It stores each command under the key in its first four bytes.
+ * The benchmark's replicated map as a Ratis state machine. It stores each command under the key in
+ * its first four bytes.
  */
 final class MapMachine extends BaseStateMachine {
   private final HeapValues values = new HeapValues();

@@ -31,8 +31,8 @@ import org.apache.ratis.util.NetUtils;
 import org.apache.ratis.util.TimeDuration;
 
 /**
- * Benchmarks a replicated map on Apache Ratis: three servers with segmented logs, gRPC over loopback; requests are handed to the
- * leader in process.
+ * Benchmarks a replicated map on Apache Ratis: three servers with segmented logs, gRPC over
+ * loopback; requests are handed to the leader in process.
  */
 public final class RatisTrial implements Workload {
   private static final int SERVERS = 3;

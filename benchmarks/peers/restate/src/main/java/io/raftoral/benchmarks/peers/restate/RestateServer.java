@@ -18,9 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/**
- * Runs a single-node Restate server process for one benchmark trial, and calls its HTTP APIs.
- */
+/** Runs a single-node Restate server process for one benchmark trial, and calls its HTTP APIs. */
 final class RestateServer implements AutoCloseable {
   private static final String PROGRAM = "restate-server";
 

@@ -19,7 +19,10 @@ import io.raftoral.benchmarks.load.Workload;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Benchmarks workflow steps on a single-node Restate server, with a service in this JVM that uses its Java SDK. */
+/**
+ * Benchmarks workflow steps on a single-node Restate server, with a service in this JVM that uses
+ * its Java SDK.
+ */
 public final class RestateTrial implements Workload {
   private static final String SERVICE = "Bench";
   private static final String HANDLER = "steps";

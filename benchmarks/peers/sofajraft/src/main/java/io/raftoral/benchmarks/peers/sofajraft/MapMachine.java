@@ -22,7 +22,8 @@ import java.nio.file.Path;
 import java.util.function.Consumer;
 
 /**
- * The benchmark's replicated map as a SOFAJRaft state machine. It stores each command under the key in its first four bytes.
+ * The benchmark's replicated map as a SOFAJRaft state machine. It stores each command under the key
+ * in its first four bytes.
  */
 final class MapMachine extends StateMachineAdapter {
   private static final String FILE = "values";

@@ -26,8 +26,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Benchmarks a replicated map on SOFAJRaft: three nodes with their logs in RocksDB, Bolt over loopback; commands are applied at
- * the leader.
+ * Benchmarks a replicated map on SOFAJRaft: three nodes with their logs in RocksDB, Bolt over
+ * loopback; commands are applied at the leader.
  */
 public final class SofaJRaftTrial implements Workload {
   private static final int NODES = 3;

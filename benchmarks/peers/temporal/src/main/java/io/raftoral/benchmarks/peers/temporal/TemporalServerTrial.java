@@ -20,9 +20,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Benchmarks the real Temporal server in its development configuration (one process on SQLite), with a worker
- * in this JVM. A step is a local activity, or a regular activity in the variant {@link
- * Trial#WORKERS}.
+ * Benchmarks the real Temporal server in its development configuration (one process on SQLite),
+ * with a worker in this JVM. A step is a local activity, or a regular activity in the variant
+ * {@link Trial#WORKERS}.
  */
 public final class TemporalServerTrial implements Workload {
   private static final String QUEUE = "bench";

@@ -13,8 +13,8 @@ import io.temporal.worker.Worker;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Benchmarks Temporal's in-memory test server with a worker in this JVM: nothing is durable and nothing is
- * replicated. A step is a local activity, the cheapest that Temporal has.
+ * Benchmarks Temporal's in-memory test server with a worker in this JVM: nothing is durable and
+ * nothing is replicated. A step is a local activity, the cheapest that Temporal has.
  */
 public final class TemporalTrial implements Workload {
   private static final String QUEUE = "bench";
@@ -45,7 +45,9 @@ public final class TemporalTrial implements Workload {
   @Override
   public ClosedLoop.Outcome run(int outstanding, double warmSeconds, double seconds)
       throws InterruptedException {
-    return new ClosedLoop(outstanding, this::start).counting(completedSteps::sum).run(warmSeconds, seconds);
+    return new ClosedLoop(outstanding, this::start)
+        .counting(completedSteps::sum)
+        .run(warmSeconds, seconds);
   }
 
   private void start(long number, ClosedLoop loop) {

@@ -15,7 +15,8 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 
 /**
- * Benchmarks Raftoral's transactional steps on three nodes in this JVM. Each step commits an application row in PostgreSQL.
+ * Benchmarks Raftoral's transactional steps on three nodes in this JVM. Each step commits an
+ * application row in PostgreSQL.
  */
 public final class TransactionsTrial implements Workload {
   private static final int NODES = 3;
