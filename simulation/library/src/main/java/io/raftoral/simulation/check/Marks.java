@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 
-/** How often each rare path was taken. */
+/** Counts how often a simulation took each rare code path, which is called a {@link Mark}. */
 public final class Marks {
   private final EnumMap<Mark, Long> counts = new EnumMap<>(Mark.class);
 
@@ -21,7 +21,7 @@ public final class Marks {
     that.counts.forEach((mark, count) -> counts.merge(mark, count, Long::sum));
   }
 
-  /** Those of {@code wanted} that were never taken. */
+  /** Returns the marks in {@code wanted} that were never hit. */
   public List<Mark> missing(List<Mark> wanted) {
     List<Mark> missing = new ArrayList<>();
     for (Mark mark : wanted) {
@@ -32,7 +32,11 @@ public final class Marks {
     return missing;
   }
 
-  /** Rare paths. A long run that never takes one of them does not test what it claims to. */
+  /**
+   * The rare code paths that are counted. In these names, "founding" means bootstrapping a group, a
+   * "life" is a process generation, and a "core" is a minimal quorum. A long run that never takes
+   * one of them does not test what it claims to.
+   */
   public enum Mark {
     LEADER_ELECTED,
     LEADER_REPLACED_WHILE_ALIVE,

@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks the driver's responses to proposals. A refused proposal is never applied. An appended one
- * is applied at the reported index and term, or not at all.
+ * Checks the Raft driver's responses to proposals. A refused proposal is never applied. An appended
+ * one is applied at the reported index and term, or not at all.
  */
 public final class ProposalChecks {
   private record LogPosition(long group, long index) {}
@@ -49,7 +49,7 @@ public final class ProposalChecks {
     }
   }
 
-  /** A node applied a proposal. */
+  /** Records that a node has applied a proposal. */
   public void applied(int node, long proposal, long group, long term, long index) {
     LogPosition position = new LogPosition(group, index);
     LogPosition before = applied.putIfAbsent(proposal, position);

@@ -16,21 +16,21 @@ import org.jspecify.annotations.Nullable;
  */
 final class SecondBootstrapChecks {
   private final GroupScope scope;
-  private final CommittedLog before;
-  private final boolean[] hasData;
+  private final CommittedLog oldLog;
+  private final boolean[] hasOldData;
   private final Map<Long, Long> digests = new HashMap<>();
   private long term;
   private int leader;
 
   /** Whether a node has applied more of the new group than its empty first entry. */
-  private boolean begun;
+  private boolean newGroupHasProgressed;
 
   private SecondBootstrapChecks(GroupScope scope) {
     this.scope = scope;
-    this.before = scope.committed();
-    this.hasData = new boolean[scope.nodes() + 1];
+    this.oldLog = scope.committed();
+    this.hasOldData = new boolean[scope.nodes() + 1];
     for (int node = 1; node <= scope.nodes(); node++) {
-      hasData[node] = scope.media(node).lastIndex() > 0;
+      hasOldData[node] = scope.media(node).lastIndex() > 0;
     }
   }
 
@@ -54,35 +54,36 @@ final class SecondBootstrapChecks {
 
   /** Whether a node still has data from before the second bootstrap. */
   boolean hasOldData(int node) {
-    return hasData[node];
+    return hasOldData[node];
   }
 
   int leader() {
     return leader;
   }
 
+  /** Tracks the leader by observing the state transitions of each node's Raft core. */
   void core(int node, TraceEvent event) {
     if (event.kind() != TraceEvent.Kind.BECOME_LEADER || event.term() <= term) {
       return;
     }
-    if (hasData[node] && !begun) {
+    if (hasOldData[node] && !newGroupHasProgressed) {
       // The second bootstrap was abandoned: the empty nodes now follow a node with old data.
       // Entries that this node lacks are lost.
-      Arrays.fill(hasData, false);
-      for (long index = 1; index <= Math.min(event.commit(), before.last()); index++) {
-        if (before.digest(index) != 0) {
-          digests.put(index, before.digest(index));
+      Arrays.fill(hasOldData, false);
+      for (long index = 1; index <= Math.min(event.commit(), oldLog.last()); index++) {
+        if (oldLog.digest(index) != 0) {
+          digests.put(index, oldLog.digest(index));
         }
       }
     }
-    if (!hasData[node]) {
+    if (!hasOldData[node]) {
       term = event.term();
       leader = node;
     }
   }
 
   void lostData(int node) {
-    hasData[node] = false;
+    hasOldData[node] = false;
   }
 
   /**
@@ -90,27 +91,27 @@ final class SecondBootstrapChecks {
    * unknown.
    */
   void applied(int node, long index, long digest) {
-    if (!hasData[node]) {
-      begun |= index > 1;
-      Long known = digest == 0 ? null : digests.putIfAbsent(index, digest);
-      if (known != null && known != digest) {
+    if (!hasOldData[node]) {
+      newGroupHasProgressed |= index > 1;
+      Long expectedDigest = digest == 0 ? null : digests.putIfAbsent(index, digest);
+      if (expectedDigest != null && expectedDigest != digest) {
         scope.violated(
             Invariant.I5_SAME_STATE,
             node,
             "state "
-                + Long.toHexString(known)
+                + Long.toHexString(expectedDigest)
                 + " after entry "
                 + index
                 + " of the newly bootstrapped group",
             "state " + Long.toHexString(digest));
       }
-    } else if (index > before.last()
-        || digest != 0 && before.digest(index) != 0 && before.digest(index) != digest) {
+    } else if (index > oldLog.last()
+        || digest != 0 && oldLog.digest(index) != 0 && oldLog.digest(index) != digest) {
       scope.violated(
           Invariant.I5_SAME_STATE,
           node,
           "a node with old data to apply only the old group's entries, up to entry "
-              + before.last(),
+              + oldLog.last(),
           "it applies another entry " + index);
     }
   }

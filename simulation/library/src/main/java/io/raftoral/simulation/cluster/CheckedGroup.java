@@ -22,7 +22,8 @@ import java.util.function.Consumer;
 
 /**
  * Wraps an engine's Raft group. Checks that commands for one term are appended only in that term,
- * and that a leader grants no owner lease to a process whose slots it is revoking.
+ * and that a leader grants no owner lease to a process whose slots it is revoking. A slot is a
+ * partition of the workflow IDs, and a {@link Holder} identifies the process that owns it.
  */
 final class CheckedGroup implements Group {
   private final SimCluster cluster;
@@ -72,20 +73,23 @@ final class CheckedGroup implements Group {
   }
 
   /** Returns the slots that these commands reassign, by current owner. */
-  private Map<Holder, BitSet> moved(List<byte[]> commands) {
-    Map<Holder, BitSet> moved = new LinkedHashMap<>();
+  private Map<Holder, BitSet> reassignedSlots(List<byte[]> commands) {
+    Map<Holder, BitSet> reassignedSlots = new LinkedHashMap<>();
     OwnerTable owners = engine.ownership().owners();
     for (byte[] bytes : owners.isInEffect() ? commands : List.<byte[]>of()) {
-      for (WorkflowProto.Assign.Part part : assign(bytes).getPartsList()) {
+      for (WorkflowProto.Assign.Part part : parseAssignment(bytes).getPartsList()) {
         BitSet.valueOf(part.getSlots().toByteArray()).stream()
             .forEach(
-                slot -> moved.computeIfAbsent(owners.owner(slot), any -> new BitSet()).set(slot));
+                slot ->
+                    reassignedSlots
+                        .computeIfAbsent(owners.owner(slot), any -> new BitSet())
+                        .set(slot));
       }
     }
-    return moved;
+    return reassignedSlots;
   }
 
-  private static WorkflowProto.Assign assign(byte[] command) {
+  private static WorkflowProto.Assign parseAssignment(byte[] command) {
     try {
       return WorkflowProto.Command.parseFrom(command).getAssign();
     } catch (InvalidProtocolBufferException malformed) {
@@ -99,22 +103,22 @@ final class CheckedGroup implements Group {
       commands.forEach(_ -> listener.refused(ProposalResult.Reason.OVERLOADED, Message.NOBODY));
       return;
     }
-    Map<Holder, BitSet> moved = moved(commands);
-    moved.keySet().stream()
+    Map<Holder, BitSet> reassignedSlots = reassignedSlots(commands);
+    reassignedSlots.keySet().stream()
         .filter(holder -> !holder.equals(Holder.NOBODY))
         .forEach(
             holder -> {
               cluster.triggers().reached(node, Fault.Moment.SLOTS_ASSIGNED);
               cluster.triggers().reached((int) holder.node(), Fault.Moment.SLOTS_ASSIGNED);
             });
-    Map<Holder, BitSet> revoked =
-        new HashMap<>(listener.origin() == Message.NOBODY ? moved : Map.of());
-    revoked.remove(engine.ownership().self());
+    Map<Holder, BitSet> revokedSlots =
+        new HashMap<>(listener.origin() == Message.NOBODY ? reassignedSlots : Map.of());
+    revokedSlots.remove(engine.ownership().self());
     EngineChecks checks = cluster.engineChecks();
     if (checks != null) {
-      revoked.forEach((holder, slots) -> checks.owners.onRevoking(node, term, holder, slots));
+      revokedSlots.forEach((holder, slots) -> checks.owners.onRevoking(node, term, holder, slots));
     }
-    revoked.forEach(
+    revokedSlots.forEach(
         (holder, slots) ->
             revocations.put(
                 holder, new Revocation(term, engine.ownership().owners().version(), slots)));
@@ -128,28 +132,29 @@ final class CheckedGroup implements Group {
           }
 
           @Override
-          public void appended(long appendedIn, long index) {
-            if (term != ANY_TERM && appendedIn != term) {
+          public void appended(long appendTerm, long index) {
+            if (term != ANY_TERM && appendTerm != term) {
               cluster
                   .checks()
                   .violated(
                       Invariant.PROPOSALS,
                       node,
                       "commands for term " + term + " to be appended in that term or nowhere",
-                      "they are in term " + appendedIn + " at " + index);
+                      "they are in term " + appendTerm + " at " + index);
             }
             EngineWorkload workload = cluster.workload();
             if (workload != null) {
-              moved.remove(Holder.NOBODY);
-              moved.forEach((holder, slots) -> workload.onHandoff((int) holder.node(), slots));
-              moved.clear();
+              reassignedSlots.remove(Holder.NOBODY);
+              reassignedSlots.forEach(
+                  (holder, slots) -> workload.onHandoff((int) holder.node(), slots));
+              reassignedSlots.clear();
             }
-            listener.appended(appendedIn, index);
+            listener.appended(appendTerm, index);
           }
 
           @Override
           public void refused(ProposalResult.Reason reason, long leader) {
-            revocations.keySet().removeAll(revoked.keySet());
+            revocations.keySet().removeAll(revokedSlots.keySet());
             cluster.health().onOverload();
             listener.refused(reason, leader);
           }
@@ -200,8 +205,8 @@ final class CheckedGroup implements Group {
 
   @Override
   public void confirmLeadership(long term, ReadListener listener) {
-    long askedNanos = cluster.nowNanos();
-    long askedLocalNanos = cluster.nanoTime(node);
+    long requestNanos = cluster.nowNanos();
+    long requestLocalNanos = cluster.nanoTime(node);
     group.confirmLeadership(
         term,
         new ReadListener() {
@@ -212,9 +217,9 @@ final class CheckedGroup implements Group {
             if (checks != null) {
               cluster
                   .rules(group.id())
-                  .checkConfirmed(node, askedNanos, "a confirmation of leadership");
+                  .checkConfirmed(node, requestNanos, "a confirmation of leadership");
               // The leader renews its own lease without a message.
-              checks.owners.onRenewed(engine.ownership().self(), 0, askedLocalNanos);
+              checks.owners.onRenewed(engine.ownership().self(), 0, requestLocalNanos);
             }
             listener.confirmed(index);
           }

@@ -10,13 +10,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The clients of the replicated registers, and the history of their requests. */
+/**
+ * The simulated clients that read and write the replicated key-value registers ({@link KvState}),
+ * and the history of their requests.
+ */
 final class Clients {
   private final SimCluster cluster;
   private final List<SimClient> clients = new ArrayList<>();
   private final History history = new History();
   private final Map<Integer, Long> lastSeen = new HashMap<>();
-  private final Map<Long, Long> placedUpTo = new HashMap<>();
+  private final Map<Long, Long> lastPositionByGroup = new HashMap<>();
   private long proposals;
 
   Clients(SimCluster cluster) {
@@ -31,6 +34,7 @@ final class Clients {
     }
   }
 
+  /** Tells the clients that the cluster has been healed, which means that all faults have ended. */
   void heal() {
     clients.forEach(SimClient::heal);
   }
@@ -66,8 +70,8 @@ final class Clients {
   /** Records the log position at which a command was first applied. */
   void placed(long group, KvCommand command, long index, int ordinal) {
     long position = History.position(index, ordinal);
-    if (position > placedUpTo.getOrDefault(group, 0L)) {
-      placedUpTo.put(group, position);
+    if (position > lastPositionByGroup.getOrDefault(group, 0L)) {
+      lastPositionByGroup.put(group, position);
       history.placed(command, position);
     }
   }

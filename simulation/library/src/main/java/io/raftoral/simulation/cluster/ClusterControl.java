@@ -25,7 +25,7 @@ public final class ClusterControl {
     this.cluster = cluster;
   }
 
-  /** Nodes are numbered from 1 to this. */
+  /** Returns the number of nodes. Node numbers start at 1. */
   public int nodes() {
     return cluster.nodes();
   }
@@ -61,7 +61,7 @@ public final class ClusterControl {
     return cluster.applied(node, SimCluster.GROUP);
   }
 
-  /** Where a node's log ends; 0 if it is down. */
+  /** Returns the last index of a node's log, or 0 if the node is down. */
   public long lastIndex(int node) {
     SimProcess process = cluster.node(node).process;
     return process == null ? 0 : process.log().issued(SimCluster.GROUP).lastIndex();
@@ -112,20 +112,22 @@ public final class ClusterControl {
    */
   public int ownerOf(String workflowId) {
     int leader = active();
-    WorkflowEngine leading = leader == 0 ? null : engine(leader);
+    WorkflowEngine leaderEngine = leader == 0 ? null : engine(leader);
     Holder owner =
-        leading == null ? null : leading.ownership().owners().owner(KeyLayout.slot(workflowId));
+        leaderEngine == null
+            ? null
+            : leaderEngine.ownership().owners().owner(KeyLayout.slot(workflowId));
     if (owner == null) {
       return leader;
     }
     WorkflowEngine engine = engine((int) owner.node());
-    boolean acts = engine != null && engine.ownership().owns(KeyLayout.slot(workflowId));
-    return acts ? (int) owner.node() : 0;
+    boolean ownsSlot = engine != null && engine.ownership().owns(KeyLayout.slot(workflowId));
+    return ownsSlot ? (int) owner.node() : 0;
   }
 
   /** Whether the leader has yet to reassign the workflows of a dead or unreachable owner. */
-  private boolean isOrphaned(int leader, WorkflowEngine leading) {
-    OwnerTable owners = leading.ownership().owners();
+  private boolean hasOrphanedWorkflows(int leader, WorkflowEngine leaderEngine) {
+    OwnerTable owners = leaderEngine.ownership().owners();
     if (owners.version() != seenVersion) {
       seenVersion = owners.version();
       holders = owners.shares().keySet();
@@ -168,8 +170,10 @@ public final class ClusterControl {
    */
   public boolean isIdle() {
     int leader = active();
-    WorkflowEngine leading = leader == 0 ? null : engine(leader);
-    if (leading == null || hasUncommitted(leader) || isOrphaned(leader, leading)) {
+    WorkflowEngine leaderEngine = leader == 0 ? null : engine(leader);
+    if (leaderEngine == null
+        || hasUncommitted(leader)
+        || hasOrphanedWorkflows(leader, leaderEngine)) {
       return false;
     }
     long end = cluster.checks().committed(SimCluster.GROUP);
@@ -178,12 +182,12 @@ public final class ClusterControl {
       if (process == null) {
         continue;
       }
-      boolean reached =
+      boolean reachable =
           id == leader
               || !cluster.network().isCut(leader, id) && !cluster.network().isCut(id, leader);
       EngineMachine machine = machine(id);
       boolean busy = process.pumping() || machine != null && machine.runtime().hasRunnableWork();
-      if (busy || reached && process.group(SimCluster.GROUP).appliedIndex() < end) {
+      if (busy || reachable && process.group(SimCluster.GROUP).appliedIndex() < end) {
         return false;
       }
     }

@@ -13,41 +13,41 @@ final class Congestion {
   /** Ample time for a running driver to process a notification. */
   private static final long GRACE_NANOS = 10_000_000;
 
-  private static final long FREE = -1;
+  private static final long NOT_CONGESTED = -1;
 
   private final SimCluster cluster;
   private final World world;
-  private final int[] faults;
+  private final int[] faultCounts;
   private final long[][] notifiedNanos;
 
   Congestion(SimCluster cluster, World world, int nodes) {
     this.cluster = cluster;
     this.world = world;
-    this.faults = new int[nodes + 1];
+    this.faultCounts = new int[nodes + 1];
     this.notifiedNanos = new long[nodes + 1][nodes + 1];
     for (long[] row : notifiedNanos) {
-      Arrays.fill(row, FREE);
+      Arrays.fill(row, NOT_CONGESTED);
     }
   }
 
   /** Congests all links to a node. Overlapping faults are counted. */
   void begin(int to) {
-    if (faults[to]++ == 0) {
+    if (faultCounts[to]++ == 0) {
       notifySenders(to);
     }
   }
 
   /** Ends one congestion fault. */
   void end(int to) {
-    if (--faults[to] == 0) {
+    if (--faultCounts[to] == 0) {
       notifySenders(to);
     }
   }
 
   void heal() {
-    for (int to = 1; to < faults.length; to++) {
-      if (faults[to] > 0) {
-        faults[to] = 0;
+    for (int to = 1; to < faultCounts.length; to++) {
+      if (faultCounts[to] > 0) {
+        faultCounts[to] = 0;
         notifySenders(to);
       }
     }
@@ -55,16 +55,16 @@ final class Congestion {
 
   /** Notifies a new process of the links that are congested. */
   void started(SimProcess process) {
-    Arrays.fill(notifiedNanos[process.nodeId()], FREE);
-    for (int to = 1; to < faults.length; to++) {
-      if (faults[to] > 0) {
+    Arrays.fill(notifiedNanos[process.nodeId()], NOT_CONGESTED);
+    for (int to = 1; to < faultCounts.length; to++) {
+      if (faultCounts[to] > 0) {
         notifySender(process, to);
       }
     }
   }
 
   private void notifySenders(int to) {
-    for (int from = 1; from < faults.length; from++) {
+    for (int from = 1; from < faultCounts.length; from++) {
       SimProcess process = cluster.node(from).process;
       if (process != null) {
         notifySender(process, to);
@@ -82,17 +82,17 @@ final class Congestion {
       process.congested(
           to,
           () -> {
-            boolean congested = faults[to] > 0;
-            notifiedNanos[from][to] = congested ? world.nowNanos() : FREE;
+            boolean congested = faultCounts[to] > 0;
+            notifiedNanos[from][to] = congested ? world.nowNanos() : NOT_CONGESTED;
             return congested;
           });
     }
   }
 
-  /** Checks I12: no appends accumulate for a congested peer. */
+  /** Checks {@link Invariant#I12_BOUNDS}: no appends accumulate for a congested peer. */
   void sending(int from, Message message) {
     long notified = notifiedNanos[from][(int) message.to()];
-    if (notified != FREE
+    if (notified != NOT_CONGESTED
         && message instanceof Message.AppendRequest
         && world.nowNanos()
             > Math.max(notified, cluster.node(from).pausedUntilNanos) + GRACE_NANOS) {

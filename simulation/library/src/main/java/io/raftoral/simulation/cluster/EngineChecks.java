@@ -8,12 +8,13 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import java.util.Objects;
 
 /**
- * The checks that apply to every workload of the workflow engine. It also decides when deadlines
- * must be met.
+ * The checks that apply to every workload of the workflow engine: the {@link ReferenceModel} and
+ * the {@link OwnerRules}. Deadlines are checked only while the clocks are accurate and the cluster
+ * is responsive, as {@link Health} defines it.
  */
 final class EngineChecks {
   /** How late a deadline may be met. */
-  private static final long LATE_MS = 400;
+  private static final long DEADLINE_TOLERANCE_MS = 400;
 
   /** The engine retries a lost or refused command after one second at most. */
   private static final long RETRY_MS = 1_000;
@@ -24,7 +25,7 @@ final class EngineChecks {
   private final boolean clocksAreAccurate;
 
   /** When an engine last had a legitimate reason to delay runs. */
-  private long excusedMs;
+  private long lastAllowedDelayMs;
 
   EngineChecks(SimCluster cluster, ReferenceModel reference) {
     this.cluster = cluster;
@@ -45,11 +46,13 @@ final class EngineChecks {
     }
     long nowMs = cluster.nowMs();
     if (!owners.checkOwners(reference.owners()) || isAnyEngineLimited()) {
-      excusedMs = nowMs;
+      lastAllowedDelayMs = nowMs;
     }
-    if (Math.min(cluster.responsiveMs(), nowMs - excusedMs) > RETRY_MS + LATE_MS) {
+    if (Math.min(cluster.responsiveMs(), nowMs - lastAllowedDelayMs)
+        > RETRY_MS + DEADLINE_TOLERANCE_MS) {
       cluster.marks().hit(Mark.DEADLINES_CHECKED);
-      reference.checkDeadlines(nowMs - LATE_MS - cluster.health().latencyBoundNanos() / 1_000_000);
+      reference.checkDeadlines(
+          nowMs - DEADLINE_TOLERANCE_MS - cluster.health().latencyBoundNanos() / 1_000_000);
     }
   }
 

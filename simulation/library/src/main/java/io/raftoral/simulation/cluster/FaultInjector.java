@@ -137,7 +137,7 @@ final class FaultInjector {
           after(f.durationMs(), () -> node.slowApplyNanos = 0);
         }
       }
-      case Fault.BitFlip f -> flip(f, random);
+      case Fault.BitFlip f -> flipBit(f, random);
       case Fault.Wipe f -> wipe(f, random);
       case Fault.NewDisk f -> {
         SimNode node = find(f.target(), random);
@@ -167,7 +167,7 @@ final class FaultInjector {
       }
       case Fault.Transfer f -> {
         long group = anyGroup(random);
-        SimProcess process = leading(group);
+        SimProcess process = leaderProcess(group);
         SimNode target = find(f.target(), random);
         if (process != null && target != null) {
           process.group(group).transferLeadership(target.id);
@@ -180,7 +180,7 @@ final class FaultInjector {
         if (workload != null) {
           workload.rush(f.writes());
         } else if (node != null && cluster.engines() == null) {
-          rush(node, f.writes(), random);
+          submitBurst(node, f.writes(), random);
         }
       }
     }
@@ -197,8 +197,8 @@ final class FaultInjector {
 
   /**
    * Suspends a machine, unless its wall clock is set back within the same lease. With both clocks
-   * wrong, a node cannot detect that its lease has expired. Healing corrects clocks, so it counts
-   * as setting them back.
+   * wrong, a node cannot detect that its lease has expired. The clocks are corrected when the fault
+   * phase ends, which may also set them back.
    */
   private void suspend(SimNode node, long ms) {
     long leaseNanos = longestLeaseNanos();
@@ -221,7 +221,7 @@ final class FaultInjector {
     for (int id = 1; id <= cluster.nodes(); id++) {
       SimProcess process = cluster.node(id).process;
       if (process != null && process.group(group).leads()) {
-        rush(cluster.node(id), random.pick(1, 1, 4), random);
+        submitBurst(cluster.node(id), random.pick(1, 1, 4), random);
       }
     }
     after(1 + random.exponential((double) load.intervalMs()), () -> load(load, random));
@@ -232,7 +232,7 @@ final class FaultInjector {
   }
 
   /** Submits a burst of writes in a session of their own, and ignores the responses. */
-  private void rush(SimNode node, int writes, SimRandom random) {
+  private void submitBurst(SimNode node, int writes, SimRandom random) {
     int client = FIRST_BURST_CLIENT + bursts++;
     for (int sequence = 1; sequence <= writes; sequence++) {
       int key = random.nextInt(cluster.plan().workload().keys());
@@ -256,7 +256,7 @@ final class FaultInjector {
   }
 
   /** Corrupts a log record, if the cluster can recover without this node. */
-  private void flip(Fault.BitFlip f, SimRandom random) {
+  private void flipBit(Fault.BitFlip f, SimRandom random) {
     SimNode node = find(f.target(), random);
     if (node != null && cluster.isDispensable(node.id)) {
       node.crash(true, 1, "loses power, and a bit of its log flips");
@@ -273,13 +273,13 @@ final class FaultInjector {
       node.crash(true, 1, "loses its disks for good");
       node.wipe();
       for (long group = 1; group <= cluster.groups(); group++) {
-        replace(group, node.id);
+        replaceMember(group, node.id);
       }
     }
   }
 
   /** Retries a membership change, as an operator would, until the lost node has been removed. */
-  private void replace(long group, int lost) {
+  private void replaceMember(long group, int lost) {
     ConfState configuration = cluster.checks().configuration(group);
     boolean member =
         configuration.voters().contains((long) lost)
@@ -287,7 +287,7 @@ final class FaultInjector {
     if (!member && configuration.votersOutgoing().isEmpty()) {
       return;
     }
-    SimProcess process = leading(group);
+    SimProcess process = leaderProcess(group);
     ServerWorkload servers = cluster.servers();
     if (servers != null) {
       if (!servers.isChanging()) {
@@ -312,14 +312,14 @@ final class FaultInjector {
               ProposalListener.IGNORE);
     }
     long retryMs = 2 * cluster.knobs().electionTimeoutMs();
-    after(retryMs, () -> replace(group, lost));
+    after(retryMs, () -> replaceMember(group, lost));
   }
 
   private long anyGroup(SimRandom random) {
     return 1L + random.nextInt(cluster.groups());
   }
 
-  private @Nullable SimProcess leading(long group) {
+  private @Nullable SimProcess leaderProcess(long group) {
     int leader = cluster.checks().newestLeader(group);
     return leader == 0 ? null : cluster.node(leader).process;
   }
@@ -330,7 +330,7 @@ final class FaultInjector {
       f.changes().forEach(servers::change);
       return;
     }
-    SimProcess process = leading(group);
+    SimProcess process = leaderProcess(group);
     if (process == null) {
       return;
     }
@@ -360,7 +360,7 @@ final class FaultInjector {
   private void partition(Fault.Partition f, SimRandom random) {
     SimNode node = find(f.target(), random);
     int target = node == null ? 1 : node.id;
-    boolean[][] cut = links(f.cut(), target, random);
+    boolean[][] cut = linksToCut(f.cut(), target, random);
     cluster.peerExits().cut(cut);
     if (f.flapMs() <= 0) {
       cut(cut, true);
@@ -370,14 +370,14 @@ final class FaultInjector {
     }
   }
 
-  private void flap(boolean[][] cut, long flapMs, long leftMs, boolean on) {
-    if (!on || leftMs > 0) {
+  private void flap(boolean[][] cut, long flapMs, long remainingMs, boolean on) {
+    if (!on || remainingMs > 0) {
       cut(cut, on);
-      after(flapMs, () -> flap(cut, flapMs, leftMs - flapMs, !on));
+      after(flapMs, () -> flap(cut, flapMs, remainingMs - flapMs, !on));
     }
   }
 
-  private boolean[][] links(Fault.Cut cut, int target, SimRandom random) {
+  private boolean[][] linksToCut(Fault.Cut cut, int target, SimRandom random) {
     int nodes = cluster.nodes();
     boolean[][] links = new boolean[nodes + 1][nodes + 1];
     boolean[] side = new boolean[nodes + 1];
@@ -412,15 +412,18 @@ final class FaultInjector {
     }
   }
 
-  /** Undoes something later, unless healing has undone everything by then. */
-  private void after(long ms, Runnable undo) {
+  /**
+   * Schedules the next step or the end of a fault. It is skipped if the cluster has been healed by
+   * then, because healing ends all faults.
+   */
+  private void after(long ms, Runnable action) {
     world.after(
         ms * 1_000_000,
         World.NOBODY,
         EventKind.FAULT,
         () -> {
           if (!cluster.healed()) {
-            undo.run();
+            action.run();
           }
         });
   }
@@ -430,13 +433,14 @@ final class FaultInjector {
     int leader = cluster.checks().newestLeader(group);
     return switch (target.kind()) {
       case NODE -> target.node() <= cluster.nodes() ? cluster.node(target.node()) : null;
-      case LEADER -> leader > 0 && cluster.node(leader).isUp() ? cluster.node(leader) : anyUp();
-      case LONGEST_LOG_FOLLOWER -> byLog(group, leader, 1);
-      case SHORTEST_LOG_FOLLOWER -> byLog(group, leader, -1);
+      case LEADER ->
+          leader > 0 && cluster.node(leader).isUp() ? cluster.node(leader) : anyRunningNode();
+      case LONGEST_LOG_FOLLOWER -> followerByLogLength(group, leader, 1);
+      case SHORTEST_LOG_FOLLOWER -> followerByLogLength(group, leader, -1);
     };
   }
 
-  private @Nullable SimNode anyUp() {
+  private @Nullable SimNode anyRunningNode() {
     for (int id = 1; id <= cluster.nodes(); id++) {
       if (cluster.node(id).isUp()) {
         return cluster.node(id);
@@ -445,7 +449,11 @@ final class FaultInjector {
     return null;
   }
 
-  private @Nullable SimNode byLog(long group, int leader, int sign) {
+  /**
+   * Returns the running follower with the longest log if {@code sign} is 1, or the shortest if it
+   * is -1.
+   */
+  private @Nullable SimNode followerByLogLength(long group, int leader, int sign) {
     SimNode best = null;
     for (int id = 1; id <= cluster.nodes(); id++) {
       SimNode node = cluster.node(id);

@@ -8,8 +8,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tracks how long the cluster has been healthy, and therefore must serve requests promptly. Retries
- * and the final healing would otherwise hide a lost response or a late timer.
+ * Tracks how long the cluster has been healthy, and therefore must serve requests promptly.
+ * Retries, and the recovery period at the end of a simulation, would otherwise hide a lost response
+ * or a late timer.
  *
  * <p>The cluster becomes <em>stable</em> when no fault has been active for a few election timeouts,
  * a quorum is up, and its members have caught up. It stays so until the next fault, whatever the
@@ -19,7 +20,10 @@ final class Health {
   private static final long NEVER = Long.MAX_VALUE;
   private static final int SETTLING_TIMEOUTS = 2;
 
-  /** A chain of exponentially distributed delays practically never exceeds this many means. */
+  /**
+   * A chain of exponentially distributed delays practically never exceeds this multiple of its
+   * mean.
+   */
   private static final int LATENCY_FACTOR = 30;
 
   /** The driver may hold proposals and commit notifications back for a few milliseconds. */
@@ -62,15 +66,15 @@ final class Health {
   }
 
   void onFault(Fault fault) {
-    long lastsMs =
+    long durationMs =
         switch (fault) {
           // A quorum must work without the node that is down.
           case Fault.Crash _, Fault.Load _, Fault.Shutdown _, Fault.Trigger _ -> 0;
           case Fault.Partition partition -> partition.durationMs() + partition.flapMs();
           default -> fault.durationMs();
         };
-    faultsUntilNanos = Math.max(faultsUntilNanos, cluster.nowNanos() + lastsMs * 1_000_000);
-    disturb(fault instanceof Fault.DiskSlow slow ? (lastsMs + slow.syncMs()) * 1_000_000 : 0);
+    faultsUntilNanos = Math.max(faultsUntilNanos, cluster.nowNanos() + durationMs * 1_000_000);
+    disturb(fault instanceof Fault.DiskSlow slow ? (durationMs + slow.syncMs()) * 1_000_000 : 0);
   }
 
   void onHealed() {
@@ -145,14 +149,14 @@ final class Health {
 
   private boolean sample(long group) {
     int leader = cluster.checks().newestLeader(group);
-    SimProcess leading = leader == 0 ? null : cluster.node(leader).process;
-    if (leading == null
-        || !leading.group(group).leads()
+    SimProcess leaderProcess = leader == 0 ? null : cluster.node(leader).process;
+    if (leaderProcess == null
+        || !leaderProcess.group(group).leads()
         || !ClusterChecks.quorum(
             cluster.checks().configuration(group), id -> cluster.node((int) id).isUp())) {
       return false;
     }
-    Long end = logEnds.put(group, leading.log().issued(group).lastIndex());
+    Long end = logEnds.put(group, leaderProcess.log().issued(group).lastIndex());
     if (end == null) {
       return false;
     }

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The log suggests an order: each command where it was first applied, and each read after the
  * entries that its node had applied. If this order yields every response and respects real time, it
- * proves linearizability in O(n log n). Otherwise, the full search runs for the affected register.
+ * proves linearizability in O(n log n). Otherwise, the {@link LinearizabilityChecker} searches all
+ * orders of the affected register's operations.
  */
 public final class History {
   private static final long BUDGET_STEPS = 5_000_000;
@@ -57,7 +58,7 @@ public final class History {
     abandoned.add(call);
   }
 
-  /** A command was applied for the first time, on whichever node came first. */
+  /** Records the log position at which a command was first applied on any node. */
   void placed(KvCommand command, long position) {
     placed.add(new Placed(command.client(), command.sequence(), command.input(), position));
   }
@@ -117,7 +118,8 @@ public final class History {
   /**
    * The result of a check.
    *
-   * @param problem null if all is well
+   * @param problem describes the violation or the unfinished search; null if the history is
+   *     linearizable
    */
   public record Outcome(boolean undecided, @Nullable String problem) {}
 
@@ -125,24 +127,24 @@ public final class History {
       long position, long callNanos, long returnNanos, Input input, @Nullable Output output) {}
 
   public static Outcome check(History history) {
-    NavigableMap<Integer, String> suspects = suspects(history);
-    if (suspects.isEmpty()) {
+    NavigableMap<Integer, String> unexplainedRegisters = unexplainedRegisters(history);
+    if (unexplainedRegisters.isEmpty()) {
       return new Outcome(false, null);
     }
     boolean undecided = false;
-    for (Map.Entry<Integer, String> suspect : suspects.entrySet()) {
+    for (Map.Entry<Integer, String> register : unexplainedRegisters.entrySet()) {
       CheckResult result =
           new LinearizabilityChecker(BUDGET_STEPS)
-              .check(Register.MODEL, history.operations(suspect.getKey()));
+              .check(Register.MODEL, history.operations(register.getKey()));
       switch (result.verdict()) {
         case LINEARIZABLE -> {}
         case UNKNOWN -> undecided = true;
         case ILLEGAL -> {
-          return new Outcome(false, suspect.getValue() + "\n" + result.explained());
+          return new Outcome(false, register.getValue() + "\n" + result.explained());
         }
       }
     }
-    String first = suspects.firstEntry().getValue();
+    String first = unexplainedRegisters.firstEntry().getValue();
     return new Outcome(
         undecided, undecided ? first + "\nthe search for another order was not finished" : null);
   }
@@ -151,8 +153,8 @@ public final class History {
    * Returns the registers whose responses the log order does not explain, each with the first
    * reason.
    */
-  private static NavigableMap<Integer, String> suspects(History history) {
-    NavigableMap<Integer, String> suspects = new TreeMap<>();
+  private static NavigableMap<Integer, String> unexplainedRegisters(History history) {
+    NavigableMap<Integer, String> unexplainedRegisters = new TreeMap<>();
     TreeMap<Integer, List<Step>> steps = new TreeMap<>();
     Map<Long, Placed> placed = new HashMap<>();
     for (Placed command : history.placedCommands()) {
@@ -166,7 +168,7 @@ public final class History {
         long id = id(answer.call().client(), answer.call().sequence());
         Placed command = placed.get(id);
         if (command == null) {
-          suspects.putIfAbsent(
+          unexplainedRegisters.putIfAbsent(
               input.key(),
               "acknowledged, but not in the log: "
                   + Register.MODEL.describe(input, answer.output()));
@@ -195,13 +197,13 @@ public final class History {
       }
     }
     steps.forEach(
-        (key, ofKey) -> {
-          String problem = problem(ofKey);
+        (key, registerSteps) -> {
+          String problem = problem(registerSteps);
           if (problem != null) {
-            suspects.putIfAbsent(key, problem);
+            unexplainedRegisters.putIfAbsent(key, problem);
           }
         });
-    return suspects;
+    return unexplainedRegisters;
   }
 
   private static @Nullable String problem(List<Step> steps) {

@@ -16,9 +16,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Examines a group of registers that is idle after its faults. The leader must have nothing in
- * flight, the drivers must have their full capacity again, and single requests must complete in a
- * few round trips, without retries.
+ * Checks a Raft group that replicates key-value registers, once the faults have ended and the group
+ * is idle. The leader must have nothing in flight, each Raft driver must admit as many reads and
+ * proposals as its limits allow, and single requests must complete in a few round trips, without
+ * retries.
  */
 final class IdleProbe {
   /** Distinct from the sessions of all other clients. */
@@ -29,15 +30,15 @@ final class IdleProbe {
   private final SimCluster cluster;
   private final World world;
   private final long group;
-  private final long beganNanos;
-  private final Set<String> pending = new TreeSet<>();
+  private final long startNanos;
+  private final Set<String> pendingReads = new TreeSet<>();
   private boolean done;
 
   IdleProbe(SimCluster cluster, World world, long group) {
     this.cluster = cluster;
     this.world = world;
     this.group = group;
-    beganNanos = world.nowNanos();
+    startNanos = world.nowNanos();
   }
 
   boolean isDone() {
@@ -50,13 +51,13 @@ final class IdleProbe {
     forEachReplica(replica -> replica.handle().status(this::checkStatus));
     History.Call write =
         new History.Call(
-            CLIENT - (int) group, 1, new Register.Input.Write((int) group - 1, 1), beganNanos);
+            CLIENT - (int) group, 1, new Register.Input.Write((int) group - 1, 1), startNanos);
     cluster.history().abandoned(write);
     // The write comes first, because the heartbeats of a read would also spread its commit index.
-    afterBound(
+    afterLatencyBound(
         () -> {
           cluster.clients().request(leader, write, SimClient.Answer.NOBODY);
-          afterBound(
+          afterLatencyBound(
               () -> {
                 forEachReplica(
                     replica -> {
@@ -67,7 +68,7 @@ final class IdleProbe {
                           "applied: " + replica.appliedIndex());
                       read(replica);
                     });
-                afterBound(this::finish);
+                afterLatencyBound(this::finish);
               });
         });
   }
@@ -75,14 +76,14 @@ final class IdleProbe {
   private void read(SimGroup replica) {
     for (int i = 1; i <= Math.min(MAX_BURST, cluster.configs().limits().maxReads()); i++) {
       String read = "read " + i + " on node " + replica.node();
-      pending.add(read);
+      pendingReads.add(read);
       replica
           .handle()
           .read(
               new ReadListener() {
                 @Override
                 public void confirmed(long index) {
-                  pending.remove(read);
+                  pendingReads.remove(read);
                 }
 
                 @Override
@@ -99,12 +100,12 @@ final class IdleProbe {
 
   private void finish() {
     require(
-        pending.isEmpty(),
+        pendingReads.isEmpty(),
         0,
         "reads to be confirmed within a few round trips",
-        "pending: " + pending.stream().findFirst().orElse(""));
+        "pending: " + pendingReads.stream().findFirst().orElse(""));
     forEachReplica(this::checkProposalCapacity);
-    if (cluster.health().isStableSince(beganNanos)) {
+    if (cluster.health().isStableSince(startNanos)) {
       cluster.marks().hit(Mark.LATENCY_CHECKED);
     }
     done = true;
@@ -171,7 +172,7 @@ final class IdleProbe {
     }
   }
 
-  private void afterBound(Runnable action) {
+  private void afterLatencyBound(Runnable action) {
     world.after(cluster.health().latencyBoundNanos(), World.NOBODY, EventKind.CLIENT, action);
   }
 
@@ -185,7 +186,7 @@ final class IdleProbe {
   }
 
   private void require(boolean holds, int node, String expected, Object actual) {
-    if (!holds && cluster.health().isStableSince(beganNanos)) {
+    if (!holds && cluster.health().isStableSince(startNanos)) {
       cluster.violated(Invariant.TIMELY, node, expected, "group " + group + ": " + actual);
     }
   }

@@ -11,7 +11,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The replicated registers and client sessions. A command is applied once, and a duplicate gets the
+ * The key-value state that the simulator replicates: numbered registers that each hold a long, and
+ * the last command of each client session. A command is applied once, and a duplicate gets the
  * original response. The digest is updated incrementally.
  */
 final class KvState {
@@ -23,7 +24,7 @@ final class KvState {
   private final TreeMap<Integer, Long> registers = new TreeMap<>();
   private final TreeMap<Integer, Session> sessions = new TreeMap<>();
   private SnapshotMetadata applied = SnapshotMetadata.EMPTY;
-  private long contents;
+  private long contentHash;
 
   SnapshotMetadata applied() {
     return applied;
@@ -35,7 +36,7 @@ final class KvState {
 
   /** A digest over contents and sessions; the configuration is compared on its own. */
   long digest() {
-    long h = SimRandom.mix(contents + applied.index() * 31 + applied.term());
+    long h = SimRandom.mix(contentHash + applied.index() * 31 + applied.term());
     return h == 0 ? 1 : h;
   }
 
@@ -48,12 +49,15 @@ final class KvState {
     long before = value(key);
     long after = Register.MODEL.stepUnknown(before, command.input());
     boolean ok = !(command.input() instanceof Register.Input.Cas cas) || cas.expected() == before;
-    contents += part(key, after) - (registers.containsKey(key) ? part(key, before) : 0);
+    contentHash +=
+        entryHash(key, after) - (registers.containsKey(key) ? entryHash(key, before) : 0);
     registers.put(key, after);
     Output answer = new Output(after, ok);
-    contents +=
-        part(command.client(), command.sequence(), answer)
-            - (session == null ? 0 : part(command.client(), session.sequence(), session.answer()));
+    contentHash +=
+        entryHash(command.client(), command.sequence(), answer)
+            - (session == null
+                ? 0
+                : entryHash(command.client(), session.sequence(), session.answer()));
     sessions.put(command.client(), new Session(command.sequence(), answer));
     return new Applied(answer, false);
   }
@@ -66,11 +70,11 @@ final class KvState {
     applied = new SnapshotMetadata(index, term, configuration);
   }
 
-  private static long part(int key, long value) {
+  private static long entryHash(int key, long value) {
     return SimRandom.mix(SimRandom.mix(key + 1L) ^ value);
   }
 
-  private static long part(int client, long sequence, Output answer) {
+  private static long entryHash(int client, long sequence, Output answer) {
     return SimRandom.mix(
         SimRandom.mix(SimRandom.mix(client + 0x5e551L) ^ sequence)
             + answer.value() * 2
@@ -100,18 +104,18 @@ final class KvState {
       return state;
     }
     ByteBuffer bytes = ByteBuffer.wrap(data);
-    for (int left = bytes.getInt(); left > 0; left--) {
+    for (int remaining = bytes.getInt(); remaining > 0; remaining--) {
       int key = bytes.getInt();
       long value = bytes.getLong();
       state.registers.put(key, value);
-      state.contents += part(key, value);
+      state.contentHash += entryHash(key, value);
     }
-    for (int left = bytes.getInt(); left > 0; left--) {
+    for (int remaining = bytes.getInt(); remaining > 0; remaining--) {
       int client = bytes.getInt();
       long sequence = bytes.getLong();
       Output answer = new Output(bytes.getLong(), bytes.get() == 1);
       state.sessions.put(client, new Session(sequence, answer));
-      state.contents += part(client, sequence, answer);
+      state.contentHash += entryHash(client, sequence, answer);
     }
     return state;
   }
@@ -119,7 +123,7 @@ final class KvState {
   /**
    * A command of the key-value state machine, as stored in the log.
    *
-   * @param client who sent it
+   * @param client the session of the client that sent the command
    * @param sequence counts the client's commands; a command that is sent again keeps its number
    * @param attempt a cluster-wide counter that makes each proposal unique
    */

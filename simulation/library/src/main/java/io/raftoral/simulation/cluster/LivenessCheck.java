@@ -39,13 +39,13 @@ public final class LivenessCheck {
   private final ClusterChecks checks;
   private final SimRandom random;
   private final List<Long> undisturbedGroups = new ArrayList<>();
-  private final long elections;
-  private final long messages;
+  private final long initialElections;
+  private final long initialMessages;
 
   /** Sequences of probes that are selected together, because a later one undoes an earlier one. */
   private final List<List<LivenessProbe>> sequences = new ArrayList<>();
 
-  private final Deque<LivenessProbe> open = new ArrayDeque<>();
+  private final Deque<LivenessProbe> pendingProbes = new ArrayDeque<>();
 
   /** A request to the cluster. If {@code once} is set, a stable cluster must not need a retry. */
   private record LivenessProbe(String what, Runnable ask, BooleanSupplier done, boolean once) {
@@ -55,7 +55,7 @@ public final class LivenessCheck {
   }
 
   /** Whether the current probe was sent to a stable cluster without late messages. */
-  private boolean askedWhileStable;
+  private boolean sentWhileStable;
 
   LivenessCheck(SimCluster cluster, World world) {
     this.cluster = cluster;
@@ -67,8 +67,8 @@ public final class LivenessCheck {
         undisturbedGroups.add(group);
       }
     }
-    this.elections = campaigns();
-    this.messages = cluster.messagesSent();
+    this.initialElections = campaigns();
+    this.initialMessages = cluster.messagesSent();
   }
 
   /**
@@ -101,8 +101,8 @@ public final class LivenessCheck {
 
   /** Describes unexpected activity during the idle period, or returns null. */
   public @Nullable String unexpectedActivity() {
-    if (campaigns() > elections) {
-      return campaigns() - elections + " elections without a fault";
+    if (campaigns() > initialElections) {
+      return campaigns() - initialElections + " elections without a fault";
     }
     long heartbeats =
         IDLE_ELECTION_TIMEOUTS * cluster.knobs().electionTicks() / cluster.knobs().heartbeatTicks()
@@ -112,14 +112,14 @@ public final class LivenessCheck {
     }
     long bound =
         MESSAGES_PER_HEARTBEAT * heartbeats * cluster.nodes() * cluster.groups() + EXTRA_MESSAGES;
-    long sent = cluster.messagesSent() - messages;
+    long sent = cluster.messagesSent() - initialMessages;
     return sent > bound ? sent + " messages in an idle cluster; " + bound + " is the limit" : null;
   }
 
   /** Runs the probes in sequence, retrying each until it succeeds. */
   public void ask() {
     for (long group = 1; group <= cluster.groups(); group++) {
-      ask(group);
+      addGroupProbes(group);
     }
     ConfState members = checks.configuration(1);
     if (cluster.allNodesCheckQuorum() && members.voters().size() > 1) {
@@ -129,16 +129,17 @@ public final class LivenessCheck {
     if (allUp && members.voters().size() > 2 && members.votersOutgoing().isEmpty()) {
       removeTheLeader();
     }
-    int wanted = cluster.plan().workload().questions();
-    while (wanted > 0 && sequences.size() > wanted) {
+    int maxSequences = cluster.plan().workload().questions();
+    while (maxSequences > 0 && sequences.size() > maxSequences) {
       sequences.remove(random.nextInt(sequences.size()));
     }
-    if (leading(1).registers() != null) {
+    if (leaderReplica(1).registers() != null) {
       IdleProbe probe = new IdleProbe(cluster, world, 1L + random.nextInt(cluster.groups()));
       probe.start();
-      open.add(new LivenessProbe("the probe of the idle cluster", () -> {}, probe::isDone));
+      pendingProbes.add(
+          new LivenessProbe("the probe of the idle cluster", () -> {}, probe::isDone));
     }
-    sequences.forEach(open::addAll);
+    sequences.forEach(pendingProbes::addAll);
     runNext();
   }
 
@@ -146,28 +147,28 @@ public final class LivenessCheck {
    * Isolates the leader, which must step down. After it reconnects, there must be a leader again.
    */
   private void isolateLeader() {
-    int[] lost = {0};
-    boolean[] back = {false};
+    int[] isolatedNode = {0};
+    boolean[] reconnected = {false};
     LivenessProbe steppedDown =
         new LivenessProbe(
             "an isolated leader to step down",
             () -> {
-              if (lost[0] == 0) {
-                lost[0] = leading(1).node();
-                cutOff(lost[0], true);
+              if (isolatedNode[0] == 0) {
+                isolatedNode[0] = leaderReplica(1).node();
+                cutOff(isolatedNode[0], true);
               }
             },
-            () -> lost[0] != 0 && !leads(lost[0]));
+            () -> isolatedNode[0] != 0 && !leads(isolatedNode[0]));
     LivenessProbe replaced =
         new LivenessProbe(
             "a reachable leader",
             () -> {
-              if (!back[0]) {
-                back[0] = true;
-                cutOff(lost[0], false);
+              if (!reconnected[0]) {
+                reconnected[0] = true;
+                cutOff(isolatedNode[0], false);
               }
             },
-            () -> back[0] && leads(leading(1).node()));
+            () -> reconnected[0] && leads(leaderReplica(1).node()));
     sequences.add(List.of(steppedDown, replaced));
   }
 
@@ -179,18 +180,18 @@ public final class LivenessCheck {
             new LivenessProbe(
                 "a removed leader to be replaced",
                 () -> {
-                  removed[0] = removed[0] == 0 ? leading(1).node() : removed[0];
+                  removed[0] = removed[0] == 0 ? leaderReplica(1).node() : removed[0];
                   ConfChange change =
                       new ConfChange(
                           ConfChange.Transition.AUTO,
                           List.of(new ConfChange.Change(ConfChange.Kind.REMOVE, removed[0])));
-                  leading(1).handle().proposeChange(change, ProposalListener.IGNORE);
+                  leaderReplica(1).handle().proposeChange(change, ProposalListener.IGNORE);
                 },
                 () ->
                     removed[0] != 0
                         && !checks.configuration(1).voters().contains((long) removed[0])
-                        && leading(1).node() != removed[0]
-                        && leads(leading(1).node()))));
+                        && leaderReplica(1).node() != removed[0]
+                        && leads(leaderReplica(1).node()))));
   }
 
   private boolean leads(int node) {
@@ -207,7 +208,7 @@ public final class LivenessCheck {
     }
   }
 
-  private void ask(long group) {
+  private void addGroupProbes(long group) {
     ConfState members = checks.configuration(group);
     List<Integer> voters = new ArrayList<>();
     for (int id = 1; id <= cluster.nodes(); id++) {
@@ -224,11 +225,11 @@ public final class LivenessCheck {
           List.of(
               new LivenessProbe(
                   "leadership of group " + group + " to be handed to node " + target,
-                  () -> leading(group).transferLeadership(target),
-                  () -> leading(group).node() == target,
+                  () -> leaderReplica(group).transferLeadership(target),
+                  () -> leaderReplica(group).node() == target,
                   true)));
       int before = checks.configurations(group, 0).size();
-      ConfChange again =
+      ConfChange noOpChange =
           new ConfChange(
               ConfChange.Transition.AUTO,
               List.of(new ConfChange.Change(ConfChange.Kind.ADD_VOTER, target)));
@@ -236,13 +237,16 @@ public final class LivenessCheck {
           List.of(
               new LivenessProbe(
                   "the members of group " + group + " to be changed",
-                  () -> leading(group).handle().proposeChange(again, ProposalListener.IGNORE),
+                  () ->
+                      leaderReplica(group)
+                          .handle()
+                          .proposeChange(noOpChange, ProposalListener.IGNORE),
                   () -> checks.configurations(group, 0).size() > before,
                   true)));
     }
   }
 
-  private SimGroup leading(long group) {
+  private SimGroup leaderReplica(long group) {
     for (int id = 1; id <= cluster.nodes(); id++) {
       SimProcess process = cluster.node(id).process;
       if (process != null && process.group(group).leads() && checks.newestLeader(group) == id) {
@@ -291,16 +295,16 @@ public final class LivenessCheck {
   }
 
   private void runNext() {
-    LivenessProbe current = open.peek();
+    LivenessProbe current = pendingProbes.peek();
     if (current == null) {
       return;
     }
     if (current.done().getAsBoolean()) {
-      open.remove();
+      pendingProbes.remove();
       runNext();
       return;
     }
-    askedWhileStable =
+    sentWhileStable =
         cluster.health().isStableSince(world.nowNanos())
             && cluster.health().hasAmpleTimeout()
             && cluster.plan().faults().stream()
@@ -318,7 +322,7 @@ public final class LivenessCheck {
         () -> {
           if (pollsLeft == 0
               && current.once()
-              && askedWhileStable
+              && sentWhileStable
               && !current.done().getAsBoolean()) {
             cluster.violated(
                 Invariant.TIMELY,
@@ -335,7 +339,7 @@ public final class LivenessCheck {
 
   /** Describes the pending probe, or returns null if all have succeeded. */
   public @Nullable String missing() {
-    LivenessProbe current = open.peek();
+    LivenessProbe current = pendingProbes.peek();
     return current == null ? null : current.what() + " is still pending";
   }
 }

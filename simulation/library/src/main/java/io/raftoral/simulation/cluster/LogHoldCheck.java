@@ -12,9 +12,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Checks that a leader keeps the log for a responsive follower from its snapshot until it has
- * caught up, and keeps none for an unresponsive one. Observes one group in one process, and counts
- * time in that process's ticks.
+ * Checks that a leader that has sent a snapshot keeps the log entries after it until the follower
+ * has caught up, and releases them if the follower stops responding. Observes one group in one
+ * process, and counts time in that process's ticks.
  */
 final class LogHoldCheck {
   /**
@@ -29,15 +29,18 @@ final class LogHoldCheck {
   private final int timeoutTicks;
 
   /** The index after which each follower that is catching up needs the log. */
-  private final Map<Long, Long> needed = new TreeMap<>();
+  private final Map<Long, Long> neededAfterIndex = new TreeMap<>();
 
   /**
-   * When the core last handled a response: the earliest time from which the driver may count the
-   * timeout.
+   * By follower: the tick at which the Raft core last handled a heartbeat response. The driver's
+   * timeout for the follower starts no earlier than this.
    */
   private final Map<Long, Long> lastResponse = new TreeMap<>();
 
-  /** When a message was last delivered or a snapshot announced: the latest such time. */
+  /**
+   * By follower: the tick at which its last message was delivered, or a snapshot was announced to
+   * it. The driver's timeout for the follower starts no later than this.
+   */
   private final Map<Long, Long> lastActivity = new TreeMap<>();
 
   private long tick;
@@ -56,22 +59,22 @@ final class LogHoldCheck {
   void onTransition(TraceEvent event) {
     Message message = event.message();
     if (event.role() != RoleName.LEADER) {
-      needed.clear();
+      neededAfterIndex.clear();
     } else if (event.kind() == TraceEvent.Kind.APPLY_CONFIGURATION) {
-      needed.keySet().removeIf(follower -> !isMember(follower, event.configuration()));
+      neededAfterIndex.keySet().removeIf(follower -> !isMember(follower, event.configuration()));
     } else if (event.kind() == TraceEvent.Kind.SEND
         && message instanceof Message.InstallSnapshot install) {
-      needed.put(install.to(), install.snapshot().metadata().index());
+      neededAfterIndex.put(install.to(), install.snapshot().metadata().index());
       lastActivity.put(install.to(), tick);
     } else if (event.kind() == TraceEvent.Kind.RECEIVE
         && message instanceof Message.HeartbeatResponse) {
       lastResponse.put(message.from(), tick);
     } else if (event.kind() == TraceEvent.Kind.RECEIVE
         && message instanceof Message.AppendAccepted accepted) {
-      needed.computeIfPresent(
+      neededAfterIndex.computeIfPresent(
           accepted.from(), (follower, index) -> Math.max(index, accepted.matchIndex()));
       if (accepted.matchIndex() >= event.commit() - keepEntries) {
-        needed.remove(accepted.from());
+        neededAfterIndex.remove(accepted.from());
       }
     }
   }
@@ -79,12 +82,12 @@ final class LogHoldCheck {
   /** Called after each tick, with the index up to which the log is compacted. */
   void onTick(long compactedIndex, TransferStatus status) {
     tick++;
-    needed
+    neededAfterIndex
         .keySet()
         .removeIf(
             follower ->
                 tick - lastResponse.getOrDefault(follower, 0L) >= timeoutTicks - TOLERANCE_TICKS);
-    needed.forEach(
+    neededAfterIndex.forEach(
         (follower, index) -> {
           if (compactedIndex > index) {
             cluster.violated(
@@ -95,13 +98,13 @@ final class LogHoldCheck {
           }
         });
     for (long follower : status.followers()) {
-      long silentTicks = tick - lastActivity.getOrDefault(follower, 0L);
-      if (silentTicks > timeoutTicks + TOLERANCE_TICKS) {
+      long unresponsiveTicks = tick - lastActivity.getOrDefault(follower, 0L);
+      if (unresponsiveTicks > timeoutTicks + TOLERANCE_TICKS) {
         cluster.violated(
             Invariant.CATCH_UP,
             node,
             "the log to be released after " + timeoutTicks + " ticks without a response",
-            "it is still held for node " + follower + " after " + silentTicks);
+            "it is still held for node " + follower + " after " + unresponsiveTicks);
       }
     }
   }

@@ -18,8 +18,8 @@ final class MessageFaults {
   /** The delay of a message that is dropped. */
   static final long DROPPED = -1;
 
-  /** How many old messages are kept for each link and class. */
-  private static final int KEPT = 6;
+  /** How many old messages are kept for each link and kind of traffic. */
+  private static final int ARCHIVE_SIZE = 6;
 
   /**
    * The probability that a message replaces a kept one. It is low, so that some become very old.
@@ -33,7 +33,7 @@ final class MessageFaults {
   private final SimCluster cluster;
   private final World world;
   private final SimRandom random;
-  private final boolean archives;
+  private final boolean archiveEnabled;
   private final Map<Channel, List<Runnable>> archive = new HashMap<>();
   private final List<ActiveFilter> filters = new ArrayList<>();
   private double replayChance;
@@ -43,7 +43,7 @@ final class MessageFaults {
     this.cluster = cluster;
     this.world = world;
     random = world.random("message faults");
-    archives = cluster.plan().faults().stream().anyMatch(Fault.Replay.class::isInstance);
+    archiveEnabled = cluster.plan().faults().stream().anyMatch(Fault.Replay.class::isInstance);
   }
 
   static Fault.Traffic classify(Message message) {
@@ -107,22 +107,22 @@ final class MessageFaults {
   }
 
   /**
-   * Records a message that is sent, and may deliver an old one to its sender. That is often of the
-   * class that the sender now waits for, and arrives before the real response.
+   * Records a message that is sent, and may deliver an old one to its sender. The old message is
+   * often of the kind that the sender now waits for, and arrives before the real response.
    */
   void onSent(int from, int to, Fault.Traffic traffic, Runnable delivery) {
-    if (!archives) {
+    if (!archiveEnabled) {
       return;
     }
-    List<Runnable> kept =
+    List<Runnable> archivedDeliveries =
         archive.computeIfAbsent(new Channel(from, to, traffic), _ -> new ArrayList<>());
-    if (kept.size() < KEPT) {
-      kept.add(delivery);
+    if (archivedDeliveries.size() < ARCHIVE_SIZE) {
+      archivedDeliveries.add(delivery);
     } else if (random.chance(REPLACE_CHANCE)) {
-      kept.set(random.nextInt(KEPT), delivery);
+      archivedDeliveries.set(random.nextInt(ARCHIVE_SIZE), delivery);
     }
     if (world.nowNanos() < replayUntilNanos && random.chance(replayChance)) {
-      Channel back =
+      Channel reverseChannel =
           new Channel(
               to,
               from,
@@ -131,15 +131,15 @@ final class MessageFaults {
           random.exponential(cluster.knobs().latencyMicros() * 1_000.0),
           from,
           EventKind.DELIVER,
-          () -> replay(back));
+          () -> replay(reverseChannel));
     }
   }
 
   private void replay(Channel channel) {
-    List<Runnable> old = archive.get(channel);
-    if (old != null && !cluster.network().isCut(channel.from, channel.to)) {
+    List<Runnable> oldDeliveries = archive.get(channel);
+    if (oldDeliveries != null && !cluster.network().isCut(channel.from, channel.to)) {
       cluster.marks().hit(Mark.OLD_MESSAGE_REPLAYED);
-      old.get(random.nextInt(old.size())).run();
+      oldDeliveries.get(random.nextInt(oldDeliveries.size())).run();
     }
   }
 }

@@ -2,7 +2,10 @@ package io.raftoral.simulation.cluster;
 
 import io.raftoral.simulation.world.World;
 
-/** A node's monotonic clock, which may drift, and its wall clock, which may also jump. */
+/**
+ * A node's monotonic clock, which may drift, and its wall clock, which may also jump. "True time"
+ * is the virtual time of the {@link World}, which does neither.
+ */
 final class NodeClock {
   static final long EPOCH_MS = 1_767_225_600_000L;
 
@@ -83,7 +86,7 @@ final class NodeClock {
     rate = newRate;
   }
 
-  /** The wall clock jumps. */
+  /** Moves the wall clock forward, or back if {@code ms} is negative. */
   void jump(long ms) {
     wallOffsetMs += ms;
     setBackNanos = ms < 0 ? world.nowNanos() : setBackNanos;

@@ -19,8 +19,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Configures drivers and groups from the plan's knobs and from random limits. Also checks the
- * externally visible bounds of I12: pending requests and batch sizes.
+ * Configures Raft drivers and groups from the simulation plan's settings ({@link Knobs}) and from
+ * random limits. Also checks the externally visible bounds of {@link Invariant#I12_BOUNDS}: pending
+ * requests and batch sizes.
  */
 final class NodeConfigs {
   /** Small, so that snapshots travel in several parts which can be lost one by one. */
@@ -48,11 +49,13 @@ final class NodeConfigs {
     this.knobs = knobs;
     this.bootstrap = bootstrap;
     this.logBytes = usesDefaultLimits ? 1L << 30 : 1024L * knobs.snapshotEntries();
-    DriverLimits drawn =
+    DriverLimits baseLimits =
         usesDefaultLimits ? DriverLimits.DEFAULTS : drawLimits(world.random("limits"));
     // The driver admits a server's forwarded batch as a whole, so the largest one must fit.
     this.limits =
-        cluster.plan().profile() == Profile.SERVER ? drawn.withProposals(4_096, 1L << 20) : drawn;
+        cluster.plan().profile() == Profile.SERVER
+            ? baseLimits.withProposals(4_096, 1L << 20)
+            : baseLimits;
     this.maxUncommittedBytes =
         usesDefaultLimits
             ? RaftConfig.defaults(1).maxUncommittedSizeBytes()

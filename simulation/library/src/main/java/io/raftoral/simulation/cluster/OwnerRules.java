@@ -16,16 +16,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the owner lease protocol where it decides: when a leader grants a lease or revokes slots,
+ * Checks the owner lease protocol at each decision: when a leader grants a lease or revokes slots,
  * and when an owner accepts a lease.
+ *
+ * <p>A slot is a partition of the workflow IDs. The process that owns it (a {@link Holder}) may
+ * start side effects only while it has a lease. Long-running effects may continue for a grace
+ * period after the lease has expired.
  */
 final class OwnerRules {
   private static final long NEVER = Long.MIN_VALUE / 2;
 
-  /** The documented lease, in percent of the election timeout. */
+  /** The documented lease duration, in percent of the election timeout. */
   private static final int LEASE_PERCENT = 85;
 
-  /** The lease as it may last on a slow clock. */
+  /** How long a lease may last on a slow clock, in percent of the election timeout. */
   private static final int SLOW_LEASE_PERCENT = 90;
 
   private static final int GRACE_TIMEOUTS = 3;
@@ -52,9 +56,10 @@ final class OwnerRules {
 
   void onGranted(int leader, Holder holder, long arrivedNanos, Answer.Permit lease) {
     cluster.rules(SimCluster.GROUP).checkConfirmed(leader, arrivedNanos, "an owner lease");
-    List<Grant> recent = grants.computeIfAbsent(holder, _ -> new ArrayList<>());
-    recent.removeIf(grant -> arrivedNanos - grant.arrivedNanos > GRACE_TIMEOUTS * timeoutNanos);
-    recent.add(new Grant(arrivedNanos, lease.grace()));
+    List<Grant> recentGrants = grants.computeIfAbsent(holder, _ -> new ArrayList<>());
+    recentGrants.removeIf(
+        grant -> arrivedNanos - grant.arrivedNanos > GRACE_TIMEOUTS * timeoutNanos);
+    recentGrants.add(new Grant(arrivedNanos, lease.grace()));
   }
 
   /** Records a renewal, which takes effect with a version of the owner table. */
@@ -64,7 +69,7 @@ final class OwnerRules {
         .merge(version, sentLocalNanos, Math::max);
   }
 
-  /** Checks that a process does not rely on more than it was granted. */
+  /** Checks that a process does not rely on a longer lease than it was granted. */
   void checkLease(int node, Ownership ownership) {
     long sentNanos = NEVER;
     for (long each :
@@ -123,11 +128,11 @@ final class OwnerRules {
    * slots have such an owner.
    */
   boolean checkOwners(OwnerTable table) {
-    boolean allWork = true;
+    boolean allOwnersHaveLeases = true;
     for (Holder holder : table.owners()) {
       WorkflowEngine owner = engineOf(holder);
       if (owner == null || !hasLease((int) holder.node(), owner)) {
-        allWork = false;
+        allOwnersHaveLeases = false;
         if (!holder.equals(Holder.NOBODY) && isResponsiveFor(REASSIGNED_TIMEOUTS)) {
           cluster.violated(
               Invariant.TIMELY,
@@ -137,7 +142,7 @@ final class OwnerRules {
         }
       }
     }
-    return allWork;
+    return allOwnersHaveLeases;
   }
 
   private boolean isResponsiveFor(int timeouts) {

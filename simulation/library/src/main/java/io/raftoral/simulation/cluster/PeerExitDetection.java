@@ -9,7 +9,7 @@ import io.raftoral.simulation.world.World.EventKind;
  * conclusion can be wrong: a firewall may refuse connections to a live process.
  */
 final class PeerExitDetection {
-  private static final long MEAN_NANOS = 5_000_000;
+  private static final long MEAN_DETECTION_NANOS = 5_000_000;
 
   /** The probability that a node detects a peer's exit. */
   private static final double DETECTION_CHANCE = 0.8;
@@ -27,7 +27,7 @@ final class PeerExitDetection {
   /** By observer and node: whether the observer was notified of that node's latest exit. */
   private final boolean[][] notifiedOfExit;
 
-  /** By both ends: whether a link refuses connections while it is cut. Both ends see that. */
+  /** By pair of nodes, in either order: whether their link refuses connections while it is cut. */
   private final boolean[][] rejects;
 
   PeerExitDetection(SimCluster cluster, World world, int nodes) {
@@ -55,14 +55,16 @@ final class PeerExitDetection {
 
   /** Decides which of the newly cut links, indexed by sender and receiver, refuse connections. */
   void cut(boolean[][] links) {
-    boolean all = random.chance(ALL_REJECT_CHANCE);
+    boolean allLinksRefuse = random.chance(ALL_REJECT_CHANCE);
     for (int one = 1; one < links.length; one++) {
       for (int other = 1; other < one; other++) {
         if (!links[one][other] && !links[other][one]) {
           continue;
         }
         boolean refuses =
-            links[one][other] && links[other][one] && (all || random.chance(REJECT_CHANCE));
+            links[one][other]
+                && links[other][one]
+                && (allLinksRefuse || random.chance(REJECT_CHANCE));
         rejects[one][other] = refuses;
         rejects[other][one] = refuses;
         if (refuses) {
@@ -82,10 +84,14 @@ final class PeerExitDetection {
             && network.isCut(node, observer);
   }
 
-  private void notifyObserver(int to, int gone) {
+  private void notifyObserver(int to, int exitedNode) {
     SimProcess process = cluster.node(to).process;
     if (process != null) {
-      world.after(random.exponential(MEAN_NANOS), to, EventKind.DELIVER, () -> process.gone(gone));
+      world.after(
+          random.exponential(MEAN_DETECTION_NANOS),
+          to,
+          EventKind.DELIVER,
+          () -> process.gone(exitedNode));
     }
   }
 }

@@ -32,7 +32,7 @@ final class RaftRules {
   private static final class Evidence {
     final Set<Long> votes = new HashSet<>();
     final Map<Long, Long> matched = new HashMap<>();
-    final Map<Long, Long> heardAtTick = new HashMap<>();
+    final Map<Long, Long> lastMessageTick = new HashMap<>();
     final Map<Long, Round> rounds = new HashMap<>();
     final Map<Long, Round> confirmed = new HashMap<>();
     long sinceTick;
@@ -44,10 +44,13 @@ final class RaftRules {
     @Nullable TraceEvent previous;
     @Nullable Message received;
 
-    /** The highest index that it has acknowledged in its current term. */
+    /** The highest index that the node has acknowledged in its current term. */
     long acknowledged;
 
-    /** When it last confirmed a leader's lease. */
+    /**
+     * When the node last confirmed a leader's lease, and thereby promised not to vote or campaign
+     * for an election timeout.
+     */
     long promisedAtTick = NEVER;
   }
 
@@ -142,7 +145,7 @@ final class RaftRules {
         evidence.votes.add(vote.from());
       }
     } else if (message.term() == event.term() && event.role() != RoleName.FOLLOWER) {
-      evidence.heardAtTick.put(message.from(), ticks(event));
+      evidence.lastMessageTick.put(message.from(), ticks(event));
       switch (message) {
         case Message.VoteResponse vote when vote.granted() -> evidence.votes.add(vote.from());
         case Message.AppendAccepted accepted ->
@@ -204,7 +207,7 @@ final class RaftRules {
       }
       case Message.AppendAccepted accepted -> {
         require(
-            accepted.matchIndex() <= Math.max(event.commit(), verified(node, event)),
+            accepted.matchIndex() <= Math.max(event.commit(), verifiedIndex(node, event)),
             event,
             "a follower to acknowledge only entries that it knows to match");
         node.acknowledged = Math.max(node.acknowledged, accepted.matchIndex());
@@ -231,16 +234,17 @@ final class RaftRules {
     if (checksQuorum(event)
         && Math.max(evidence.sinceTick, machine(event).transferAtTick) < oldestTick) {
       require(
-          quorum(event, id -> evidence.heardAtTick.getOrDefault(id, NEVER) >= oldestTick),
+          quorum(event, id -> evidence.lastMessageTick.getOrDefault(id, NEVER) >= oldestTick),
           event,
           "a leader without a responsive quorum to step down");
     }
   }
 
   /**
-   * Returns up to where the append that a node is handling proves its log to match the leader's.
+   * Returns the index up to which the append that a node is handling proves its log to match the
+   * leader's.
    */
-  private static long verified(Node node, TraceEvent event) {
+  private static long verifiedIndex(Node node, TraceEvent event) {
     return node.received instanceof Message.AppendRequest append && append.term() == event.term()
         ? append.prevIndex() + append.entries().size()
         : 0;
@@ -254,7 +258,7 @@ final class RaftRules {
           "a leader to commit only what a quorum has acknowledged in its term");
     } else if (node.received instanceof Message.AppendRequest append) {
       require(
-          event.commit() <= Math.min(append.commit(), verified(node, event)),
+          event.commit() <= Math.min(append.commit(), verifiedIndex(node, event)),
           event,
           "a follower to commit only entries that it knows to match");
     }

@@ -39,9 +39,9 @@ final class Recovery {
     cluster.trace(TraceLine.Kind.FAULT, 0, "healed");
     cluster.network().heal();
     cluster.congestion().heal();
-    SimRandom heal = world.random("heal");
-    if (heal.chance(0.3) && !checks.wasBootstrappedAgain()) {
-      keepOnlyAQuorum(heal);
+    SimRandom random = world.random("heal");
+    if (random.chance(0.3) && !checks.wasBootstrappedAgain()) {
+      keepOnlyAQuorum(random);
     }
     // Workflow time never goes back. If clocks were reset after jumping a day ahead, workflows
     // would sleep for a day.
@@ -81,13 +81,13 @@ final class Recovery {
   }
 
   /** Permanently stops nodes, one by one, as long as the rest form a quorum. */
-  private void keepOnlyAQuorum(SimRandom heal) {
+  private void keepOnlyAQuorum(SimRandom random) {
     List<Integer> order = new ArrayList<>();
     for (int id = 1; id <= cluster.nodes(); id++) {
-      order.add(heal.nextInt(order.size() + 1), id);
+      order.add(random.nextInt(order.size() + 1), id);
     }
     for (int id : order) {
-      if (!cluster.node(id).retired && formsQuorum(without(id))) {
+      if (!cluster.node(id).retired && formsQuorum(intactNodesExcept(id))) {
         cluster.node(id).stop(true, "never comes back");
         cluster.node(id).retired = true;
       }
@@ -126,14 +126,14 @@ final class Recovery {
 
   private @Nullable String pendingConvergence(long group) {
     int leader = checks.newestLeader(group);
-    SimProcess leading = leader == 0 ? null : cluster.node(leader).process;
-    if (leading == null || !leading.group(group).leads()) {
+    SimProcess leaderProcess = leader == 0 ? null : cluster.node(leader).process;
+    if (leaderProcess == null || !leaderProcess.group(group).leads()) {
       return "there is no leader; the last one was node "
           + leader
           + " in term "
           + checks.newestTerm(group);
     }
-    long end = leading.log().issued(group).lastIndex();
+    long end = leaderProcess.log().issued(group).lastIndex();
     if (checks.committed(group) < end) {
       return "the leader's log ends at " + end + ", committed is " + checks.committed(group);
     }
@@ -156,12 +156,12 @@ final class Recovery {
 
   /** Whether enough machines are intact that the healed cluster must make progress. */
   boolean canRecover() {
-    return formsQuorum(without(0));
+    return formsQuorum(intactNodesExcept(0));
   }
 
   /** Whether a quorum remains without this node, now and after every pending membership change. */
   boolean isDispensable(int node) {
-    return formsQuorum(without(node));
+    return formsQuorum(intactNodesExcept(node));
   }
 
   /**
@@ -171,11 +171,11 @@ final class Recovery {
   boolean mayLoseData(int node) {
     for (long group = 1; group <= cluster.groups(); group++) {
       int initialMembers = cluster.plan().nodes();
-      int blank = 0;
+      int emptyNodes = 0;
       for (int id = 1; id <= initialMembers; id++) {
-        blank += id == node || cluster.media(id, group).lastIndex() == 0 ? 1 : 0;
+        emptyNodes += id == node || cluster.media(id, group).lastIndex() == 0 ? 1 : 0;
       }
-      if (blank > initialMembers / 2 || checks.committed(group) == 0) {
+      if (emptyNodes > initialMembers / 2 || checks.committed(group) == 0) {
         return false;
       }
     }
@@ -210,11 +210,11 @@ final class Recovery {
    */
   @Nullable String pendingAfterSecondBootstrap() {
     int leader = checks.newestLeader(GROUP);
-    SimProcess leading = cluster.node(leader).process;
-    if (leading == null || !leading.group(GROUP).leads()) {
+    SimProcess leaderProcess = cluster.node(leader).process;
+    if (leaderProcess == null || !leaderProcess.group(GROUP).leads()) {
       return "the newly bootstrapped group has no leader; the last one was node " + leader;
     }
-    long end = leading.log().issued(GROUP).lastIndex();
+    long end = leaderProcess.log().issued(GROUP).lastIndex();
     for (int id = 1; id <= cluster.plan().nodes(); id++) {
       if (cluster.node(id).isUp() && checks.hasOldData(id)) {
         return "node " + id + " is still running with the old group's data";
@@ -231,7 +231,7 @@ final class Recovery {
     return lastIndex(group) == 0;
   }
 
-  /** Where the longest log ends. */
+  /** Returns the last index of the longest log. */
   private long lastIndex(long group) {
     long last = 0;
     for (int id = 1; id <= cluster.nodes(); id++) {
@@ -240,14 +240,14 @@ final class Recovery {
     return last;
   }
 
-  private Set<Long> without(int node) {
-    Set<Long> rest = new TreeSet<>();
+  private Set<Long> intactNodesExcept(int node) {
+    Set<Long> intactNodes = new TreeSet<>();
     for (int id = 1; id <= cluster.nodes(); id++) {
       if (id != node && !cluster.node(id).retired && !cluster.node(id).disk.damaged()) {
-        rest.add((long) id);
+        intactNodes.add((long) id);
       }
     }
-    return rest;
+    return intactNodes;
   }
 
   /**

@@ -26,7 +26,7 @@ final class ServerLedger {
   /** By session: the number of its last applied command without a request ID. */
   private final Map<Long, Long> lastInSession = new HashMap<>();
 
-  private CommandContext newest = new CommandContext(0, 0, Instant.EPOCH.plusMillis(1));
+  private CommandContext newestContext = new CommandContext(0, 0, Instant.EPOCH.plusMillis(1));
 
   /** A command and its retries. */
   private static final class Submission {
@@ -34,7 +34,10 @@ final class ServerLedger {
     final long firstNanos;
     final List<Long> appliedAt = new ArrayList<>();
 
-    /** The calls that have not failed as not applied. */
+    /**
+     * The number of calls that may have taken effect: those that have not failed with a {@link
+     * NotAppliedException}.
+     */
     int possibleCalls;
 
     Submission(long session, long firstNanos) {
@@ -49,8 +52,9 @@ final class ServerLedger {
   }
 
   /**
-   * Commands without a request ID are numbered in submission order. The others must be equal in
-   * every retry, and have number 0.
+   * Returns whether a command is submitted with a request ID. Such a command must be identical in
+   * every retry, so its {@code attempt} field is 0. In other commands, that field increases in
+   * submission order.
    */
   static boolean hasRequestId(KvCommand command) {
     return command.attempt() == 0;
@@ -63,7 +67,7 @@ final class ServerLedger {
 
   void applied(int node, KvCommand command, CommandContext context) {
     Submission submission = Objects.requireNonNull(submissions.get(command));
-    if (context.sequence() <= newest.sequence()) {
+    if (context.sequence() <= newestContext.sequence()) {
       require(
           submission.appliedAt.contains(context.sequence()),
           node,
@@ -72,11 +76,11 @@ final class ServerLedger {
       return;
     }
     require(
-        !context.time().isBefore(newest.time()) && context.term() >= newest.term(),
+        !context.time().isBefore(newestContext.time()) && context.term() >= newestContext.term(),
         node,
-        "a time and term no earlier than in " + newest,
+        "a time and term no earlier than in " + newestContext,
         context);
-    newest = context;
+    newestContext = context;
     // A leader's monotonic clock may run at up to twice the true rate.
     boolean mayHaveExpired =
         hasRequestId(command) && cluster.nowNanos() - submission.firstNanos > retentionNanos / 2;
@@ -133,7 +137,7 @@ final class ServerLedger {
 
   /** Returns the highest sequence number that any server has applied. */
   long newestSequence() {
-    return newest.sequence();
+    return newestContext.sequence();
   }
 
   void require(boolean holds, int node, String expected, Object actual) {

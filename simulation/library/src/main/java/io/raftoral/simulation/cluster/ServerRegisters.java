@@ -16,8 +16,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The application of the {@code server} profile: registers that are kept in memory or on disk, with
- * blocking or concurrent snapshots that sometimes fail.
+ * The key-value state machine that simulated {@code RaftServer}s replicate, in place of a user's
+ * state machine. Each server randomly keeps its registers ({@link KvState}) in memory or on disk,
+ * and takes blocking or concurrent snapshots, which sometimes fail. Every applied command is
+ * reported to the {@link ServerLedger} for checking.
  */
 final class ServerRegisters implements ContextAwareStateMachine {
   private final SimCluster cluster;
@@ -25,13 +27,13 @@ final class ServerRegisters implements ContextAwareStateMachine {
   private final int node;
   private final ServerWorkload.ServerDisk disk;
   private final SimRandom random;
-  private final boolean concurrent;
+  private final boolean concurrentSnapshots;
   private final double snapshotFailureChance;
   private KvState state = new KvState();
   private long sequence;
 
   /** A hash of all applied commands and their contexts, in order. */
-  private long chain;
+  private long historyHash;
 
   /** The result of a command or query, and the sequence number of the state that produced it. */
   record RegisterResult(Output output, long sequence) {
@@ -65,13 +67,14 @@ final class ServerRegisters implements ContextAwareStateMachine {
     this.node = node;
     this.disk = disk;
     this.random = random;
-    concurrent = random.chance(0.5);
+    concurrentSnapshots = random.chance(0.5);
     snapshotFailureChance = random.pick(0.0, 0.0, 0.0, 0.2);
     if (disk.applicationState.length > 0) {
       decode(disk.applicationState);
     }
   }
 
+  /** Returns the log index that is encoded in a command's sequence number. */
   static long indexOf(long sequence) {
     return sequence >> 16;
   }
@@ -81,7 +84,7 @@ final class ServerRegisters implements ContextAwareStateMachine {
    * entry.
    */
   long digestAt(long index) {
-    return indexOf(sequence) > index ? 0 : (state.digest() + chain) | 1;
+    return indexOf(sequence) > index ? 0 : (state.digest() + historyHash) | 1;
   }
 
   @Override
@@ -89,13 +92,15 @@ final class ServerRegisters implements ContextAwareStateMachine {
     KvCommand command = KvCommand.decode(bytes);
     ledger.applied(node, command, context);
     sequence = context.sequence();
-    chain =
+    historyHash =
         SimRandom.mix(
-            SimRandom.mix(chain + sequence) + context.time().toEpochMilli() * 31 + context.term());
+            SimRandom.mix(historyHash + sequence)
+                + context.time().toEpochMilli() * 31
+                + context.term());
     Output output = new Output(0, true);
     if (!(command.input() instanceof Input.Read)) {
-      // The registers skip duplicates themselves, because a client may retry after its ID has
-      // expired. The ledger reports all others.
+      // The registers skip duplicates themselves, because a client may retry after its request ID
+      // has expired. The ledger reports any other duplicate as a violation.
       KvState.Applied applied = state.apply(command);
       output = applied.answer();
       if (!applied.duplicate()) {
@@ -128,7 +133,7 @@ final class ServerRegisters implements ContextAwareStateMachine {
 
   @Override
   public Optional<SnapshotWriter> captureSnapshot() {
-    if (!concurrent) {
+    if (!concurrentSnapshots) {
       return Optional.empty();
     }
     byte[] copy = encode();
@@ -156,14 +161,14 @@ final class ServerRegisters implements ContextAwareStateMachine {
     byte[] registers = state.encode();
     return ByteBuffer.allocate(16 + registers.length)
         .putLong(sequence)
-        .putLong(chain)
+        .putLong(historyHash)
         .put(registers)
         .array();
   }
 
   private void decode(byte[] bytes) {
     sequence = ByteBuffer.wrap(bytes).getLong(0);
-    chain = ByteBuffer.wrap(bytes).getLong(8);
+    historyHash = ByteBuffer.wrap(bytes).getLong(8);
     state = KvState.decode(SnapshotMetadata.EMPTY, Arrays.copyOfRange(bytes, 16, bytes.length));
   }
 }

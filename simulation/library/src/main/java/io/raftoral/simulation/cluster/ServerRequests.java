@@ -21,14 +21,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the clients' requests on one server process, adds bursts, retries and local reads, and
- * checks that each request ends in time.
+ * Submits the simulated clients' requests to one {@code RaftServer} process, and checks that each
+ * request ends in time. It randomly adds bursts of commands, retries and local reads.
  */
 final class ServerRequests {
   /** More than the interval at which a server expires requests. */
   private static final long GRACE_NANOS = 50_000_000;
 
-  /** Several, so that the server's own timer runs first after a pause. */
+  /**
+   * How many grace periods a late request gets. There are several, so that the server's own timer
+   * runs first after a pause.
+   */
   private static final int GRACE_STEPS = 2;
 
   private final SimCluster cluster;
@@ -96,8 +99,8 @@ final class ServerRequests {
       }
     }
     if (pending < 50 && random.chance(workload.extraChance)) {
-      for (int left = random.pick(2, 4, 24); left > 0; left--) {
-        // As a command, a read changes no register.
+      for (int remaining = random.pick(2, 4, 24); remaining > 0; remaining--) {
+        // The burst submits reads as commands, so that it changes no register.
         var _ = submit(new KvCommand(0, 1, cluster.clients().nextProposal(), new Input.Read(0)));
       }
     }
@@ -109,7 +112,10 @@ final class ServerRequests {
     }
   }
 
-  /** Retries a command behind more new request IDs than the smallest table holds. */
+  /**
+   * Submits more new request IDs than the smallest deduplication table holds, and then retries the
+   * first command.
+   */
   private void overflowRequestIds() {
     List<KvCommand> commands =
         Stream.generate(
@@ -133,24 +139,26 @@ final class ServerRequests {
   }
 
   private CompletableFuture<byte[]> checkRead(CompletableFuture<byte[]> read) {
-    long required = workload.ledger.newestSequence();
+    long requiredSequence = workload.ledger.newestSequence();
     whenDone(
         read,
         (bytes, _) -> {
-          long seen =
-              bytes == null ? required : ServerRegisters.RegisterResult.decode(bytes).sequence();
+          long readSequence =
+              bytes == null
+                  ? requiredSequence
+                  : ServerRegisters.RegisterResult.decode(bytes).sequence();
           workload.ledger.require(
-              seen >= required,
+              readSequence >= requiredSequence,
               node,
-              "a read to see sequence number " + required,
-              "a read at " + seen);
+              "a read to see sequence number " + requiredSequence,
+              "a read at " + readSequence);
         });
     return watch(read);
   }
 
   /**
-   * Every request ends by its timeout, and none times out on a cluster that has been stable and has
-   * no backlog.
+   * Checks that a request ends by its timeout, and that it does not time out on a cluster that has
+   * been stable and has no backlog.
    */
   private CompletableFuture<byte[]> watch(CompletableFuture<byte[]> request) {
     long startNanos = cluster.nowNanos();
@@ -203,7 +211,10 @@ final class ServerRequests {
     }
   }
 
-  /** A future would swallow an exception of the check. */
+  /**
+   * Runs a check when a future completes, and reports any exception from the check, which the
+   * future would otherwise swallow.
+   */
   private void whenDone(
       CompletableFuture<byte[]> future, BiConsumer<byte @Nullable [], @Nullable Throwable> check) {
     var _ =

@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the servers of the {@code server} profile share: their settings, their disks, and an
- * operator who changes the membership through the API.
+ * The shared state of a simulation of standalone {@code RaftServer}s (the {@code server} profile):
+ * their settings, their disks, and a simulated operator who changes the membership through the API.
  */
 final class ServerWorkload {
   final ReplicaOptions options;
@@ -65,7 +65,8 @@ final class ServerWorkload {
     random = world.random("servers");
     Duration electionTimeout = Duration.ofMillis(plan.knobs().electionTimeoutMs());
     requestTimeout = electionTimeout.multipliedBy(random.pick(3, 10)).plusMillis(300);
-    // A small table fills up, and keeps the snapshots small enough for the simulated transfer rate.
+    // A small request ID table fills up, and keeps the snapshots small enough for the simulated
+    // transfer rate.
     options =
         new ReplicaOptions(
             electionTimeout,
@@ -95,7 +96,10 @@ final class ServerWorkload {
     return new Identity("simulation", name(node), node, initialMembers);
   }
 
-  /** A spare machine can join only after it has been added. */
+  /**
+   * Returns whether a node may start. A node that is not an initial member (a spare machine) must
+   * first be added to the roster.
+   */
   boolean mayStart(int node) {
     return node < newestRoster.nextId();
   }

@@ -11,9 +11,9 @@ import io.raftoral.simulation.world.World.EventKind;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A sequential client. After a timeout, it resends the operation with the same sequence number to
- * another node, and eventually gives up. After an unknown outcome it starts a new session, like a
- * restarted process.
+ * A simulated client that reads and writes the replicated registers, one operation at a time. After
+ * a timeout, it resends the operation with the same sequence number to another node, and eventually
+ * gives up. After an unknown outcome it starts a new session, like a restarted process.
  */
 final class SimClient {
   private static final long ATTEMPT_NANOS = 400_000_000L;
@@ -28,17 +28,17 @@ final class SimClient {
   private final SimRandom random;
   private int session;
   private long sequence;
-  private long values;
-  private int begun;
+  private long valueCounter;
+  private int startedOperations;
 
-  /** Identifies the current operation. Unlike {@code begun}, it never decreases. */
+  /** Identifies the current operation. Unlike {@code startedOperations}, it never decreases. */
   private int operation;
 
   private int attempt;
   private int target;
   private History.@Nullable Call call;
   private World.@Nullable Event timeout;
-  private World.@Nullable Event thinking;
+  private World.@Nullable Event nextOperationEvent;
   private boolean stopped;
   private int completedSinceHeal;
 
@@ -52,7 +52,7 @@ final class SimClient {
   }
 
   void start() {
-    think();
+    scheduleNextOperation();
   }
 
   /** Abandons the current operation and starts no more. */
@@ -72,11 +72,11 @@ final class SimClient {
   void heal() {
     completedSinceHeal = 0;
     if (call == null) {
-      World.Event pending = thinking;
+      World.Event pending = nextOperationEvent;
       if (pending != null) {
         pending.cancel();
       }
-      begun = Math.min(begun, workload.operations() - 1);
+      startedOperations = Math.min(startedOperations, workload.operations() - 1);
       beginAfter(latency());
     }
   }
@@ -85,21 +85,21 @@ final class SimClient {
     return completedSinceHeal;
   }
 
-  private void think() {
-    if (!stopped && begun < workload.operations()) {
+  private void scheduleNextOperation() {
+    if (!stopped && startedOperations < workload.operations()) {
       beginAfter(random.exponential(workload.thinkMs() * 1e6));
     }
   }
 
   private void beginAfter(long nanos) {
-    thinking = world.after(nanos, World.NOBODY, EventKind.CLIENT, this::begin);
+    nextOperationEvent = world.after(nanos, World.NOBODY, EventKind.CLIENT, this::begin);
   }
 
   private void begin() {
     if (stopped || call != null) {
       return;
     }
-    begun++;
+    startedOperations++;
     operation++;
     Input input = drawInput();
     boolean read = input instanceof Input.Read;
@@ -115,7 +115,7 @@ final class SimClient {
     if (random.nextInt(100) < workload.readPercent()) {
       return new Input.Read(key);
     }
-    long value = number * 1_000_000L + ++values;
+    long value = number * 1_000_000L + ++valueCounter;
     return switch (random.nextInt(3)) {
       case 0 -> new Input.Write(key, value);
       case 1 -> new Input.Add(key, 1 + random.nextInt(3));
@@ -137,7 +137,7 @@ final class SimClient {
       cluster.clients().history().abandoned(current);
       cluster.trace(TraceLine.Kind.CLIENT, 0, "client " + number + " gives up " + current.input());
       session++;
-      think();
+      scheduleNextOperation();
       return;
     }
     int thisAttempt = ++attempt;
@@ -205,7 +205,7 @@ final class SimClient {
   /** One attempt. Its refusal is ignored once another attempt has started. */
   private final class Attempt implements Answer {
     private final int thisAttempt;
-    private final int asked = operation;
+    private final int attemptedOperation = operation;
 
     private Attempt(int thisAttempt) {
       this.thisAttempt = thisAttempt;
@@ -231,7 +231,7 @@ final class SimClient {
                   random.exponential(RETRY_NANOS),
                   World.NOBODY,
                   EventKind.CLIENT,
-                  SimClient.this::again);
+                  SimClient.this::retryAfterRefusal);
             }
           });
     }
@@ -239,7 +239,7 @@ final class SimClient {
     private void accept(Output output, long position) {
       History.Call current = call;
       // A response to an earlier attempt of the same operation is also valid.
-      if (current == null || asked != operation) {
+      if (current == null || attemptedOperation != operation) {
         return;
       }
       finish();
@@ -247,11 +247,11 @@ final class SimClient {
       world.note(output.value());
       cluster.clients().seen(current.input().key(), output.value());
       cluster.clients().history().answered(current, output, world.nowNanos(), position);
-      think();
+      scheduleNextOperation();
     }
   }
 
-  private void again() {
+  private void retryAfterRefusal() {
     if (call != null && timeout == null) {
       attempt();
     }

@@ -31,7 +31,10 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** A simulated cluster: the nodes, network, clients and faults of a plan. */
+/**
+ * A simulated cluster: the nodes, network, clients and faults of a {@link SimPlan}. The nodes
+ * replicate key-value registers, run standalone servers, or run workflow engines.
+ */
 public final class SimCluster implements ClusterInspection, WorkflowCluster {
   /** The first Raft group of these nodes. */
   public static final long GROUP = 1;
@@ -118,7 +121,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     SimRandom random = world.random("cluster");
     SimRandom processRandom = world.random("processes");
     for (int id = 1; id < nodes.length; id++) {
-      // The nodes of a cluster may differ.
+      // The nodes of one cluster may use different log layouts.
       LogLayout type =
           world.random("disk.type." + id).chance(ROCKSDB_LOG_CHANCE)
               ? LogLayout.ROCKSDB
@@ -423,7 +426,9 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     return engines;
   }
 
-  /** Raft groups of each node; workflows have one. */
+  /**
+   * Returns the number of Raft groups on each node, which is 1 if the nodes run workflow engines.
+   */
   int groups() {
     return engines == null ? knobs.groups() : 1;
   }
@@ -485,7 +490,7 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     return network().sent();
   }
 
-  /** Operations of all disks. */
+  /** Returns the total number of operations on all disks. */
   public long diskOperations() {
     long sum = 0;
     for (int id = 1; id < nodes.length; id++) {

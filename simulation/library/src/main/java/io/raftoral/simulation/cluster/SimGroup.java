@@ -23,7 +23,10 @@ import java.util.ArrayDeque;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One Raft group and its state machine in one process generation. */
+/**
+ * One Raft group and its state machine in a {@link SimProcess}. A restart of the node creates a new
+ * instance.
+ */
 final class SimGroup implements EngineMachine.Observer {
   private final SimCluster cluster;
   private final World world;
@@ -57,8 +60,8 @@ final class SimGroup implements EngineMachine.Observer {
     String generation = node.id + "." + node.incarnation + (id == 1 ? "" : "." + id);
     GroupConfig config = cluster.configs().group(node, world.random("raft." + generation));
     this.logHolds = new LogHoldCheck(cluster, node.id, config);
-    Function<StateMachine, Group> open =
-        replicated ->
+    Function<StateMachine, Group> openGroup =
+        stateMachine ->
             driver.open(
                 id,
                 config.withTracer(
@@ -66,13 +69,19 @@ final class SimGroup implements EngineMachine.Observer {
                       cluster.onTransition(node.id, id, event);
                       logHolds.onTransition(event);
                     }),
-                replicated);
+                stateMachine);
     ServerWorkload servers = cluster.servers();
     this.server =
         servers == null
             ? null
             : new SimServerReplica(
-                cluster, servers, this, node, host, world.random("server." + generation), open);
+                cluster,
+                servers,
+                this,
+                node,
+                host,
+                world.random("server." + generation),
+                openGroup);
     this.machine = server == null ? machine(generation, host) : server.machine();
     LogImage log = node.disk.media(id);
     SnapshotMetadata state = machine.applied();
@@ -84,22 +93,22 @@ final class SimGroup implements EngineMachine.Observer {
         && log.termAt(state.index()) != state.term()) {
       cluster.marks().hit(Mark.STALE_LOG_UNDER_SNAPSHOT);
     }
-    this.group = server == null ? open.apply(machine) : server.group();
+    this.group = server == null ? openGroup.apply(machine) : server.group();
     if (machine instanceof EngineMachine engine) {
       SimPeerChannel channel = new SimPeerChannel(cluster, cluster.network(), world, node);
       engine.engine().peerChannel(channel);
-      CheckedGroup watched = new CheckedGroup(cluster, node.id, group, engine.engine());
-      node.watched = watched;
-      engine.bind(watched);
+      CheckedGroup checkedGroup = new CheckedGroup(cluster, node.id, group, engine.engine());
+      node.watched = checkedGroup;
+      engine.bind(checkedGroup);
       engine.engine().ownership().observeConnections(channel);
     }
   }
 
   private StateMachine machine(String generation, SimRuntime.Host host) {
-    SimRandom chance = world.random("machine." + generation);
+    SimRandom random = world.random("machine." + generation);
     EngineSetup engines = cluster.engines();
     if (engines == null) {
-      return new SimRegisterReplica(cluster, this, node.state(id), chance);
+      return new SimRegisterReplica(cluster, this, node.state(id), random);
     }
     SimRuntime runtime =
         new SimRuntime(
@@ -107,7 +116,7 @@ final class SimGroup implements EngineMachine.Observer {
             world.random("ids." + generation),
             world.random("strands." + generation),
             engines.threads());
-    return new EngineMachine(node.id, engines, node.engineState, runtime, chance, this);
+    return new EngineMachine(node.id, engines, node.engineState, runtime, random, this);
   }
 
   /** Which of the groups a register belongs to. */
@@ -144,12 +153,12 @@ final class SimGroup implements EngineMachine.Observer {
     return group;
   }
 
-  /** Its workflow engine, null if it replicates registers. */
+  /** Returns the workflow engine, or null if the group has another state machine. */
   @Nullable EngineMachine engine() {
     return machine instanceof EngineMachine engine ? engine : null;
   }
 
-  /** Its registers, null if it runs workflows. */
+  /** Returns the key-value registers, or null if the group has another state machine. */
   @Nullable SimRegisterReplica registers() {
     return machine instanceof SimRegisterReplica registers ? registers : null;
   }

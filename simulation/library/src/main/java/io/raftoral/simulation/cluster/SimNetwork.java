@@ -31,11 +31,11 @@ final class SimNetwork {
   private final SimRandom[] random;
 
   /** The random streams for traffic other than Raft messages. */
-  private final SimRandom[] requests;
+  private final SimRandom[] requestRandom;
 
   private final int[] cuts;
-  private final long[] lastNanos;
-  private final int[] machines;
+  private final long[] lastDeliveryNanos;
+  private final int[] machineGenerations;
 
   /** Decides whether a sender is notified of a lost snapshot. */
   private final SimRandom lossReports;
@@ -60,16 +60,16 @@ final class SimNetwork {
     this.faults = new MessageFaults(cluster, world);
     int links = (nodes + 1) * (nodes + 1);
     this.random = new SimRandom[links];
-    this.requests = new SimRandom[links];
+    this.requestRandom = new SimRandom[links];
     this.cuts = new int[links];
-    this.lastNanos = new long[links];
-    this.machines = new int[nodes + 1];
+    this.lastDeliveryNanos = new long[links];
+    this.machineGenerations = new int[nodes + 1];
     this.lossReports = world.random("mail");
     this.conflicting = new Message.@Nullable AppendRequest[nodes + 1];
     for (int from = 1; from <= nodes; from++) {
       for (int to = 1; to <= nodes; to++) {
         random[link(from, to)] = world.random("net.link." + from + "->" + to);
-        requests[link(from, to)] = world.random("net.requests." + from + "->" + to);
+        requestRandom[link(from, to)] = world.random("net.requests." + from + "->" + to);
       }
     }
     this.loss = knobs.loss();
@@ -112,16 +112,16 @@ final class SimNetwork {
 
   /** Drops the messages in flight to a node whose machine has been replaced. */
   void forget(int node) {
-    machines[node]++;
+    machineGenerations[node]++;
     faults.forget(node);
   }
 
-  /** Resets the fault rates to the plan's knobs. */
+  /** Resets the fault rates to the plan's base settings. */
   void normal() {
     quality(knobs.loss(), 0, 0, 0, 1);
   }
 
-  /** A message leaves a node. */
+  /** Checks a Raft message and sends it, subject to the active network faults. */
   void send(int from, long group, Message message) {
     int to = (int) message.to();
     if (to < 1 || to > nodes) {
@@ -145,27 +145,27 @@ final class SimNetwork {
     }
     cluster.triggers().onSent(from, message);
     faults.onSent(from, to, traffic, () -> deliver(from, generation, to, group, message, true));
-    long heldNanos = faults.delayNanos(from, to, traffic);
-    if (isCut(from, to) || linkRandom.chance(loss) || heldNanos == MessageFaults.DROPPED) {
-      lost(from, to, group, message);
+    long extraDelayNanos = faults.delayNanos(from, to, traffic);
+    if (isCut(from, to) || linkRandom.chance(loss) || extraDelayNanos == MessageFaults.DROPPED) {
+      onMessageLost(from, to, group, message);
       return;
     }
-    transmit(from, generation, to, group, message, linkRandom, heldNanos);
+    transmit(from, generation, to, group, message, linkRandom, extraDelayNanos);
     if (linkRandom.chance(duplicate)) {
-      transmit(from, generation, to, group, message, linkRandom, heldNanos);
+      transmit(from, generation, to, group, message, linkRandom, extraDelayNanos);
     }
   }
 
   /** Sends a request that is not a Raft message. */
-  void carry(int from, int to, Runnable arrives) {
-    carry(from, to, Fault.Traffic.REQUESTS, arrives);
+  void carry(int from, int to, Runnable delivery) {
+    carry(from, to, Fault.Traffic.REQUESTS, delivery);
   }
 
-  void carry(int from, int to, Fault.Traffic traffic, Runnable arrives) {
-    SimRandom linkRandom = requests[link(from, to)];
-    faults.onSent(from, to, traffic, arrives);
-    long heldNanos = faults.delayNanos(from, to, traffic);
-    if (isCut(from, to) || linkRandom.chance(loss) || heldNanos == MessageFaults.DROPPED) {
+  void carry(int from, int to, Fault.Traffic traffic, Runnable delivery) {
+    SimRandom linkRandom = requestRandom[link(from, to)];
+    faults.onSent(from, to, traffic, delivery);
+    long extraDelayNanos = faults.delayNanos(from, to, traffic);
+    if (isCut(from, to) || linkRandom.chance(loss) || extraDelayNanos == MessageFaults.DROPPED) {
       return;
     }
     int copies = linkRandom.chance(duplicate) ? 2 : 1;
@@ -174,21 +174,21 @@ final class SimNetwork {
           (knobs.latencyMicros() * 1_000 + linkRandom.exponential(knobs.jitterMicros() * 1_000.0))
               * slowdown;
       long lateNanos = linkRandom.chance(late) ? linkRandom.exponential(LATE_MEAN_NANOS) : 0;
-      cluster.health().onDelay((long) nanos + heldNanos);
+      cluster.health().onDelay((long) nanos + extraDelayNanos);
       world.after(
-          (long) nanos + heldNanos + lateNanos,
+          (long) nanos + extraDelayNanos + lateNanos,
           to,
           EventKind.DELIVER,
           () -> {
             if (lateNanos > 0) {
               cluster.health().disturb(0);
             }
-            arrives.run();
+            delivery.run();
           });
     }
   }
 
-  private void lost(int from, int to, long group, Message message) {
+  private void onMessageLost(int from, int to, long group, Message message) {
     SimProcess sender = cluster.node(from).process;
     if (message instanceof Message.InstallSnapshot && lossReports.chance(0.5)) {
       world.after(
@@ -210,7 +210,7 @@ final class SimNetwork {
       long group,
       Message message,
       SimRandom linkRandom,
-      long heldNanos) {
+      long extraDelayNanos) {
     int link = link(from, to);
     boolean veryLate = linkRandom.chance(late);
     double nanos =
@@ -219,27 +219,27 @@ final class SimNetwork {
     long at = world.nowNanos() + (long) nanos;
     if (veryLate) {
       at += linkRandom.exponential(LATE_MEAN_NANOS);
-    } else if (heldNanos > 0) {
-      at += heldNanos;
+    } else if (extraDelayNanos > 0) {
+      at += extraDelayNanos;
     } else if (knobs.ordered() && !linkRandom.chance(reorder)) {
-      at = Math.max(at, lastNanos[link] + 1);
-      lastNanos[link] = at;
+      at = Math.max(at, lastDeliveryNanos[link] + 1);
+      lastDeliveryNanos[link] = at;
     }
     cluster.health().onDelay(veryLate ? 0 : at - world.nowNanos());
-    int machine = machines[to];
+    int machineGeneration = machineGenerations[to];
     world.at(
         at,
         to,
         EventKind.DELIVER,
         () -> {
-          if (machine == machines[to]) {
+          if (machineGeneration == machineGenerations[to]) {
             deliver(from, generation, to, group, message, veryLate);
           }
         });
   }
 
   /** Detects appends that conflict with the receiver's log, and their duplicates. */
-  private void conflicts(int to, long group, Message.AppendRequest append) {
+  private void detectConflicts(int to, long group, Message.AppendRequest append) {
     LogImage log = cluster.issued(to, group);
     if (append.equals(conflicting[to])) {
       cluster.marks().hit(Mark.CONFLICTING_APPEND_REPEATED);
@@ -274,8 +274,8 @@ final class SimNetwork {
     SimProcess process = cluster.node(to).process;
     // After healing, drop messages from dead nodes: a dead leader's late appends would delay
     // elections.
-    boolean gone = cluster.healed() && !cluster.node(from).isUp();
-    if (process == null || gone) {
+    boolean senderIsDead = cluster.healed() && !cluster.node(from).isUp();
+    if (process == null || senderIsDead) {
       return;
     }
     if (late) {
@@ -289,7 +289,7 @@ final class SimNetwork {
       cluster.marks().hit(Mark.MESSAGE_OF_OLD_TERM_DELIVERED);
     }
     switch (message) {
-      case Message.AppendRequest append -> conflicts(to, group, append);
+      case Message.AppendRequest append -> detectConflicts(to, group, append);
       case Message.VoteRequest ignored -> markVoteRequest(to, from, group);
       case Message.PreVoteRequest ignored -> markVoteRequest(to, from, group);
       default -> {}

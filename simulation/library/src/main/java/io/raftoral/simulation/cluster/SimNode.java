@@ -36,12 +36,14 @@ final class SimNode {
   private final TreeMap<Long, StateDisk> states = new TreeMap<>();
   final NodeClock clock;
   @Nullable SimProcess process;
+
+  /** The process generation, which increases with each start. */
   int incarnation;
 
-  /** The ticks of all its processes. */
+  /** The total number of Raft ticks in all of this node's processes. */
   long ticks;
 
-  /** When it was last asked to transfer leadership. */
+  /** The tick at which the node was last asked to transfer leadership. */
   long transferAtTick;
 
   /** When its process last died. */
@@ -52,7 +54,7 @@ final class SimNode {
   /** How much longer than usual each step of a state machine takes. */
   long slowApplyNanos;
 
-  /** Overrides the plan's knobs for this node. */
+  /** Overrides the plan's Raft settings for this node. */
   Fault.@Nullable Reconfigure flags;
 
   /**
@@ -125,7 +127,7 @@ final class SimNode {
     clock.resume();
     trace((incarnation == 1 ? "starts" : "restarts") + " (life " + incarnation + ")");
     try {
-      SimProcess started = new SimProcess(cluster, world, this);
+      SimProcess newProcess = new SimProcess(cluster, world, this);
       if (disk.damaged()) {
         cluster.violated(
             Invariant.STORED_AS_WRITTEN,
@@ -133,9 +135,9 @@ final class SimNode {
             "node " + id + " to detect a flipped bit in its log",
             "it starts normally");
       }
-      process = started;
-      started.start();
-      cluster.congestion().started(started);
+      process = newProcess;
+      newProcess.start();
+      cluster.congestion().started(newProcess);
     } catch (StorageException e) {
       disk.abandon();
       if (disk.damaged() && e.kind() == StorageException.Kind.DAMAGED) {
@@ -160,28 +162,28 @@ final class SimNode {
    * @param power whether the machine loses power, and with it some or all unsynced writes
    */
   void crash(boolean power, long downMs, String why) {
-    SimProcess dying = process;
-    if (dying == null) {
+    SimProcess crashingProcess = process;
+    if (crashingProcess == null) {
       return;
     }
-    dying.kill();
+    crashingProcess.kill();
     cluster.health().disturb(0);
     process = null;
     diedNanos = world.nowNanos();
-    int lost = disk.crash(power);
+    int lostWrites = disk.crash(power);
     EngineSetup engines = cluster.engines();
     if (engines != null) {
       engineState.crash(random);
       engines.died(id);
     }
-    if (lost > 0) {
+    if (lostWrites > 0) {
       cluster.marks().hit(Mark.WRITES_LOST_ON_POWER_CUT);
     }
     cluster.checks().died(id);
     if (!power) {
       cluster.peerExits().died(id);
     }
-    trace(why + (lost > 0 ? ", " + lost + " writes lost" : ""));
+    trace(why + (lostWrites > 0 ? ", " + lostWrites + " writes lost" : ""));
     world.after(downMs * 1_000_000, id, EventKind.PROCESS, this::start);
   }
 
@@ -207,19 +209,19 @@ final class SimNode {
 
   /** Resumes the process, unless the pause was extended. */
   void resume() {
-    SimProcess paused = process;
-    if (paused != null && world.nowNanos() >= pausedUntilNanos) {
-      if (clock.suspendedUntilNanos() == world.nowNanos() && paused.isDeposed()) {
+    SimProcess pausedProcess = process;
+    if (pausedProcess != null && world.nowNanos() >= pausedUntilNanos) {
+      if (clock.suspendedUntilNanos() == world.nowNanos() && pausedProcess.isDeposed()) {
         cluster.marks().hit(Mark.LEADER_REPLACED_WHILE_SUSPENDED);
       }
-      paused.resume();
+      pausedProcess.resume();
     }
   }
 
-  /** A process dies in the middle of a disk operation. */
+  /** Crashes the process in the middle of a disk operation. */
   void crashedAtDisk() {
     cluster.marks().hit(Mark.CRASH_IN_DISK_OPERATION);
-    crash(random.chance(0.7), shortly(), "dies at a disk operation");
+    crash(random.chance(0.7), shortDowntimeMs(), "dies at a disk operation");
   }
 
   /** Called after a snapshot is installed and before the log is updated. */
@@ -231,16 +233,16 @@ final class SimNode {
     }
   }
 
-  private long shortly() {
+  private long shortDowntimeMs() {
     return random.between(1, 2 * cluster.knobs().electionTimeoutMs());
   }
 
   /** Handles a fatal error of the production code. */
-  void failed(SimProcess failing, Throwable cause) {
-    if (failing.log().broken() || engineState.explainsError()) {
+  void failed(SimProcess failedProcess, Throwable cause) {
+    if (failedProcess.log().broken() || engineState.explainsError()) {
       engineState.heal();
       cluster.marks().hit(Mark.NODE_STOPPED_BY_DISK);
-      crash(false, shortly(), "stops: " + cause.getMessage());
+      crash(false, shortDowntimeMs(), "stops: " + cause.getMessage());
     } else if (cluster.checks().hasOldData(id)
         && String.valueOf(cause.getMessage()).contains("founded anew")) {
       cluster.marks().hit(Mark.STOPPED_FOR_ANOTHER_FOUNDING);

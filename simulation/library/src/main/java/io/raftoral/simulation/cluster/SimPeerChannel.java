@@ -30,9 +30,9 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
   }
 
   @Override
-  public CompletableFuture<Answer> send(long asked, Request.OfOwner request) {
-    int to = (int) asked;
-    CompletableFuture<Answer> answer = new CompletableFuture<>();
+  public CompletableFuture<Answer> send(long peer, Request.OfOwner request) {
+    int to = (int) peer;
+    CompletableFuture<Answer> responseFuture = new CompletableFuture<>();
     world.after(
         cluster.knobs().electionTimeoutMs() * 500_000,
         node,
@@ -40,7 +40,8 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
         () ->
             onRequester(
                 () ->
-                    answer.completeExceptionally(new TimeoutException("no answer of node " + to))));
+                    responseFuture.completeExceptionally(
+                        new TimeoutException("no answer of node " + to))));
     long sentNanos = cluster.nanoTime(node);
     network.carry(
         node,
@@ -48,8 +49,13 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
         () ->
             cluster.onNode(
                 to,
-                engine -> serve(to, engine, request, given -> receive(given, sentNanos, answer))));
-    return answer;
+                engine ->
+                    serve(
+                        to,
+                        engine,
+                        request,
+                        response -> receive(response, sentNanos, responseFuture))));
+    return responseFuture;
   }
 
   private void serve(
@@ -57,24 +63,27 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
     long arrivedNanos = world.nowNanos();
     Futures.whenDone(
         engine.serve(request),
-        given -> {
-          CheckedGroup serving = cluster.node(to).watched;
-          if (serving != null && given instanceof Answer.Permit lease) {
-            serving.checkLeaseGrant(request.holder());
+        response -> {
+          CheckedGroup peerGroup = cluster.node(to).watched;
+          if (peerGroup != null && response instanceof Answer.Permit lease) {
+            peerGroup.checkLeaseGrant(request.holder());
             EngineChecks checks = cluster.engineChecks();
             if (checks != null) {
               checks.owners.onGranted(to, request.holder(), arrivedNanos, lease);
             }
           }
           network.carry(
-              to, node, Fault.Traffic.RESPONSES, () -> onRequester(() -> respond.accept(given)));
+              to, node, Fault.Traffic.RESPONSES, () -> onRequester(() -> respond.accept(response)));
         },
         failure -> {});
   }
 
-  private void receive(Answer given, long sentLocalNanos, CompletableFuture<Answer> answer) {
+  private void receive(
+      Answer response, long sentLocalNanos, CompletableFuture<Answer> responseFuture) {
     EngineChecks checks = cluster.engineChecks();
-    if (answer.complete(given) && given instanceof Answer.Permit lease && checks != null) {
+    if (responseFuture.complete(response)
+        && response instanceof Answer.Permit lease
+        && checks != null) {
       cluster.onNode(
           node,
           engine -> {

@@ -20,8 +20,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /**
- * One process generation of a node: the production Raft driver and core, run by the event queue
- * instead of threads. None of its code runs after {@link #kill()}.
+ * One process of a simulated node, from its start until it exits: the production Raft driver and
+ * core, run by the event queue instead of threads. None of its code runs after {@link #kill()}.
  */
 final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   private static final long PUMP_NANOS = 3_000;
@@ -39,7 +39,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   private final RaftDriver driver;
   private final SimGroup[] groups;
   private final double stallChance;
-  private final List<Runnable> held = new ArrayList<>();
+  private final List<Runnable> deferredEvents = new ArrayList<>();
   private boolean alive = true;
 
   /** Whether all groups have been opened successfully. */
@@ -48,7 +48,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   private boolean pumping;
 
   /** The driver's earliest requested wake-up time. */
-  private long wakesNanos = Long.MAX_VALUE;
+  private long wakeUpNanos = Long.MAX_VALUE;
 
   SimProcess(SimCluster cluster, World world, SimNode node) {
     this.cluster = cluster;
@@ -124,7 +124,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
       return;
     }
     if (world.nowNanos() < node.pausedUntilNanos) {
-      held.add(() -> plan(0, kind, action));
+      deferredEvents.add(() -> schedule(0, kind, action));
       return;
     }
     try {
@@ -136,13 +136,16 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
 
   /** Schedules the events that arrived during a pause. */
   void resume() {
-    List<Runnable> waiting = List.copyOf(held);
-    held.clear();
+    List<Runnable> waiting = List.copyOf(deferredEvents);
+    deferredEvents.clear();
     waiting.forEach(Runnable::run);
   }
 
-  /** Schedules an event on this process, in true time. */
-  private World.Event plan(long nanos, EventKind kind, Runnable action) {
+  /**
+   * Schedules an event on this process, in the simulation's time, which ignores the drift of the
+   * node's clock.
+   */
+  private World.Event schedule(long nanos, EventKind kind, Runnable action) {
     return world.after(nanos, node.id, kind, () -> run(kind, action));
   }
 
@@ -150,15 +153,15 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   public World.Event after(long localNanos, EventKind kind, Runnable action) {
     long dueNanos = node.clock.nanoTime() + localNanos;
     long sleptNanos = node.clock.sleptNanos();
-    return plan(
+    return schedule(
         node.clock.trueNanos(localNanos),
         kind,
         () -> {
           // While the machine was suspended no time has passed for its timers.
-          long leftNanos =
+          long remainingNanos =
               node.clock.sleptNanos() == sleptNanos ? 0 : dueNanos - node.clock.nanoTime();
-          if (leftNanos > 0) {
-            after(leftNanos, kind, action);
+          if (remainingNanos > 0) {
+            after(remainingNanos, kind, action);
           } else {
             action.run();
           }
@@ -179,7 +182,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
                   log.issued(group.id()).startIndex(), group.handle().transfers());
             }
           }
-          turn();
+          runDriver();
         });
   }
 
@@ -192,10 +195,10 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   @Override
   public void wake() {
     pumping = true;
-    plan(random.exponential(PUMP_NANOS), EventKind.PUMP, this::pump);
+    schedule(random.exponential(PUMP_NANOS), EventKind.PUMP, this::pump);
   }
 
-  private void turn() {
+  private void runDriver() {
     driver.pump();
     if (opened) {
       for (SimGroup group : groups) {
@@ -206,22 +209,22 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
 
   private void pump() {
     pumping = false;
-    turn();
+    runDriver();
   }
 
   @Override
   public void wakeWithin(long nanos) {
     long dueNanos = nanoTime() + nanos;
-    if (dueNanos < wakesNanos) {
-      wakesNanos = dueNanos;
+    if (dueNanos < wakeUpNanos) {
+      wakeUpNanos = dueNanos;
       after(
           nanos,
           EventKind.PUMP,
           () -> {
             // An earlier wake-up may have superseded this one.
-            if (wakesNanos == dueNanos) {
-              wakesNanos = Long.MAX_VALUE;
-              turn();
+            if (wakeUpNanos == dueNanos) {
+              wakeUpNanos = Long.MAX_VALUE;
+              runDriver();
             }
           });
     }
@@ -250,7 +253,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   }
 
   private void scheduleBackground(SimGroup group) {
-    plan(
+    schedule(
         random.exponential(cluster.knobs().syncMicros() * 1_000.0),
         EventKind.DISK_SYNC,
         () -> {
@@ -263,7 +266,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   }
 
   private void scheduleApply(ArrayDeque<Runnable> applying) {
-    plan(
+    schedule(
         applyNanos(),
         EventKind.APPLY,
         () -> {
@@ -340,7 +343,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   }
 
   void unreachable(long other) {
-    plan(0, EventKind.DELIVER, () -> driver.unreachable(other));
+    schedule(0, EventKind.DELIVER, () -> driver.unreachable(other));
   }
 
   /** Hands off work and leadership, for a few election timeouts at most, and then exits. */
@@ -351,7 +354,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   private void drain(int checksLeft, long downMs) {
     long intervalNanos = cluster.electionTimeoutMs() * 1_000_000 / 10;
     cluster.health().disturb(2 * intervalNanos);
-    plan(
+    schedule(
         intervalNanos,
         EventKind.PROCESS,
         () -> {
@@ -370,14 +373,17 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
           driver.handOver();
           node.onTransferRequested();
           cluster.marks().hit(Mark.SHUT_DOWN_GRACEFULLY);
-          plan(
+          schedule(
               intervalNanos,
               EventKind.PROCESS,
               () -> node.crash(false, cluster.healed() ? 1 : downMs, "shuts down"));
         });
   }
 
-  /** The last checks are reserved for recording the tasks that are still running. */
+  /**
+   * Returns whether the engine has handed off its work. During the last polls of a shutdown, it
+   * records the running worker tasks even if other work has not drained yet.
+   */
   private static boolean isDrained(WorkflowEngine engine, int checksLeft) {
     boolean drained = engine.tryDrain();
     return (drained || checksLeft <= 2) && engine.requests().tasks().tryRecordAll() && drained;

@@ -27,8 +27,9 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
 /**
- * The replicated registers of one process generation, and their client requests. The state is
- * flushed at random times, so after a crash it may lag the log by any amount.
+ * The state machine that replicates key-value registers ({@link KvState}) in one simulated process,
+ * and serves the clients' requests for them. The state is flushed at random times, so after a crash
+ * it may lag the log by any amount.
  */
 final class SimRegisterReplica implements StateMachine {
   private static final double FLUSH_CHANCE = 0.1;
@@ -38,21 +39,21 @@ final class SimRegisterReplica implements StateMachine {
   private record CommandId(int client, long sequence) {}
 
   private final SimCluster cluster;
-  private final SimGroup home;
+  private final SimGroup group;
   private final StateDisk disk;
   private final SimRandom random;
-  private final Map<CommandId, SimClient.Answer> waiting = new HashMap<>();
+  private final Map<CommandId, SimClient.Answer> pendingCommands = new HashMap<>();
 
   /** Reads that wait for an index. */
-  private final TreeMap<Long, List<LongConsumer>> reading = new TreeMap<>();
+  private final TreeMap<Long, List<LongConsumer>> pendingReads = new TreeMap<>();
 
   private KvState state;
   private int proposals;
   private int reads;
 
-  SimRegisterReplica(SimCluster cluster, SimGroup home, StateDisk disk, SimRandom random) {
+  SimRegisterReplica(SimCluster cluster, SimGroup group, StateDisk disk, SimRandom random) {
     this.cluster = cluster;
-    this.home = home;
+    this.group = group;
     this.disk = disk;
     this.random = random;
     this.state = disk.load();
@@ -73,13 +74,14 @@ final class SimRegisterReplica implements StateMachine {
 
   private void propose(History.Call call, SimClient.Answer answer) {
     CommandId command = new CommandId(call.client(), call.sequence());
-    waiting.put(command, answer);
+    pendingCommands.put(command, answer);
     long proposal = cluster.clients().nextProposal();
     proposals++;
     byte[] bytes =
         new KvCommand(call.client(), call.sequence(), proposal, call.input())
             .encode(cluster.valueBytes());
-    home.handle()
+    group
+        .handle()
         .propose(
             bytes,
             new ProposalListener() {
@@ -92,42 +94,43 @@ final class SimRegisterReplica implements StateMachine {
                 cluster
                     .checks()
                     .proposals()
-                    .appended(home.node(), proposal, home.id(), appendTerm, index);
+                    .appended(group.node(), proposal, group.id(), appendTerm, index);
               }
 
               @Override
               public void refused(ProposalResult.Reason reason, long leader) {
                 notified = checkNotifiedOnce(notified, "a proposal");
                 proposals--;
-                cluster.checks().proposals().refused(home.node(), proposal);
-                if (home.leads()
+                cluster.checks().proposals().refused(group.node(), proposal);
+                if (group.leads()
                     && reason != ProposalResult.Reason.OVERLOADED
                     && cluster.health().isStableSince(cluster.nowNanos())) {
                   cluster.violated(
                       Invariant.TIMELY,
-                      home.node(),
+                      group.node(),
                       "a healthy leader to accept every proposal",
                       "refused: " + reason);
                 }
-                waiting.remove(command, answer);
+                pendingCommands.remove(command, answer);
                 answer.refused((int) leader, Mark.COMMAND_REFUSED);
               }
             });
-    cluster.configs().waiting(home.node(), proposals, reads);
+    cluster.configs().waiting(group.node(), proposals, reads);
   }
 
   private void read(History.Call call, SimClient.Answer answer) {
     int key = call.input().key();
-    if (home.leads()
-        && cluster.checks().newestLeader(home.id()) != home.node()
-        && cluster.pausedSince(home.node(), cluster.nowNanos() - SHORT_DELAY_NANOS)) {
+    if (group.leads()
+        && cluster.checks().newestLeader(group.id()) != group.node()
+        && cluster.pausedSince(group.node(), cluster.nowNanos() - SHORT_DELAY_NANOS)) {
       cluster.marks().hit(Mark.READ_BY_PAUSED_LEADER);
     }
-    long committed = cluster.checks().committed(home.id());
+    long committed = cluster.checks().committed(group.id());
     long arrivedNanos = cluster.nowNanos();
     reads++;
     boolean admissible = reads <= cluster.configs().limits().maxReads();
-    home.handle()
+    group
+        .handle()
         .read(
             new ReadListener() {
               private boolean notified;
@@ -137,20 +140,20 @@ final class SimRegisterReplica implements StateMachine {
                 notified = checkNotifiedOnce(notified, "a read");
                 reads--;
                 if (!cluster.knobs().leaseReads()) {
-                  cluster.rules(home.id()).checkConfirmed(home.node(), arrivedNanos, "a read");
+                  cluster.rules(group.id()).checkConfirmed(group.node(), arrivedNanos, "a read");
                 }
                 if (index < committed) {
                   cluster
                       .checks()
                       .violated(
                           Invariant.I8_LINEARIZABLE,
-                          home.node(),
+                          group.node(),
                           "a read index that covers all earlier commits: "
                               + committed
                               + " at least",
                           "it is confirmed at " + index);
                 }
-                if (!home.leads()) {
+                if (!group.leads()) {
                   cluster.marks().hit(Mark.READ_ON_FOLLOWER);
                 }
                 whenApplied(
@@ -166,14 +169,14 @@ final class SimRegisterReplica implements StateMachine {
                 if (admissible && cluster.health().isStableSince(arrivedNanos)) {
                   cluster.violated(
                       Invariant.TIMELY,
-                      home.node(),
+                      group.node(),
                       "a healthy cluster to serve every read",
                       "a read has failed");
                 }
                 answer.refused(0, Mark.READ_FAILED);
               }
             });
-    cluster.configs().waiting(home.node(), proposals, reads);
+    cluster.configs().waiting(group.node(), proposals, reads);
   }
 
   /** Checks that a listener is called only once. */
@@ -181,7 +184,7 @@ final class SimRegisterReplica implements StateMachine {
     if (notified) {
       cluster
           .checks()
-          .violated(Invariant.PROPOSALS, home.node(), "one response to " + what, "a second one");
+          .violated(Invariant.PROPOSALS, group.node(), "one response to " + what, "a second one");
     }
     return true;
   }
@@ -198,7 +201,7 @@ final class SimRegisterReplica implements StateMachine {
 
   @Override
   public void apply(List<Committed> batch) {
-    cluster.configs().applying(home.node(), batch);
+    cluster.configs().applying(group.node(), batch);
     for (Committed entry : batch) {
       if (entry.index() != state.applied().index() + 1) {
         throw new IllegalStateException(
@@ -215,7 +218,7 @@ final class SimRegisterReplica implements StateMachine {
         case Committed.Configuration configuration ->
             state.configure(entry.index(), entry.term(), configuration.confState());
       }
-      home.applied(entry, state.digest());
+      group.applied(entry, state.digest());
     }
     if (random.chance(FLUSH_CHANCE)) {
       disk.store(state);
@@ -228,13 +231,14 @@ final class SimRegisterReplica implements StateMachine {
     cluster
         .checks()
         .proposals()
-        .applied(home.node(), command.attempt(), home.id(), entry.term(), entry.index());
+        .applied(group.node(), command.attempt(), group.id(), entry.term(), entry.index());
     if (applied.duplicate()) {
       cluster.marks().hit(Mark.DUPLICATE_COMMAND_SUPPRESSED);
     } else {
-      cluster.clients().placed(home.id(), command, entry.index(), ordinal);
+      cluster.clients().placed(group.id(), command, entry.index(), ordinal);
     }
-    SimClient.Answer answer = waiting.remove(new CommandId(command.client(), command.sequence()));
+    SimClient.Answer answer =
+        pendingCommands.remove(new CommandId(command.client(), command.sequence()));
     if (answer != null) {
       answer.done(applied.answer(), 0);
     }
@@ -245,13 +249,13 @@ final class SimRegisterReplica implements StateMachine {
     if (state.applied().index() >= index) {
       action.accept(state.applied().index());
     } else {
-      reading.computeIfAbsent(index, key -> new ArrayList<>()).add(action);
+      pendingReads.computeIfAbsent(index, key -> new ArrayList<>()).add(action);
     }
   }
 
   private void serveWaiting() {
-    while (!reading.isEmpty() && reading.firstKey() <= state.applied().index()) {
-      for (LongConsumer action : reading.pollFirstEntry().getValue()) {
+    while (!pendingReads.isEmpty() && pendingReads.firstKey() <= state.applied().index()) {
+      for (LongConsumer action : pendingReads.pollFirstEntry().getValue()) {
         action.accept(state.applied().index());
       }
     }
@@ -259,10 +263,10 @@ final class SimRegisterReplica implements StateMachine {
 
   @Override
   public void roleChanged(RoleChange change) {
-    if (home.leads() && !change.leads() && waiting.size() >= MANY_PENDING) {
+    if (group.leads() && !change.leads() && pendingCommands.size() >= MANY_PENDING) {
       cluster.marks().hit(Mark.DEPOSED_WITH_HUNDREDS_OF_COMMANDS);
     }
-    home.roleChanged(change);
+    group.roleChanged(change);
   }
 
   @Override
@@ -276,13 +280,13 @@ final class SimRegisterReplica implements StateMachine {
     if (image.metadata().index() < state.applied().index()) {
       cluster.violated(
           Invariant.I5_SAME_STATE,
-          home.node(),
+          group.node(),
           "no snapshot that is older than " + state.applied(),
           "" + image.metadata());
     }
     state = KvState.decode(image.metadata(), image.image());
     disk.store(state);
-    home.restored(image.metadata(), state.digest());
+    group.restored(image.metadata(), state.digest());
     serveWaiting();
   }
 

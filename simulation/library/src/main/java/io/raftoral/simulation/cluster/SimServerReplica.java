@@ -48,7 +48,7 @@ final class SimServerReplica implements ReplicaHost {
 
   private final SimCluster cluster;
   private final ServerWorkload workload;
-  private final SimGroup home;
+  private final SimGroup simGroup;
   private final SimNode node;
   private final SimProcess process;
   private final SimRandom random;
@@ -62,14 +62,14 @@ final class SimServerReplica implements ReplicaHost {
   SimServerReplica(
       SimCluster cluster,
       ServerWorkload workload,
-      SimGroup home,
+      SimGroup simGroup,
       SimNode node,
       SimProcess process,
       SimRandom random,
       Function<StateMachine, Group> openGroup) {
     this.cluster = cluster;
     this.workload = workload;
-    this.home = home;
+    this.simGroup = simGroup;
     this.node = node;
     this.process = process;
     this.random = random;
@@ -223,9 +223,9 @@ final class SimServerReplica implements ReplicaHost {
             node.id,
             to,
             () -> {
-              SimProcess receiving = cluster.node(to).process;
+              SimProcess receiverProcess = cluster.node(to).process;
               SimServerReplica receiver =
-                  receiving == null ? null : receiving.group(SimCluster.GROUP).server();
+                  receiverProcess == null ? null : receiverProcess.group(SimCluster.GROUP).server();
               if (receiver != null && !delivered.getAndSet(true)) {
                 receiver.schedule(
                     0, () -> receiver.replica.requestHandler().handle(body, timeoutMs, reply));
@@ -272,18 +272,18 @@ final class SimServerReplica implements ReplicaHost {
       adapter.apply(batch);
       long last = batch.getLast().index();
       batch.forEach(
-          entry -> home.applied(entry, entry.index() == last ? registers.digestAt(last) : 0));
+          entry -> simGroup.applied(entry, entry.index() == last ? registers.digestAt(last) : 0));
     }
 
     @Override
     public void restore(SnapshotStaging staging) {
       adapter.restore(staging);
-      home.restored(applied(), registers.digestAt(applied().index()));
+      simGroup.restored(applied(), registers.digestAt(applied().index()));
     }
 
     @Override
     public void roleChanged(RoleChange change) {
-      home.roleChanged(change);
+      simGroup.roleChanged(change);
       adapter.roleChanged(change);
     }
 

@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Injects faults at protocol steps ({@link Fault.Trigger}) and forces refusals ({@link
- * Fault.Refusals}).
+ * Injects faults at protocol steps ({@link Fault.Trigger}) and makes nodes refuse operations such
+ * as proposals ({@link Fault.Refusals}).
  */
 final class Triggers {
   private static final double FIRE_CHANCE = 0.7;
@@ -25,13 +25,13 @@ final class Triggers {
    */
   private static final double FREQUENT_FIRE_CHANCE = 0.05;
 
-  private static final class Armed {
+  private static final class ArmedTrigger {
     final Fault.Trigger trigger;
     final SimRandom random;
     final Consumer<Fault> injector;
     int fired;
 
-    Armed(Fault.Trigger trigger, SimRandom random, Consumer<Fault> injector) {
+    ArmedTrigger(Fault.Trigger trigger, SimRandom random, Consumer<Fault> injector) {
       this.trigger = trigger;
       this.random = random;
       this.injector = injector;
@@ -40,15 +40,15 @@ final class Triggers {
 
   private final SimCluster cluster;
   private final World world;
-  private final SimRandom refusals;
-  private final List<Armed> armed = new ArrayList<>();
+  private final SimRandom refusalRandom;
+  private final List<ArmedTrigger> armedTriggers = new ArrayList<>();
   private double refusalChance;
   private long refusalsUntilMs;
 
   Triggers(SimCluster cluster, World world) {
     this.cluster = cluster;
     this.world = world;
-    refusals = world.random("refusals");
+    refusalRandom = world.random("refusals");
   }
 
   private long nowMs() {
@@ -56,7 +56,7 @@ final class Triggers {
   }
 
   void arm(Fault.Trigger trigger, SimRandom random, Consumer<Fault> injector) {
-    armed.add(new Armed(trigger, random, injector));
+    armedTriggers.add(new ArmedTrigger(trigger, random, injector));
   }
 
   void begin(Fault.Refusals fault) {
@@ -67,7 +67,7 @@ final class Triggers {
   /** Returns whether an operation that may fail at any time should fail now. */
   boolean refuses() {
     boolean refuses =
-        nowMs() < refusalsUntilMs && !cluster.healed() && refusals.chance(refusalChance);
+        nowMs() < refusalsUntilMs && !cluster.healed() && refusalRandom.chance(refusalChance);
     if (refuses) {
       cluster.marks().hit(Mark.REFUSAL_FORCED);
     }
@@ -102,11 +102,11 @@ final class Triggers {
   }
 
   /**
-   * Reports a step. The fault follows in a later event, at most about a sync and a round trip
-   * later.
+   * Reports that a node has reached a protocol step. If a trigger fires, its fault is injected in a
+   * separate event, at most about a sync and a round trip later.
    */
   void reached(int node, Fault.Moment moment) {
-    for (Armed each : armed) {
+    for (ArmedTrigger each : armedTriggers) {
       Fault.Trigger trigger = each.trigger;
       boolean frequent = moment == Fault.Moment.COMMITTED || moment == Fault.Moment.ACKNOWLEDGED;
       if (trigger.moment() == moment
@@ -126,7 +126,7 @@ final class Triggers {
     }
   }
 
-  private void fire(Armed fired, Target node) {
+  private void fire(ArmedTrigger fired, Target node) {
     if (cluster.healed()) {
       return;
     }

@@ -2,7 +2,10 @@ package io.raftoral.simulation.disk;
 
 import io.raftoral.raft.driver.LogStore.LogWrite;
 
-/** Receives disk events for the checks. Implementations must not affect the simulation. */
+/**
+ * Receives disk events from a {@link SimDisk}, so that invariants can be checked. Implementations
+ * must not affect the simulation.
+ */
 public interface DiskObserver {
 
   /** The node issued a write; {@code issued} is its log as the node now sees it. */

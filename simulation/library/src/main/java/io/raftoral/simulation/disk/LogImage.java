@@ -159,57 +159,57 @@ public final class LogImage {
    * @return a description of an inconsistency in the resulting log, or null
    */
   @Nullable String apply(List<StoredChange> changes, LongUnaryOperator committedHash) {
-    NavigableMap<Long, Entry> beyond = new TreeMap<>();
+    NavigableMap<Long, Entry> detachedEntries = new TreeMap<>();
     for (StoredChange change : changes) {
       switch (change) {
-        case StoredChange.Put put -> put(put.entry(), beyond);
-        case StoredChange.Deleted cut -> {
-          beyond.subMap(cut.from(), Math.max(cut.from(), cut.to())).clear();
-          cut(cut.from(), cut.to(), beyond);
+        case StoredChange.Put put -> put(put.entry(), detachedEntries);
+        case StoredChange.Deleted deletion -> {
+          detachedEntries.subMap(deletion.from(), Math.max(deletion.from(), deletion.to())).clear();
+          deleteRange(deletion.from(), deletion.to(), detachedEntries);
         }
         case StoredChange.HardStateWritten hard ->
             hardState = hard.state().withFounding(hardState.founding());
         case StoredChange.Bootstrapped bootstrapped ->
             hardState = hardState.withFounding(bootstrapped.founding());
-        case StoredChange.Start begin -> begin(begin, beyond, committedHash);
+        case StoredChange.Start newStart -> moveStart(newStart, detachedEntries, committedHash);
         case StoredChange.Replaced replaced -> start = replaced.snapshot();
       }
     }
-    for (Entry entry = beyond.remove(lastIndex() + 1);
+    for (Entry entry = detachedEntries.remove(lastIndex() + 1);
         entry != null;
-        entry = beyond.remove(lastIndex() + 1)) {
+        entry = detachedEntries.remove(lastIndex() + 1)) {
       add(entry);
     }
-    return beyond.isEmpty()
+    return detachedEntries.isEmpty()
         ? null
-        : "entries " + beyond.keySet() + " are stored beyond a gap after " + lastIndex();
+        : "entries " + detachedEntries.keySet() + " are stored beyond a gap after " + lastIndex();
   }
 
-  private void put(Entry entry, NavigableMap<Long, Entry> beyond) {
+  private void put(Entry entry, NavigableMap<Long, Entry> detachedEntries) {
     if (entry.index() == lastIndex() + 1) {
-      beyond.remove(entry.index());
+      detachedEntries.remove(entry.index());
       add(entry);
     } else if (entry.index() > lastIndex() || entry.index() <= startIndex) {
-      beyond.put(entry.index(), entry);
+      detachedEntries.put(entry.index(), entry);
     } else if (!entry(entry.index()).equals(entry)) {
       // Replaces one entry. Later entries stay until they are deleted.
       long end = lastIndex();
       for (long index = entry.index() + 1; index <= end; index++) {
-        beyond.put(index, entry(index));
+        detachedEntries.put(index, entry(index));
       }
       truncate(entry.index());
       add(entry);
     }
   }
 
-  private void cut(long from, long to, NavigableMap<Long, Entry> beyond) {
+  private void deleteRange(long from, long to, NavigableMap<Long, Entry> detachedEntries) {
     long end = lastIndex();
     long first = Math.max(from, startIndex + 1);
     if (first > end || first >= to) {
       return;
     }
     for (long index = Math.min(to, end + 1); index <= end; index++) {
-      beyond.put(index, entry(index));
+      detachedEntries.put(index, entry(index));
     }
     // A compaction moves the log's start earlier in the same batch, so only suffixes are deleted
     // here.
@@ -217,20 +217,22 @@ public final class LogImage {
   }
 
   /** Moves the start of the log, after a compaction or a snapshot installation. */
-  private void begin(
-      StoredChange.Start begin, NavigableMap<Long, Entry> beyond, LongUnaryOperator committedHash) {
-    if (begin.index() <= lastIndex() && termAt(begin.index()) == begin.term()) {
-      compact(begin.index());
+  private void moveStart(
+      StoredChange.Start newStart,
+      NavigableMap<Long, Entry> detachedEntries,
+      LongUnaryOperator committedHash) {
+    if (newStart.index() <= lastIndex() && termAt(newStart.index()) == newStart.term()) {
+      compact(newStart.index());
       return;
     }
     long end = lastIndex();
     for (long index = startIndex + 1; index <= end; index++) {
-      beyond.put(index, entry(index));
+      detachedEntries.put(index, entry(index));
     }
     entries.clear();
     hashes.clear();
-    startIndex = begin.index();
-    startTerm = begin.term();
+    startIndex = newStart.index();
+    startTerm = newStart.term();
     startHash = startIndex == 0 ? 1 : committedHash.applyAsLong(startIndex);
   }
 

@@ -6,10 +6,10 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.function.UnaryOperator;
 
-/** The on-disk data of a log store, which outlives the process. */
+/** The simulated on-disk data of a log store, which outlives the process. */
 abstract class LogMedium {
   private boolean created;
-  private long durable;
+  private long newestDurableBatch;
 
   /** Whether a log store was opened here before. */
   final boolean created() {
@@ -32,15 +32,15 @@ abstract class LogMedium {
 
   /** Returns the number, from 1, of the newest batch that is known to be durable. */
   final long durable() {
-    return durable;
+    return newestDurableBatch;
   }
 
   /** Records that this batch and all earlier ones are durable. */
   void settled(SimBackend.Batch batch) {
-    durable = batch.record();
+    newestDurableBatch = batch.record();
   }
 
-  /** The next write, or sync, fails. */
+  /** Makes the next sync fail if {@code sync} is true, and otherwise the next write. */
   abstract void failNext(boolean sync);
 
   /** Cancels pending faults. */

@@ -36,9 +36,9 @@ final class RocksDbMedium extends LogMedium {
   @Override
   LogBackend open(UnaryOperator<Table> crashInjector, SimMover mover) {
     Table table = disk.attach();
-    TableBackend sound = new TableBackend(table);
-    if (LogFormat.version(sound, name) != LogFormat.PLAIN) {
-      LogFormat.stamp(sound, LogFormat.PLAIN);
+    TableBackend faultFreeBackend = new TableBackend(table);
+    if (LogFormat.version(faultFreeBackend, name) != LogFormat.PLAIN) {
+      LogFormat.stamp(faultFreeBackend, LogFormat.PLAIN);
     }
     return new TableBackend(new FailingTable(table));
   }
@@ -62,11 +62,11 @@ final class RocksDbMedium extends LogMedium {
 
   @Override
   int crash(boolean power) {
-    int kept = random.nextInt(disk.unsynced() + 1);
-    disk.crash(kept);
+    int survivingBatches = random.nextInt(disk.unsynced() + 1);
+    disk.crash(survivingBatches);
     failed = false;
     repair();
-    return kept;
+    return survivingBatches;
   }
 
   @Override

@@ -21,11 +21,14 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * The segmented log layout: write-ahead log files that lose unsynced data as on Linux, and
- * in-memory tables instead of RocksDB.
+ * Simulates the disk contents of the segmented log layout: write-ahead log files that lose unsynced
+ * data as on Linux, and in-memory tables instead of RocksDB.
  */
 final class SegmentedMedium extends LogMedium {
-  /** A quarter of them are still free when reclamation starts; see {@link SimMover}. */
+  /**
+   * The maximum number of write-ahead log files (segments). A quarter of them are still free when
+   * {@link SimMover} starts to reclaim segments by moving their entries to the tables.
+   */
   private static final int MAX_SEGMENTS = 8;
 
   private final String name;
@@ -41,7 +44,7 @@ final class SegmentedMedium extends LogMedium {
   private record LocatedRecord(long place, byte[] payload) {}
 
   /** The newest record that a later record marks as durable. */
-  private long known;
+  private long newestProvenDurable;
 
   SegmentedMedium(String name, long segmentBytes, SimRandom random) {
     this.name = name;
@@ -64,7 +67,7 @@ final class SegmentedMedium extends LogMedium {
   @Override
   void settled(SimBackend.Batch batch) {
     super.settled(batch);
-    known = batch.known();
+    newestProvenDurable = batch.known();
   }
 
   @Override
@@ -95,9 +98,9 @@ final class SegmentedMedium extends LogMedium {
     } else {
       files.endProcess();
     }
-    int[] found = {0};
-    WriteAheadLog.read(files, name, durable(), (record, place, batch) -> found[0]++);
-    return found[0];
+    int[] survivingBatches = {0};
+    WriteAheadLog.read(files, name, durable(), (record, place, batch) -> survivingBatches[0]++);
+    return survivingBatches[0];
   }
 
   @Override
@@ -122,7 +125,7 @@ final class SegmentedMedium extends LogMedium {
           "the simulated log",
           LogRecords.newestRecord(moved),
           (sequence, place, payload) -> {
-            if (sequence <= known) {
+            if (sequence <= newestProvenDurable) {
               records.add(new LocatedRecord(place, payload));
             }
             for (LogRecords.Change change : LogRecords.changes(payload, payload.length, place)) {
@@ -154,13 +157,16 @@ final class SegmentedMedium extends LogMedium {
 
   /** Flips a bit of a record, whose file is identified by its content. */
   private void flip(LocatedRecord record) throws IOException {
-    int at = (int) record.place();
-    int end = at + record.payload().length;
+    int offset = (int) record.place();
+    int end = offset + record.payload().length;
     for (int i = 0; files.exists("segment-" + i); i++) {
       byte[] content = files.read("segment-" + i, Integer.MAX_VALUE);
-      if (content.length >= end && Arrays.equals(content, at, end, record.payload(), 0, end - at)) {
+      if (content.length >= end
+          && Arrays.equals(content, offset, end, record.payload(), 0, end - offset)) {
         files.flipBit(
-            "segment-" + i, (int) random.between(at - PREFIX_BYTES, end - 1), random.nextInt(8));
+            "segment-" + i,
+            (int) random.between(offset - PREFIX_BYTES, end - 1),
+            random.nextInt(8));
         return;
       }
     }

@@ -10,10 +10,10 @@ import java.util.function.Consumer;
 
 /** Wraps the production log backend, and reports which batches have become durable. */
 final class SimBackend implements LogBackend {
-  private final LogBackend next;
-  private final Consumer<Batch> durable;
+  private final LogBackend delegate;
+  private final Consumer<Batch> onDurable;
   private final Deque<Batch> unsynced = new ArrayDeque<>();
-  private long settled;
+  private long newestDurableBatch;
 
   /**
    * What one batch changes.
@@ -25,14 +25,14 @@ final class SimBackend implements LogBackend {
   record Batch(long record, long known, List<StoredChange> changes) {}
 
   /**
-   * Wraps a backend whose newest batch is {@code settled}.
+   * Wraps a backend whose newest batch is {@code newestDurableBatch}.
    *
-   * @param durable receives each durable batch, in order
+   * @param onDurable receives each durable batch, in order
    */
-  SimBackend(LogBackend next, long settled, Consumer<Batch> durable) {
-    this.next = next;
-    this.settled = settled;
-    this.durable = durable;
+  SimBackend(LogBackend delegate, long newestDurableBatch, Consumer<Batch> onDurable) {
+    this.delegate = delegate;
+    this.newestDurableBatch = newestDurableBatch;
+    this.onDurable = onDurable;
   }
 
   /** Returns the number of batches that a power cut may lose. */
@@ -40,45 +40,46 @@ final class SimBackend implements LogBackend {
     return unsynced.size();
   }
 
-  /** The first {@code count} of the batches that were not synced are durable. */
+  /** Reports the oldest {@code count} unsynced batches as durable. */
   void settle(int count) {
     for (int i = 0; i < count; i++) {
       Batch batch = unsynced.remove();
-      settled = batch.record();
-      durable.accept(batch);
+      newestDurableBatch = batch.record();
+      onDurable.accept(batch);
     }
   }
 
   @Override
   public StoredLogs stored() {
-    return next.stored();
+    return delegate.stored();
   }
 
   @Override
   public void append(RawBatch batch) {
-    long known = settled;
-    next.append(batch);
-    unsynced.add(new Batch(settled + unsynced.size() + 1, known, StoredChange.of(batch)));
+    long known = newestDurableBatch;
+    delegate.append(batch);
+    unsynced.add(
+        new Batch(newestDurableBatch + unsynced.size() + 1, known, StoredChange.of(batch)));
   }
 
   @Override
   public void sync() {
-    next.sync();
+    delegate.sync();
     settle(unsynced.size());
   }
 
   @Override
   public void rest() {
-    next.rest();
+    delegate.rest();
   }
 
   @Override
   public long sizeBytes() {
-    return next.sizeBytes();
+    return delegate.sizeBytes();
   }
 
   @Override
   public void close() {
-    next.close();
+    delegate.close();
   }
 }

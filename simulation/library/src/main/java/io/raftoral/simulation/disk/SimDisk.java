@@ -49,8 +49,8 @@ public final class SimDisk {
   private final long tailCacheBytes;
   private final long segmentBytes;
   private LogMedium medium;
-  private final TreeMap<Long, LogImage> media = new TreeMap<>();
-  private final TreeMap<Long, LogImage> former = new TreeMap<>();
+  private final TreeMap<Long, LogImage> durableLogs = new TreeMap<>();
+  private final TreeMap<Long, LogImage> previousDiskLogs = new TreeMap<>();
   private @Nullable Session session;
   private long slowSyncNanos;
   private boolean damaged;
@@ -102,7 +102,7 @@ public final class SimDisk {
 
   /** Returns a group's durable log. */
   public LogImage media(long group) {
-    return media.computeIfAbsent(group, key -> new LogImage());
+    return durableLogs.computeIfAbsent(group, key -> new LogImage());
   }
 
   /** Returns the open session, or null if the node is down. */
@@ -120,7 +120,7 @@ public final class SimDisk {
     slowSyncNanos = extraSyncNanos;
   }
 
-  /** The next operation of this kind fails, if a process runs. */
+  /** Makes the next sync or the next write fail. Does nothing if the node is down. */
   public void failNext(boolean sync) {
     if (session != null) {
       medium.failNext(sync);
@@ -132,7 +132,7 @@ public final class SimDisk {
     if (session != null) {
       throw new IllegalStateException("the disk of node " + node + " is in use");
     }
-    damaged = damaged || medium.flipBit(media);
+    damaged = damaged || medium.flipBit(durableLogs);
   }
 
   /**
@@ -149,13 +149,13 @@ public final class SimDisk {
   /** Replaces the disk with an empty one. The old log remains available as {@link #formerMedia}. */
   public void replace() {
     wipe();
-    former.putAll(media);
-    media.clear();
+    previousDiskLogs.putAll(durableLogs);
+    durableLogs.clear();
   }
 
   /** Returns a group's durable log on the previous disk. */
   public LogImage formerMedia(long group) {
-    return former.computeIfAbsent(group, key -> new LogImage());
+    return previousDiskLogs.computeIfAbsent(group, key -> new LogImage());
   }
 
   /** Whether a record is corrupt. */
@@ -177,7 +177,7 @@ public final class SimDisk {
   }
 
   /**
-   * A process opens the disk.
+   * Opens the disk for a new process.
    *
    * @throws io.raftoral.storage.StorageException if a record is damaged
    */
@@ -190,7 +190,7 @@ public final class SimDisk {
     return opened;
   }
 
-  /** The process could not start. */
+  /** Releases the disk after the process has failed to start. */
   public void abandon() {
     session = null;
   }
@@ -202,29 +202,31 @@ public final class SimDisk {
    * @return the number of written batches that were lost
    */
   public int crash(boolean power) {
-    Session dying = session;
+    Session crashedSession = session;
     session = null;
-    if (dying == null) {
+    if (crashedSession == null) {
       return 0;
     }
-    dying.closed = true;
-    dying.mover.shutdown();
-    int written = dying.backend.unsynced();
-    int kept = 0;
+    crashedSession.closed = true;
+    crashedSession.mover.shutdown();
+    int written = crashedSession.backend.unsynced();
+    int survivingBatches = 0;
     try {
-      kept = medium.crash(power);
+      survivingBatches = medium.crash(power);
     } catch (IOException | StorageException e) {
       observer.wronglyStored(node, "a log that can be read after a crash", e.toString());
     }
-    if (kept > written) {
+    if (survivingBatches > written) {
       observer.wronglyStored(
-          node, "at most " + written + " batches that were not synced", kept + " after a crash");
+          node,
+          "at most " + written + " batches that were not synced",
+          survivingBatches + " after a crash");
     }
-    dying.backend.settle(Math.min(kept, written));
-    return Math.max(written - kept, 0);
+    crashedSession.backend.settle(Math.min(survivingBatches, written));
+    return Math.max(written - survivingBatches, 0);
   }
 
-  private void settled(SimBackend.Batch batch) {
+  private void onBatchDurable(SimBackend.Batch batch) {
     medium.settled(batch);
     TreeMap<Long, List<StoredChange>> byGroup = new TreeMap<>();
     for (StoredChange change : batch.changes()) {
@@ -233,9 +235,11 @@ public final class SimDisk {
     byGroup.forEach(
         (group, changes) -> {
           LogImage image = media(group);
-          String wrong = image.apply(changes, index -> observer.committedHash(group, index));
-          if (wrong != null) {
-            observer.wronglyStored(node, "a stored log without gaps in group " + group, wrong);
+          String inconsistency =
+              image.apply(changes, index -> observer.committedHash(group, index));
+          if (inconsistency != null) {
+            observer.wronglyStored(
+                node, "a stored log without gaps in group " + group, inconsistency);
           }
           observer.durable(node, group, image);
         });
@@ -252,9 +256,9 @@ public final class SimDisk {
   }
 
   /** The log that a group must have on disk once a write is acknowledged. */
-  private record Expected(long lastIndex, long hash, HardState hardState) {
-    static Expected of(LogImage image) {
-      return new Expected(image.lastIndex(), image.hashAt(image.lastIndex()), image.hardState());
+  private record ExpectedLog(long lastIndex, long hash, HardState hardState) {
+    static ExpectedLog of(LogImage image) {
+      return new ExpectedLog(image.lastIndex(), image.hashAt(image.lastIndex()), image.hardState());
     }
   }
 
@@ -265,7 +269,7 @@ public final class SimDisk {
     private final TreeMap<Long, LogImage> issued = new TreeMap<>();
     private final TreeMap<Long, VerifiedLog> logs = new TreeMap<>();
     private final Deque<Runnable> callbacks = new ArrayDeque<>();
-    private final TreeMap<Long, Expected> promised = new TreeMap<>();
+    private final TreeMap<Long, ExpectedLog> acknowledgedLogs = new TreeMap<>();
     private final GroupCommitLog log;
     private int outstanding;
     private boolean durabilityPromised;
@@ -275,7 +279,9 @@ public final class SimDisk {
     private Session() {
       backend =
           new SimBackend(
-              medium.open(CrashingTable::new, mover), medium.durable(), SimDisk.this::settled);
+              medium.open(CrashingTable::new, mover),
+              medium.durable(),
+              SimDisk.this::onBatchDurable);
       log =
           new GroupCommitLog(
               backend,
@@ -336,18 +342,18 @@ public final class SimDisk {
       if (closed) {
         return;
       }
-      TreeMap<Long, Expected> after = new TreeMap<>();
+      TreeMap<Long, ExpectedLog> expectedLogs = new TreeMap<>();
       boolean sync = false;
       for (LogWrite write : writes) {
         LogImage image = issued(write.group());
         boolean overwritten =
             image.write(write, index -> observer.committedHash(write.group(), index));
         observer.issued(node, write.group(), write, image, overwritten);
-        after.put(write.group(), Expected.of(image));
+        expectedLogs.put(write.group(), ExpectedLog.of(image));
         sync |= write.sync();
       }
       observer.outstanding(node, ++outstanding);
-      log.write(writes, new PendingCallback(done, after, sync));
+      log.write(writes, new PendingCallback(done, expectedLogs, sync));
     }
 
     @Override
@@ -385,15 +391,15 @@ public final class SimDisk {
       if (crashesAt(DiskPoint.BEFORE_WRITE)) {
         return;
       }
-      boolean any = log.appendWaiting();
-      if (closed || any && crashesAt(DiskPoint.AFTER_WRITE)) {
+      boolean appendedAny = log.appendWaiting();
+      if (closed || appendedAny && crashesAt(DiskPoint.AFTER_WRITE)) {
         return;
       }
-      if (any && log.syncIsDue() && !broken()) {
+      if (appendedAny && log.syncIsDue() && !broken()) {
         long nanos = syncNanos / 2 + random.exponential(syncNanos / 2.0) + slowSyncNanos;
         world.after(nanos, node, EventKind.DISK_SYNC, this::synced);
       } else {
-        answer();
+        completeWrites();
       }
     }
 
@@ -402,17 +408,17 @@ public final class SimDisk {
         return;
       }
       operations++;
-      answer();
+      completeWrites();
     }
 
     /** Syncs if necessary, and schedules the completion callbacks. */
-    private void answer() {
+    private void completeWrites() {
       boolean synced = log.syncIsDue() && !broken();
-      promised.clear();
+      acknowledgedLogs.clear();
       durabilityPromised = false;
       log.syncAndAnswer();
       if (durabilityPromised) {
-        promised.forEach(this::compare);
+        acknowledgedLogs.forEach(this::compare);
       }
       if (synced && crashesAt(DiskPoint.AFTER_SYNC)) {
         return;
@@ -424,8 +430,8 @@ public final class SimDisk {
           this::deliverCallbacks);
     }
 
-    private void compare(long group, Expected expected) {
-      Expected actual = Expected.of(media(group));
+    private void compare(long group, ExpectedLog expected) {
+      ExpectedLog actual = ExpectedLog.of(media(group));
       if (!actual.equals(expected)) {
         observer.wronglyStored(
             node,
@@ -438,18 +444,18 @@ public final class SimDisk {
       if (closed) {
         return;
       }
-      List<Runnable> now = new ArrayList<>(callbacks);
+      List<Runnable> dueCallbacks = new ArrayList<>(callbacks);
       callbacks.clear();
       busy = false;
       if (log.hasWaiting()) {
         wake();
       } else {
-        rest();
+        notifyBackendIdle();
       }
-      now.forEach(Runnable::run);
+      dueCallbacks.forEach(Runnable::run);
     }
 
-    private void rest() {
+    private void notifyBackendIdle() {
       try {
         backend.rest();
       } catch (StorageException e) {
@@ -488,19 +494,19 @@ public final class SimDisk {
     /** Buffers a write's completion until it is delivered to the process. */
     private final class PendingCallback implements Completion {
       private final Completion done;
-      private final Map<Long, Expected> after;
+      private final Map<Long, ExpectedLog> expectedLogs;
       private final boolean sync;
 
-      PendingCallback(Completion done, Map<Long, Expected> after, boolean sync) {
+      PendingCallback(Completion done, Map<Long, ExpectedLog> expectedLogs, boolean sync) {
         this.done = done;
-        this.after = after;
+        this.expectedLogs = expectedLogs;
         this.sync = sync;
       }
 
       @Override
       public void written() {
         outstanding--;
-        promised.putAll(after);
+        acknowledgedLogs.putAll(expectedLogs);
         durabilityPromised |= sync;
         callbacks.add(done::written);
       }

@@ -12,15 +12,15 @@ import java.util.function.Consumer;
  * or synchronously if the log needs another segment before then.
  */
 final class SimMover extends AbstractExecutorService {
-  private final Consumer<Runnable> later;
-  private final Deque<Runnable> waiting = new ArrayDeque<>();
+  private final Consumer<Runnable> scheduler;
+  private final Deque<Runnable> pendingTasks = new ArrayDeque<>();
   private boolean opened;
   private boolean moving;
-  private boolean dead;
+  private boolean shutDown;
 
-  /** Creates an executor that schedules its tasks with {@code later}. */
-  SimMover(Consumer<Runnable> later) {
-    this.later = later;
+  /** Creates an executor that schedules its tasks with {@code scheduler}. */
+  SimMover(Consumer<Runnable> scheduler) {
+    this.scheduler = scheduler;
   }
 
   /** Marks the store as open. Later tasks run asynchronously. */
@@ -35,20 +35,20 @@ final class SimMover extends AbstractExecutorService {
 
   @Override
   public void execute(Runnable task) {
-    boolean urgent = !opened || !waiting.isEmpty();
-    waiting.add(task);
+    boolean urgent = !opened || !pendingTasks.isEmpty();
+    pendingTasks.add(task);
     if (urgent) {
       run();
     } else {
-      later.accept(this::run);
+      scheduler.accept(this::run);
     }
   }
 
   private void run() {
-    while (!dead && !waiting.isEmpty()) {
+    while (!shutDown && !pendingTasks.isEmpty()) {
       moving = true;
       try {
-        waiting.remove().run();
+        pendingTasks.remove().run();
       } finally {
         moving = false;
       }
@@ -57,27 +57,27 @@ final class SimMover extends AbstractExecutorService {
 
   @Override
   public void shutdown() {
-    dead = true;
+    shutDown = true;
   }
 
   @Override
   public List<Runnable> shutdownNow() {
-    dead = true;
-    return List.copyOf(waiting);
+    shutDown = true;
+    return List.copyOf(pendingTasks);
   }
 
   @Override
   public boolean isShutdown() {
-    return dead;
+    return shutDown;
   }
 
   @Override
   public boolean isTerminated() {
-    return dead;
+    return shutDown;
   }
 
   @Override
   public boolean awaitTermination(long timeout, TimeUnit unit) {
-    return dead;
+    return shutDown;
   }
 }

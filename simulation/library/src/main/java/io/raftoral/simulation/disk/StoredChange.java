@@ -82,7 +82,7 @@ sealed interface StoredChange {
     private Reader() {}
 
     private static void put(Family family, byte[] key, byte[] value, List<StoredChange> changes) {
-      ByteBuffer in = open(key, value);
+      ByteBuffer in = verifiedPayload(key, value);
       ByteBuffer at = ByteBuffer.wrap(key);
       long group = at.getLong();
       if (family == Family.LOG) {
@@ -113,7 +113,7 @@ sealed interface StoredChange {
       return ByteBuffer.wrap(key).getLong(Long.BYTES);
     }
 
-    private static ByteBuffer open(byte[] key, byte[] value) {
+    private static ByteBuffer verifiedPayload(byte[] key, byte[] value) {
       int length = value.length - Integer.BYTES;
       CRC32C crc = new CRC32C();
       crc.update(key);
@@ -154,7 +154,7 @@ sealed interface StoredChange {
 
     private static List<Long> ids(ByteBuffer in) {
       List<Long> ids = new ArrayList<>();
-      for (int left = in.getInt(); left > 0; left--) {
+      for (int remaining = in.getInt(); remaining > 0; remaining--) {
         ids.add(in.getLong());
       }
       return ids;

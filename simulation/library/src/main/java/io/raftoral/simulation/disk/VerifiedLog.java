@@ -20,24 +20,24 @@ final class VerifiedLog implements GroupLog {
   /** Receives the expected and actual values of a mismatch. */
   private final BiConsumer<String, String> onMismatch;
 
-  private final LogImage written;
+  private final LogImage expectedLog;
 
   VerifiedLog(GroupLog log, LogImage stored, BiConsumer<String, String> onMismatch) {
     this.log = log;
     this.onMismatch = onMismatch;
-    this.written = new LogImage(stored);
+    this.expectedLog = new LogImage(stored);
   }
 
   /** The entries up to {@code index} are gone. */
   void compacted(long index) {
-    written.compact(index);
+    expectedLog.compact(index);
   }
 
   @Override
   public void persisted(LogWrite write) {
     log.persisted(write);
     // This image's hashes are unused.
-    written.write(write, index -> LogImage.NO_HASH);
+    expectedLog.write(write, index -> LogImage.NO_HASH);
     if (!write.entries().isEmpty()) {
       // Verify at both ends that no overwritten entry is still visible.
       term(write.entries().getFirst().index());
@@ -64,17 +64,17 @@ final class VerifiedLog implements GroupLog {
 
   @Override
   public long firstIndex() {
-    return verified("the first index", written.startIndex() + 1, log.firstIndex());
+    return verified("the first index", expectedLog.startIndex() + 1, log.firstIndex());
   }
 
   @Override
   public long lastIndex() {
-    return verified("the last index", written.lastIndex(), log.lastIndex());
+    return verified("the last index", expectedLog.lastIndex(), log.lastIndex());
   }
 
   @Override
   public long term(long index) {
-    return verified("the term of entry " + index, written.termAt(index), log.term(index));
+    return verified("the term of entry " + index, expectedLog.termAt(index), log.term(index));
   }
 
   @Override
@@ -83,11 +83,11 @@ final class VerifiedLog implements GroupLog {
     List<Entry> expected = new ArrayList<>();
     long bytes = 0;
     for (long index = from; index < to; index++) {
-      bytes += written.entry(index).sizeBytes();
+      bytes += expectedLog.entry(index).sizeBytes();
       if (bytes > maxBytes && !expected.isEmpty()) {
         break;
       }
-      expected.add(written.entry(index));
+      expected.add(expectedLog.entry(index));
     }
     return verified(
         "entries " + from + " to " + (to - 1) + " within " + maxBytes + " bytes", expected, read);

@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
  * Calls from workflow code, and concurrent calls from other threads, are errors.
  */
 final class Callers {
-  private final AtomicReference<@Nullable Thread> running = new AtomicReference<>();
-  private final List<Waiting> waiting = new ArrayList<>();
-  private volatile @Nullable String mistake;
+  private final AtomicReference<@Nullable Thread> eventThread = new AtomicReference<>();
+  private final List<Waiter> waiters = new ArrayList<>();
+  private volatile @Nullable String illegalCallMessage;
 
   /** A side effect's thread that waits for a condition or a wall-clock deadline. */
-  private record Waiting(EngineThread thread, long untilMs, BooleanSupplier over) {
-    private boolean isOver() {
+  private record Waiter(EngineThread thread, long untilMs, BooleanSupplier condition) {
+    private boolean isConditionMet() {
       try {
-        return over.getAsBoolean();
+        return condition.getAsBoolean();
       } catch (RuntimeException | Error failed) {
         // The waiting thread evaluates the condition again, and gets the exception.
         return true;
@@ -33,12 +33,12 @@ final class Callers {
   }
 
   /** Describes an illegal call of the cluster, or returns null. */
-  @Nullable String mistake() {
-    return mistake;
+  @Nullable String illegalCallMessage() {
+    return illegalCallMessage;
   }
 
   /** Whether the calling thread runs a side effect's body. */
-  boolean isCalling() {
+  boolean isCalledFromEffect() {
     if (SimRuntime.ofEffect() != null) {
       return true;
     }
@@ -55,29 +55,29 @@ final class Callers {
   }
 
   private IllegalStateException illegalCall(String what) {
-    mistake = what;
+    illegalCallMessage = what;
     return new IllegalStateException(what);
   }
 
   /** Runs events on the calling thread. */
   void enter(Runnable events) {
-    Thread me = Thread.currentThread();
-    Thread before = running.compareAndExchange(null, me);
-    if (before != null && before != me) {
+    Thread caller = Thread.currentThread();
+    Thread previousThread = eventThread.compareAndExchange(null, caller);
+    if (previousThread != null && previousThread != caller) {
       throw illegalCall(
           "thread "
-              + me.getName()
+              + caller.getName()
               + " uses the simulated cluster at "
               + ApplicationFrames.line()
               + ", while thread "
-              + before.getName()
+              + previousThread.getName()
               + " is using it: the simulation is single-threaded. Use it only on the test thread, or directly in side"
               + " effect bodies");
     }
     try {
       events.run();
     } finally {
-      running.set(before);
+      eventThread.set(previousThread);
     }
   }
 
@@ -85,24 +85,24 @@ final class Callers {
    * Parks the calling side effect until a condition holds. Time is not skipped past {@code
    * untilMs}.
    */
-  void await(long untilMs, BooleanSupplier over) {
+  void await(long untilMs, BooleanSupplier condition) {
     SimRuntime runtime = SimRuntime.ofEffect();
-    while (runtime != null && !over.getAsBoolean()) {
+    while (runtime != null && !condition.getAsBoolean()) {
       if (Thread.currentThread().isInterrupted()) {
         throw new IllegalStateException(
             "the side effect was interrupted while it waited for the simulated cluster");
       }
-      Waiting me = new Waiting(runtime.current(), untilMs, over);
-      waiting.add(me);
+      Waiter waiter = new Waiter(runtime.current(), untilMs, condition);
+      waiters.add(waiter);
       runtime.park();
-      waiting.remove(me);
+      waiters.remove(waiter);
     }
   }
 
   /** Returns the earliest deadline of a waiter, which limits time skipping. */
   long untilMs() {
     long first = Long.MAX_VALUE;
-    for (Waiting each : waiting) {
+    for (Waiter each : waiters) {
       first = Math.min(first, each.untilMs());
     }
     return first;
@@ -110,14 +110,14 @@ final class Callers {
 
   /** Wakes the waiters whose conditions hold. */
   void wakeWaiters() {
-    if (!waiting.isEmpty()) {
-      waiting.removeIf(
+    if (!waiters.isEmpty()) {
+      waiters.removeIf(
           each -> {
-            boolean over = each.isOver();
-            if (over) {
+            boolean conditionMet = each.isConditionMet();
+            if (conditionMet) {
               each.thread().wake();
             }
-            return over;
+            return conditionMet;
           });
     }
   }

@@ -37,7 +37,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
   private final I input;
   private final StartOptions options;
   private final Consumer<RaftoralClient> requests;
-  private final LaterRequests later;
+  private final LaterRequests laterRequests;
   private final Consumer<RunDescription> check;
 
   EveryStep(
@@ -47,7 +47,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
       I input,
       StartOptions options,
       Consumer<RaftoralClient> requests,
-      LaterRequests later,
+      LaterRequests laterRequests,
       Consumer<RunDescription> check) {
     this.cluster = cluster;
     this.type = type;
@@ -55,13 +55,13 @@ public final class EveryStep<I, O extends @Nullable Object> {
     this.input = input;
     this.options = options;
     this.requests = requests;
-    this.later = later;
+    this.laterRequests = laterRequests;
     this.check = check;
   }
 
   /** Returns a copy that starts each run with the given options. */
   public EveryStep<I, O> withOptions(StartOptions changed) {
-    return new EveryStep<>(cluster, type, id, input, changed, requests, later, check);
+    return new EveryStep<>(cluster, type, id, input, changed, requests, laterRequests, check);
   }
 
   /**
@@ -71,7 +71,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
    * otherwise it has already passed those steps when the fault is injected.
    */
   public EveryStep<I, O> withRequests(Consumer<RaftoralClient> changed) {
-    return new EveryStep<>(cluster, type, id, input, options, changed, later, check);
+    return new EveryStep<>(cluster, type, id, input, options, changed, laterRequests, check);
   }
 
   /**
@@ -92,7 +92,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
           "requests cannot be sent before the start, but these are to be sent after " + time);
     }
     return new EveryStep<>(
-        cluster, type, id, input, options, requests, later.with(time, sent), check);
+        cluster, type, id, input, options, requests, laterRequests.with(time, sent), check);
   }
 
   /**
@@ -100,7 +100,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
    * the run or its side effects are wrong.
    */
   public EveryStep<I, O> withCheck(Consumer<RunDescription> changed) {
-    return new EveryStep<>(cluster, type, id, input, options, requests, later, changed);
+    return new EveryStep<>(cluster, type, id, input, options, requests, laterRequests, changed);
   }
 
   /**
@@ -138,13 +138,13 @@ public final class EveryStep<I, O extends @Nullable Object> {
         RunDescription run;
         try {
           run = replay(step, disaster, moment);
-        } catch (AssertionError endless) {
+        } catch (AssertionError runFailure) {
           int leader = cluster.session().control().active();
           throw new AssertionError(
               (leader == 0 ? title(when) : failure(when, cluster.describe(leader, id)))
                   + "\n"
-                  + endless.getMessage(),
-              endless);
+                  + runFailure.getMessage(),
+              runFailure);
         }
         if (run != null) {
           verify(when, run, baseline);
@@ -155,20 +155,20 @@ public final class EveryStep<I, O extends @Nullable Object> {
 
   private String description(List<Step> steps, int number, RunDescription baseline) {
     Step step = steps.get(number - 1);
-    String place = "position " + step.position();
+    String location = "position " + step.position();
     if (!step.workflowId().equals(id)) {
-      return place + " of " + step.workflowId();
+      return location + " of " + step.workflowId();
     }
     // Branches, and runs that continue the first one, have positions of their own.
     if (steps.stream().filter(step::equals).count() > 1) {
-      return place + " (step " + number + " of " + steps.size() + ")";
+      return location + " (step " + number + " of " + steps.size() + ")";
     }
     for (Checkpoint checkpoint : baseline.journal()) {
       if (checkpoint.position() == step.position()) {
-        return place + " (" + (checkpoint.kind() + " " + checkpoint.name()).strip() + ")";
+        return location + " (" + (checkpoint.kind() + " " + checkpoint.name()).strip() + ")";
       }
     }
-    return place + " (its start)";
+    return location + " (its start)";
   }
 
   private Session open(Disaster disaster) {
@@ -196,7 +196,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   private LaterRequests.Playback start(Session session) {
-    LaterRequests.Playback playback = later.begin(session, this::send);
+    LaterRequests.Playback playback = laterRequests.begin(session, this::send);
     var ignored = cluster.client().start(type, id, input, options);
     send(requests);
     return playback;
@@ -218,8 +218,9 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   /**
-   * Waits for the leader's next applied entry, and returns whether it is an intent and not a step.
-   * Returns false if the run has already ended, because its last steps were applied together.
+   * Waits for the leader's next applied entry, and returns whether it is an intent (the record that
+   * precedes an at-most-once side effect) and not a step. Returns false if the run has already
+   * ended, because its last steps were applied together.
    */
   private boolean awaitIntent(Session session, int step) {
     if (cluster.describe(id).summary().status() != RunStatus.RUNNING) {
@@ -241,8 +242,8 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   private void verify(String when, RunDescription run, RunDescription baseline) {
-    String expected = end(baseline);
-    String actual = end(run);
+    String expected = describeOutcome(baseline);
+    String actual = describeOutcome(run);
     if (!expected.equals(actual)) {
       throw new AssertionError(
           failure(when, run) + "\nexpected: " + expected + "\nactual:   " + actual);
@@ -284,7 +285,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
     return text.toString();
   }
 
-  private static String end(RunDescription run) {
+  private static String describeOutcome(RunDescription run) {
     return run.summary().status()
         + " "
         + (run.result() == null

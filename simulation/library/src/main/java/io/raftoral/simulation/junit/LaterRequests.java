@@ -10,7 +10,10 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Client requests that are scheduled relative to the start of a workflow. */
+/**
+ * Client requests that are scheduled relative to the start of a workflow, by {@link
+ * EveryStep#withRequestsAfter}.
+ */
 record LaterRequests(List<Event> events) {
   static final LaterRequests EMPTY = new LaterRequests(List.of());
 
@@ -25,18 +28,21 @@ record LaterRequests(List<Event> events) {
   }
 
   /** Starts the schedule at the current time. */
-  Playback begin(Session session, Consumer<Consumer<RaftoralClient>> sends) {
-    return new Playback(session, sends, session.nowMs(), new ArrayDeque<>(events));
+  Playback begin(Session session, Consumer<Consumer<RaftoralClient>> sender) {
+    return new Playback(session, sender, session.nowMs(), new ArrayDeque<>(events));
   }
 
   /** One execution of the schedule. */
   record Playback(
-      Session session, Consumer<Consumer<RaftoralClient>> sends, long beganMs, Queue<Event> left) {
+      Session session,
+      Consumer<Consumer<RaftoralClient>> sender,
+      long startMs,
+      Queue<Event> pendingEvents) {
     /** Advances time and sends due requests, until the condition holds or none are left. */
     void await(BooleanSupplier done) {
-      while (!left.isEmpty() && !done.getAsBoolean()) {
-        if (!session.awaitUntil(beganMs + left.element().after().toMillis(), done)) {
-          sends.accept(left.remove().requests());
+      while (!pendingEvents.isEmpty() && !done.getAsBoolean()) {
+        if (!session.awaitUntil(startMs + pendingEvents.element().after().toMillis(), done)) {
+          sender.accept(pendingEvents.remove().requests());
         }
       }
     }

@@ -55,9 +55,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lifetime of one simulated cluster. Only this class advances its time.
+ * The running state of a {@link VirtualCluster}, from when it is opened until it is closed. Only
+ * this class advances its time.
  *
- * <p>Idle periods are skipped. A skip advances wall clocks and engine timers, but not Raft's time.
+ * <p>Idle periods are skipped. A skip advances wall clocks and engine timers, but not "Raft time",
+ * the virtual time that drives Raft ticks, disks and the network.
  */
 final class Session {
   /** The timeout of every wait, in Raft time. Skipped time does not count. */
@@ -90,13 +92,18 @@ final class Session {
   /** The log compaction threshold, unless a test needs snapshots. */
   static final int SNAPSHOT_ENTRIES = 1_000;
 
-  /** The fraction of an equal share of the slots that each node must own. */
+  /**
+   * The fraction of an equal share of the slots (partitions of the workflow IDs) that each node
+   * must own before a test starts, if every node owns workflows.
+   */
   private static final double MIN_SHARE = 0.7;
 
   /** The downtime of a node that crashes at a side effect. It is long enough for a failover. */
   private static final long DOWN_NANOS = 2_000_000_000L;
 
-  /** A checkpoint of a workflow, in one of its branches and runs; 0 is a start. */
+  /**
+   * A checkpoint of a workflow, in one of its branches and runs. Position 0 is the start of a run.
+   */
   record Step(String workflowId, long position) {}
 
   private final World world;
@@ -246,8 +253,9 @@ final class Session {
   }
 
   /**
-   * Keeps the next process from replaying runs that have finished, which its code need not support.
-   * A real node loads no shadows until it has caught up; a simulated one does.
+   * Flushes a node's applied state, so that its next process does not replay finished runs, which
+   * the newly deployed code need not support. A real node loads no shadows until it has caught up;
+   * a simulated one does.
    */
   private void flushState(int node) {
     long end = control.committed();
@@ -353,7 +361,7 @@ final class Session {
 
   private void await(Supplier<String> what, Supplier<String> why, BooleanSupplier done) {
     long deadline = world.nowNanos() + WAIT_TIMEOUT.toNanos();
-    pass(Long.MAX_VALUE, () -> done.getAsBoolean() || world.nowNanos() > deadline);
+    runSkippingIdleTime(Long.MAX_VALUE, () -> done.getAsBoolean() || world.nowNanos() > deadline);
     if (!done.getAsBoolean()) {
       throw new AssertionError(
           what.get()
@@ -370,7 +378,7 @@ final class Session {
    * holds.
    */
   boolean awaitUntil(long untilMs, BooleanSupplier done) {
-    pass(untilMs, () -> done.getAsBoolean() || nowMs() >= untilMs);
+    runSkippingIdleTime(untilMs, () -> done.getAsBoolean() || nowMs() >= untilMs);
     return done.getAsBoolean();
   }
 
@@ -382,14 +390,14 @@ final class Session {
   /** Runs events, without skipping time, until the condition holds or the duration has passed. */
   boolean runFor(Duration duration, BooleanSupplier done) {
     long until = world.nowNanos() + duration.toNanos();
-    BooleanSupplier over = () -> world.nowNanos() >= until || done.getAsBoolean();
-    if (callers.isCalling()) {
-      callers.await(Long.MAX_VALUE, over);
+    BooleanSupplier stopCondition = () -> world.nowNanos() >= until || done.getAsBoolean();
+    if (callers.isCalledFromEffect()) {
+      callers.await(Long.MAX_VALUE, stopCondition);
     } else {
       callers.enter(
           () -> {
-            while (!over.getAsBoolean()) {
-              event(until);
+            while (!stopCondition.getAsBoolean()) {
+              runEvent(until);
             }
           });
     }
@@ -397,13 +405,13 @@ final class Session {
   }
 
   /** Runs events until the condition holds. Skips idle time, but not past {@code untilMs}. */
-  private void pass(long untilMs, BooleanSupplier over) {
-    if (callers.isCalling()) {
-      callers.await(untilMs, over);
+  private void runSkippingIdleTime(long untilMs, BooleanSupplier stopCondition) {
+    if (callers.isCalledFromEffect()) {
+      callers.await(untilMs, stopCondition);
     } else {
       callers.enter(
           () -> {
-            while (!over.getAsBoolean()) {
+            while (!stopCondition.getAsBoolean()) {
               step(Math.min(untilMs, callers.untilMs()));
             }
           });
@@ -414,8 +422,9 @@ final class Session {
   private void step(long untilMs) {
     if (control.isIdle()) {
       long alarm = control.nextAlarmNanos();
-      long most = untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : (untilMs - nowMs()) * 1_000_000;
-      long skip = Math.min(alarm < 0 ? Long.MAX_VALUE : alarm, most);
+      long maxSkipNanos =
+          untilMs == Long.MAX_VALUE ? Long.MAX_VALUE : (untilMs - nowMs()) * 1_000_000;
+      long skip = Math.min(alarm < 0 ? Long.MAX_VALUE : alarm, maxSkipNanos);
       if (skip >= MIN_SKIP_NANOS
           && skip < Long.MAX_VALUE
           && !workers.isBusy()
@@ -427,7 +436,7 @@ final class Session {
         }
       }
     }
-    event(world.nowNanos() + 1_000_000_000);
+    runEvent(world.nowNanos() + 1_000_000_000);
   }
 
   /**
@@ -448,21 +457,22 @@ final class Session {
     return world.nowNanos() < pausedUntilNanos;
   }
 
-  private void event(long untilNanos) {
+  private void runEvent(long untilNanos) {
     try {
       world.step(untilNanos);
     } catch (IllegalStateException stopped) {
       if (world.isIntruded()) {
         // The code may have been waiting for a thread whose call was rejected.
-        String refused = callers.mistake();
-        throw new AssertionError(refused != null ? refused : userErrors.blocking(), stopped);
+        String illegalCall = callers.illegalCallMessage();
+        throw new AssertionError(
+            illegalCall != null ? illegalCall : userErrors.blocking(), stopped);
       }
       throw stopped;
     }
-    int dying = effectCrashes.next();
-    if (dying != 0) {
-      control.kill(dying);
-      world.after(DOWN_NANOS, dying, EventKind.PROCESS, () -> control.restart(dying));
+    int nodeToKill = effectCrashes.next();
+    if (nodeToKill != 0) {
+      control.kill(nodeToKill);
+      world.after(DOWN_NANOS, nodeToKill, EventKind.PROCESS, () -> control.restart(nodeToKill));
     }
     callers.wakeWaiters();
     check();
@@ -500,10 +510,13 @@ final class Session {
 
   /** Fails on an error in the user's code, or if Raftoral has violated an invariant. */
   void check() {
-    String wrong = callers.mistake() == null ? userErrors.divergence() : callers.mistake();
-    wrong = wrong == null ? userErrors.forbiddenMutation() : wrong;
-    if (wrong != null) {
-      throw new AssertionError(envelopes.showText(wrong));
+    String userError =
+        callers.illegalCallMessage() == null
+            ? userErrors.divergence()
+            : callers.illegalCallMessage();
+    userError = userError == null ? userErrors.forbiddenMutation() : userError;
+    if (userError != null) {
+      throw new AssertionError(envelopes.showText(userError));
     }
     Violation violation = cluster.checks().violation();
     if (violation != null) {
@@ -563,7 +576,7 @@ final class Session {
 
     private static List<WorkflowType<?, ?>> replace(
         List<WorkflowType<?, ?>> types, List<WorkflowType<?, ?>> changed) {
-      Stream<WorkflowType<?, ?>> kept =
+      Stream<WorkflowType<?, ?>> unchangedTypes =
           types.stream()
               .filter(
                   old ->
@@ -572,16 +585,16 @@ final class Session {
                               each ->
                                   each.name().equals(old.name())
                                       && each.version() == old.version()));
-      return Stream.concat(kept, changed.stream()).toList();
+      return Stream.concat(unchangedTypes, changed.stream()).toList();
     }
 
     /**
      * Gives a deployed type a new fingerprint, unless it continues the rollout of an equal type.
      */
     private WorkflowType<?, ?> assignFingerprint(WorkflowType<?, ?> type) {
-      WorkflowType<?, ?> known = rollingOut.computeIfAbsent(type, first -> first);
-      fingerprints.putIfAbsent(known, fingerprints.size() + 2);
-      return known;
+      WorkflowType<?, ?> rolloutType = rollingOut.computeIfAbsent(type, first -> first);
+      fingerprints.putIfAbsent(rolloutType, fingerprints.size() + 2);
+      return rolloutType;
     }
 
     @Override
@@ -620,8 +633,8 @@ final class Session {
 
     @Override
     public void atEffect(
-        int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean over) {
-      effectCrashes.at(node, runtime, effect, over);
+        int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean bodyReturned) {
+      effectCrashes.at(node, runtime, effect, bodyReturned);
     }
 
     @Override
@@ -687,53 +700,56 @@ final class Session {
     }
 
     /** An effect whose body has returned, and whose leader dies when the outcome is recorded. */
-    private record Returned(Plan plan, int node, EffectRun effect) {}
+    private record ReturnedEffect(Plan plan, int node, EffectRun effect) {}
 
     private final List<Plan> plans = new ArrayList<>();
-    private @Nullable Returned returned;
-    private int dying;
+    private @Nullable ReturnedEffect returnedEffect;
+    private int nodeToKill;
 
     void add(EffectMoment moment, String effect) {
       plans.add(new Plan(moment, effect));
     }
 
     /** Returns the crashes that have not happened yet. */
-    List<Plan> left() {
+    List<Plan> pendingCrashes() {
       return List.copyOf(plans);
     }
 
     /**
-     * A thread is about to run an effect's body, or has run it. Does not return if the node dies
-     * there.
+     * Called before a thread runs an effect's body, and again after it has returned. Does not
+     * return if the node is to crash at this point.
      */
-    void at(int node, SimRuntime runtime, EffectRun effect, boolean over) {
+    void at(int node, SimRuntime runtime, EffectRun effect, boolean bodyReturned) {
       Plan plan =
           plans.stream()
               .filter(each -> each.effect().equals(effect.name()))
               .findFirst()
               .orElse(null);
-      if (plan == null || over == (plan.moment() == EffectMoment.BEFORE)) {
+      if (plan == null || bodyReturned == (plan.moment() == EffectMoment.BEFORE)) {
         return;
       }
       if (plan.moment() == EffectMoment.AFTER) {
-        returned = new Returned(plan, node, effect);
+        returnedEffect = new ReturnedEffect(plan, node, effect);
       } else {
         die(plan, node);
         runtime.hold();
       }
     }
 
-    /** A node has written a record, which may hold the outcome that is waited for. */
+    /**
+     * Called when a node has written a state record. Triggers an {@link EffectMoment#AFTER} crash
+     * if the record holds the effect's outcome.
+     */
     void written(int node, StateKey key, byte @Nullable [] value) {
-      Returned waiting = returned;
-      if (waiting != null
-          && node == waiting.node()
+      ReturnedEffect pendingEffect = returnedEffect;
+      if (pendingEffect != null
+          && node == pendingEffect.node()
           && key.isJournal()
-          && key.run() == waiting.effect().run()
+          && key.run() == pendingEffect.effect().run()
           && value != null
-          && hasOutcome(key, value, waiting.effect())) {
-        returned = null;
-        die(waiting.plan(), node);
+          && hasOutcome(key, value, pendingEffect.effect())) {
+        returnedEffect = null;
+        die(pendingEffect.plan(), node);
       }
     }
 
@@ -751,13 +767,13 @@ final class Session {
 
     private void die(Plan plan, int node) {
       plans.remove(plan);
-      dying = node;
+      nodeToKill = node;
     }
 
     /** The node that dies now, between two events; 0 if none does. */
     int next() {
-      int node = dying;
-      dying = 0;
+      int node = nodeToKill;
+      nodeToKill = 0;
       return node;
     }
   }

@@ -24,8 +24,8 @@ final class SimulatedRequester implements Requester {
   /** The default client timeout. It is effectively infinite, so the session's timeout applies. */
   static final Duration DEFAULT_TIMEOUT = Duration.ofDays(36_500);
 
-  private static final Duration ATTEMPT = Duration.ofSeconds(2);
-  private static final Duration RETRY = Duration.ofMillis(50);
+  private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(50);
   private static final Duration QUERY_POLL = Duration.ofMillis(1);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
 
@@ -47,7 +47,7 @@ final class SimulatedRequester implements Requester {
   private Answer dispatch(Request request, Deadline deadline) {
     return switch (request) {
       case Request.Strict strict -> {
-        active().views().strictJson().check(strict.asked());
+        leaderEngine().views().strictJson().check(strict.asked());
         yield ask(
             strict.asked() instanceof Request.Command command ? command.strictly() : strict.asked(),
             deadline);
@@ -56,22 +56,26 @@ final class SimulatedRequester implements Requester {
       case Request.AskMembers ignored -> SimWorker.members(cluster.session().size());
       case Request.Wait wait -> await(wait, deadline);
       case Request.Query query -> query(query);
-      case Request.Describe describe -> readFrom(describe.workflowId()).views().answer(describe);
-      case Request.History history -> readFrom(history.workflowId()).views().answer(history);
-      case Request.Read read -> answer(this::active, read);
+      case Request.Describe describe ->
+          upToDateOwner(describe.workflowId()).views().answer(describe);
+      case Request.History history -> upToDateOwner(history.workflowId()).views().answer(history);
+      case Request.Read read -> answer(this::leaderEngine, read);
       case Request.Replicas replicas when replicas.decision() == Decision.NONE ->
           new Answer.Replicas(
-              List.of(readFrom(replicas.workflowId()).views().replica(replicas.workflowId())));
+              List.of(upToDateOwner(replicas.workflowId()).views().replica(replicas.workflowId())));
       default ->
           throw new UnsupportedOperationException(
               "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
     };
   }
 
-  /** Queries the workflow's owner, and lets time pass until the run has settled. */
+  /**
+   * Queries the workflow's owner, and lets time pass until the run has processed earlier requests
+   * and the query can execute.
+   */
   private Answer query(Request.Query query) {
     Session session = cluster.session();
-    WorkflowEngine node = readFrom(query.workflowId());
+    WorkflowEngine node = upToDateOwner(query.workflowId());
     QueryTask task = node.views().beginQuery(query);
     long untilMs = session.nowMs() + QUERY_TIMEOUT.toMillis();
     while (true) {
@@ -88,9 +92,9 @@ final class SimulatedRequester implements Requester {
         if (refused.code() != RefusedException.Code.UNAVAILABLE || session.nowMs() >= untilMs) {
           throw refused;
         }
-        session.runFor(RETRY, () -> false);
+        session.runFor(RETRY_DELAY, () -> false);
       }
-      WorkflowEngine owner = readFrom(query.workflowId());
+      WorkflowEngine owner = upToDateOwner(query.workflowId());
       if (owner != node) {
         task.close();
         node = owner;
@@ -99,15 +103,15 @@ final class SimulatedRequester implements Requester {
     }
   }
 
-  private Answer answer(Supplier<WorkflowEngine> node, Request.Read question) {
+  private Answer answer(Supplier<WorkflowEngine> node, Request.Read readRequest) {
     while (true) {
       try {
-        return node.get().views().answer(question);
+        return node.get().views().answer(readRequest);
       } catch (RefusedException refused) {
         if (refused.code() != RefusedException.Code.UNAVAILABLE) {
           throw refused;
         }
-        cluster.session().runFor(RETRY, () -> false);
+        cluster.session().runFor(RETRY_DELAY, () -> false);
       }
     }
   }
@@ -116,13 +120,13 @@ final class SimulatedRequester implements Requester {
   private Answer execute(Request.Command command) {
     Session session = cluster.session();
     while (true) {
-      WorkflowEngine engine = command.isForOwner() ? ownerOf(command.workflowId()) : active();
+      WorkflowEngine engine = command.isForOwner() ? ownerOf(command.workflowId()) : leaderEngine();
       CompletableFuture<Answer> future = engine.requests().execute(command);
-      session.runFor(ATTEMPT, future::isDone);
+      session.runFor(ATTEMPT_TIMEOUT, future::isDone);
       if (future.isDone() && !VirtualCluster.refused(future)) {
         return future.join();
       }
-      session.runFor(RETRY, () -> false);
+      session.runFor(RETRY_DELAY, () -> false);
     }
   }
 
@@ -130,18 +134,18 @@ final class SimulatedRequester implements Requester {
   private Answer await(Request.Wait wait, Deadline deadline) {
     Session session = cluster.session();
     // Rounded up to whole seconds, so that elapsed real time does not affect the run.
-    long leftMs = (deadline.leftMs() + 999) / 1_000 * 1_000;
-    long untilMs = session.nowMs() + leftMs;
+    long remainingMs = (deadline.leftMs() + 999) / 1_000 * 1_000;
+    long untilMs = session.nowMs() + remainingMs;
     while (true) {
       session.await("a leader", () -> session.control().active() != 0);
       int node = session.control().active();
       CompletableFuture<Answer> future = cluster.engine(node).waits().await(wait);
-      if (leftMs > DEFAULT_TIMEOUT.toMillis() / 2) {
-        BooleanSupplier over = () -> future.isDone() || session.control().active() != node;
+      if (remainingMs > DEFAULT_TIMEOUT.toMillis() / 2) {
+        BooleanSupplier stopCondition = () -> future.isDone() || session.control().active() != node;
         if (wait instanceof Request.AwaitEnd end) {
-          session.awaitEnd(end.workflowId(), over);
+          session.awaitEnd(end.workflowId(), stopCondition);
         } else {
-          session.await("the client's response", over);
+          session.await("the client's response", stopCondition);
         }
       } else {
         session.awaitUntil(untilMs, () -> future.isDone() || session.control().active() != node);
@@ -159,11 +163,11 @@ final class SimulatedRequester implements Requester {
     return cluster.engine(cluster.ownerOf(workflowId));
   }
 
-  private WorkflowEngine readFrom(String workflowId) {
+  private WorkflowEngine upToDateOwner(String workflowId) {
     return cluster.engine(cluster.session().awaitUpToDateOwner(workflowId));
   }
 
-  private WorkflowEngine active() {
+  private WorkflowEngine leaderEngine() {
     Session session = cluster.session();
     session.await("a leader", () -> session.control().active() != 0);
     return cluster.engine(session.control().active());
@@ -180,7 +184,7 @@ final class SimulatedRequester implements Requester {
     }
     CompletableFuture<Answer> response = engine.requests().tasks().serve(ofWorker);
     boolean poll = request instanceof Request.AwaitTasks;
-    session.runFor(poll ? RETRY : Duration.ofMillis(timeoutMs), response::isDone);
+    session.runFor(poll ? RETRY_DELAY : Duration.ofMillis(timeoutMs), response::isDone);
     response.complete(
         poll
             ? new Answer.StillRunning()

@@ -30,12 +30,12 @@ final class SimulatedWorkers implements SimWorker.Environment {
   private final List<SimWorker> processes = new ArrayList<>();
 
   /** The task names that each process has asked for. */
-  private final Map<SimWorker, List<String>> names = new HashMap<>();
+  private final Map<SimWorker, List<String>> taskNames = new HashMap<>();
 
   /** The workers that are replaced when they are killed. */
-  private final List<Consumer<Worker.Builder>> supervised = new ArrayList<>();
+  private final List<Consumer<Worker.Builder>> supervisedWorkers = new ArrayList<>();
 
-  private int started;
+  private int processCount;
 
   SimulatedWorkers(Session session, World world, EngineThreads.Kind threads, Envelopes envelopes) {
     this.session = session;
@@ -46,20 +46,20 @@ final class SimulatedWorkers implements SimWorker.Environment {
 
   /** Starts a worker that is replaced whenever it is killed. */
   void supervise(Consumer<Worker.Builder> configuration) {
-    supervised.add(configuration);
+    supervisedWorkers.add(configuration);
     start(configuration);
   }
 
   private void start(Consumer<Worker.Builder> configuration) {
     Worker.Builder builder =
-        new WorkerBuilder(this::newProcess, envelopes).name("worker-" + (started + 1));
+        new WorkerBuilder(this::newProcess, envelopes).name("worker-" + (processCount + 1));
     configuration.accept(builder);
     builder.start();
   }
 
   /** Creates the process of a worker. */
   SimWorker newProcess() {
-    SimWorker process = new SimWorker(world, "worker." + ++started, this, threads);
+    SimWorker process = new SimWorker(world, "worker." + ++processCount, this, threads);
     processes.add(process);
     return process;
   }
@@ -68,8 +68,8 @@ final class SimulatedWorkers implements SimWorker.Environment {
   void killAll() {
     processes.forEach(SimWorker::kill);
     processes.clear();
-    names.clear();
-    supervised.forEach(this::start);
+    taskNames.clear();
+    supervisedWorkers.forEach(this::start);
   }
 
   /**
@@ -96,7 +96,7 @@ final class SimulatedWorkers implements SimWorker.Environment {
                 .anyMatch(
                     each ->
                         each.isAlive()
-                            && names
+                            && taskNames
                                 .getOrDefault(each, List.of(task.name()))
                                 .contains(task.name()));
   }
@@ -122,7 +122,7 @@ final class SimulatedWorkers implements SimWorker.Environment {
   @Override
   public void onRequest(SimWorker worker, Request request) {
     if (request instanceof Request.AwaitTasks poll) {
-      names.put(worker, poll.names());
+      taskNames.put(worker, poll.names());
     }
   }
 

@@ -35,9 +35,9 @@ final class UserErrors {
   private boolean deployed;
 
   /** A replica that has diverged from the journal. */
-  private record Diverged(int node, String workflowId, RunProblem problem) {}
+  private record DivergedReplica(int node, String workflowId, RunProblem problem) {}
 
-  private @Nullable Diverged first;
+  private @Nullable DivergedReplica firstDivergedReplica;
   private @Nullable String divergence;
 
   UserErrors(ClusterControl control, List<WorkflowType<?, ?>> types) {
@@ -45,25 +45,28 @@ final class UserErrors {
     this.types = List.copyOf(types);
   }
 
-  void deployed(List<WorkflowType<?, ?>> present) {
-    types = present;
+  void deployed(List<WorkflowType<?, ?>> deployedTypes) {
+    types = deployedTypes;
     deployed = true;
   }
 
   /** Describes the first divergence, or returns null. */
   @Nullable String divergence() {
-    if (divergence == null && first != null) {
-      divergence = explain(first);
+    if (divergence == null && firstDivergedReplica != null) {
+      divergence = explain(firstDivergedReplica);
     }
     return divergence;
   }
 
-  /** Lists the lint's findings first, because they name the call to replace. */
-  private String explain(Diverged wrong) {
-    RunProblem problem = wrong.problem;
+  /**
+   * Explains a divergence between workflow code and its journal. The findings of the determinism
+   * lint come first, because they name the call to replace.
+   */
+  private String explain(DivergedReplica replica) {
+    RunProblem problem = replica.problem;
     // If only a side effect's arguments differ, the expected and actual operations are equal.
     boolean isArgument = problem.message().contains(" of @SideEffect ");
-    String seen =
+    String mismatch =
         isArgument
             ? problem.message()
             : "at "
@@ -71,13 +74,13 @@ final class UserErrors {
                 + " its code produced \""
                 + problem.actual()
                 + "\" on n"
-                + wrong.node
+                + replica.node
                 + ", but \""
                 + problem.expected()
                 + "\" was recorded";
-    WorkflowEngine engine = control.engine(wrong.node);
-    RunDescription run = engine == null ? null : engine.views().describe(wrong.workflowId);
-    List<String> suspects =
+    WorkflowEngine engine = control.engine(replica.node);
+    RunDescription run = engine == null ? null : engine.views().describe(replica.workflowId);
+    List<String> lintFindings =
         types.stream()
             .filter(
                 each ->
@@ -88,21 +91,21 @@ final class UserErrors {
             // Findings on the line of the divergence come first.
             .sorted(Comparator.comparing(each -> !each.contains(location(problem.line()))))
             .toList();
-    if (deployed && suspects.isEmpty()) {
+    if (deployed && lintFindings.isEmpty()) {
       return "workflow "
-          + wrong.workflowId
+          + replica.workflowId
           + " was started with different code than is deployed: "
           + problem.message();
     }
     return "workflow "
-        + wrong.workflowId
+        + replica.workflowId
         + " is not deterministic: "
-        + (suspects.isEmpty()
+        + (lintFindings.isEmpty()
             ? isArgument
-                ? seen
-                : seen
+                ? mismatch
+                : mismatch
                     + "; values that vary between executions must come from the workflow's context, or from a side effect"
-            : String.join("\n  ", suspects) + "\n" + seen);
+            : String.join("\n  ", lintFindings) + "\n" + mismatch);
   }
 
   /** Formats a file and line as in stack traces and lint findings. */
@@ -112,8 +115,8 @@ final class UserErrors {
 
   /** Records a divergence. Only the first is kept. */
   void diverged(int node, String workflowId, RunProblem problem) {
-    if (first == null) {
-      first = new Diverged(node, workflowId, problem);
+    if (firstDivergedReplica == null) {
+      firstDivergedReplica = new DivergedReplica(node, workflowId, problem);
     }
   }
 
@@ -121,18 +124,18 @@ final class UserErrors {
   String blocking() {
     for (int node = 1; node <= control.nodes(); node++) {
       WorkflowEngine engine = control.engine(node);
-      String known = engine == null ? null : blocking(engine);
-      if (known != null) {
-        return known;
+      String description = engine == null ? null : blocking(engine);
+      if (description != null) {
+        return description;
       }
     }
     return "the code under test blocked on another thread, Thread.sleep, I/O or a lock: in a simulation only side effects"
         + " may block, and only if the cluster is built with effectsMayBlock()";
   }
 
-  private static @Nullable String blocking(WorkflowEngine active) {
-    for (RunSummary run : open(active)) {
-      for (RunThread thread : active.views().replicaWithThreads(run.workflowId()).threads()) {
+  private static @Nullable String blocking(WorkflowEngine leaderEngine) {
+    for (RunSummary run : listRuns(leaderEngine)) {
+      for (RunThread thread : leaderEngine.views().replicaWithThreads(run.workflowId()).threads()) {
         String line =
             thread.stack().stream()
                 .filter(each -> !each.startsWith("java."))
@@ -161,39 +164,42 @@ final class UserErrors {
 
   /** Explains why a run has not ended. */
   String unfinished(String workflowId) {
-    WorkflowEngine active = active();
-    RunDescription run = active == null ? null : active.views().describe(workflowId);
+    WorkflowEngine leaderEngine = leaderEngine();
+    RunDescription run = leaderEngine == null ? null : leaderEngine.views().describe(workflowId);
     if (run == null) {
-      return active == null
+      return leaderEngine == null
           ? ""
           : ": no run has this ID (it was deleted, or everyStepOf or open has replaced the cluster)";
     }
     if (run.problem() != null) {
       return ": it is blocked: " + run.problem();
     }
-    String sent =
+    String unreceivedSignals =
         run.signals().isEmpty()
             ? ""
             : ", and was sent " + String.join(", ", run.signals()) + ", which it does not receive";
-    String ignored =
+    String unreadableSignal =
         run.journal().stream()
             .filter(each -> each.value().contains(" (ignored: "))
             .map(each -> ", and could not read signal " + each.name() + " " + each.value())
             .findFirst()
             .orElse("");
-    Optional<RunActivity> now = RunActivity.foremost(run.activities());
-    String endless =
-        now.filter(each -> each.until() != null || each.kind().equals("code")).isEmpty()
+    Optional<RunActivity> currentActivity = RunActivity.foremost(run.activities());
+    String endlessRunHint =
+        currentActivity.filter(each -> each.until() != null || each.kind().equals("code")).isEmpty()
             ? ""
             : "; if it runs forever, end it from the test with cancel or a signal (in everyStepOf, use withRequestsAfter(…))";
-    return now.map(each -> ": it " + each.text()).orElse("") + sent + ignored + endless;
+    return currentActivity.map(each -> ": it " + each.text()).orElse("")
+        + unreceivedSignals
+        + unreadableSignal
+        + endlessRunHint;
   }
 
-  private @Nullable WorkflowEngine active() {
+  private @Nullable WorkflowEngine leaderEngine() {
     return control.active() == 0 ? null : control.engine(control.active());
   }
 
-  private static List<RunSummary> open(WorkflowEngine engine) {
+  private static List<RunSummary> listRuns(WorkflowEngine engine) {
     return engine.views().answer(new Request.ListRuns(RunFilter.ALL)) instanceof Answer.Listed runs
         ? runs.page().runs()
         : List.of();

@@ -68,16 +68,19 @@ import org.jspecify.annotations.Nullable;
  * shadows then catch up with the executing node.
  */
 public class VirtualCluster implements AutoCloseable {
-  private static final Duration RETRY = Duration.ofMillis(50);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(50);
 
   /** Id of the workflow that {@link #assertSurvivesCrashAtEveryStep} runs. */
-  private static final String REPLAYED = "crash-replay";
+  private static final String CRASH_TEST_WORKFLOW_ID = "crash-replay";
 
   private final SimulatedCluster.Builder settings;
   private final Payloads payloads = Payloads.ofRequests();
-  private @Nullable Session open;
+  private @Nullable Session currentSession;
 
-  /** Lets the steps of one rollout deploy the same build. */
+  /**
+   * Caches the type of each deployed class, so that the {@code deployTo} calls of one rollout
+   * deploy the same build.
+   */
   private final List<DeployedClass> deployedClasses = new ArrayList<>();
 
   private record DeployedClass(
@@ -112,7 +115,7 @@ public class VirtualCluster implements AutoCloseable {
   void open(int snapshotEntries) {
     settings.reset.run();
     deployedClasses.clear();
-    open =
+    currentSession =
         new Session(
             settings.nodes,
             settings.seed,
@@ -124,9 +127,9 @@ public class VirtualCluster implements AutoCloseable {
             settings.owners,
             envelopes());
     if (settings.failOnInPlaceMutation) {
-      open.userErrors().forbidMutations();
+      currentSession.userErrors().forbidMutations();
     }
-    settings.workers.forEach(open.workers()::supervise);
+    settings.workers.forEach(currentSession.workers()::supervise);
   }
 
   /**
@@ -137,21 +140,21 @@ public class VirtualCluster implements AutoCloseable {
    */
   @Override
   public void close() {
-    Session ending = open;
-    open = null;
-    if (ending != null) {
-      ending.end();
-      if (!ending.effectCrashes().left().isEmpty()) {
+    Session closingSession = currentSession;
+    currentSession = null;
+    if (closingSession != null) {
+      closingSession.end();
+      if (!closingSession.effectCrashes().pendingCrashes().isEmpty()) {
         throw new AssertionError(
             "the leader was set to crash at a side effect that no workflow reached: "
-                + ending.effectCrashes().left());
+                + closingSession.effectCrashes().pendingCrashes());
       }
     }
   }
 
   Session session() {
     return Objects.requireNonNull(
-        open,
+        currentSession,
         "the cluster is not open: register it with @RegisterExtension on a field that is not static, or call open()");
   }
 
@@ -197,15 +200,15 @@ public class VirtualCluster implements AutoCloseable {
     while (!done[0]) {
       session.await("a node that starts " + id, () -> session.control().ownerOf(id) != 0);
       int node = session.control().ownerOf(id);
-      CompletableFuture<Answer> started =
+      CompletableFuture<Answer> startResponse =
           engine(node)
               .requests()
               .execute(new Request.Start(type.name(), type.version(), id, json.clone()));
       session.runFor(
-          Duration.ofSeconds(2), () -> started.isDone() || !session.control().isUp(node));
-      done[0] = started.isDone() && !refused(started);
+          Duration.ofSeconds(2), () -> startResponse.isDone() || !session.control().isUp(node));
+      done[0] = startResponse.isDone() && !refused(startResponse);
       if (!done[0]) {
-        session.runFor(RETRY, () -> false);
+        session.runFor(RETRY_DELAY, () -> false);
       }
     }
     return new Run<>(type, id);
@@ -389,9 +392,9 @@ public class VirtualCluster implements AutoCloseable {
       Session session = session();
       for (int node = 1; node <= session.size() && end == null; node++) {
         WorkflowEngine engine = session.control().engine(node);
-        CompletableFuture<RunEnd> known = engine == null ? null : engine.waits().awaitEnd(id);
-        if (known != null && known.isDone() && !known.isCompletedExceptionally()) {
-          end = known.join();
+        CompletableFuture<RunEnd> endFuture = engine == null ? null : engine.waits().awaitEnd(id);
+        if (endFuture != null && endFuture.isDone() && !endFuture.isCompletedExceptionally()) {
+          end = endFuture.join();
         }
       }
       return end != null;
@@ -400,13 +403,13 @@ public class VirtualCluster implements AutoCloseable {
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // decode returns the declared class, or null
     public O result() {
-      RunEnd over = awaitEnd(id);
-      end = over;
-      Result outcome = SealedResults.open(envelopes(), "the result of " + id, over.outcome());
+      RunEnd runEnd = awaitEnd(id);
+      end = runEnd;
+      Result outcome = SealedResults.open(envelopes(), "the result of " + id, runEnd.outcome());
       if (outcome instanceof Result.Failure failure) {
         throw failure.explain(
             new WorkflowFailedException(
-                "workflow \"" + id + "\"", over.status(), failure.type(), failure.message()));
+                "workflow \"" + id + "\"", runEnd.status(), failure.type(), failure.message()));
       }
       return (O)
           payloads.decode(
@@ -490,7 +493,7 @@ public class VirtualCluster implements AutoCloseable {
    */
   public void deployTo(List<String> nodes, Class<?> workflow, Object... dependencies) {
     List<Object> arguments = Arrays.asList(dependencies.clone());
-    DeployedClass known =
+    DeployedClass deployedClass =
         deployedClasses.stream()
             .filter(each -> each.workflow.equals(workflow) && each.dependencies.equals(arguments))
             .findFirst()
@@ -498,8 +501,8 @@ public class VirtualCluster implements AutoCloseable {
                 () ->
                     new DeployedClass(
                         workflow, arguments, WorkflowType.of(workflow, dependencies)));
-    deployedClasses.add(known);
-    deployTo(nodes, known.type);
+    deployedClasses.add(deployedClass);
+    deployTo(nodes, deployedClass.type);
   }
 
   /**
@@ -758,7 +761,7 @@ public class VirtualCluster implements AutoCloseable {
    */
   public <W, I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
       Entry.One<W, I, O> entry, I input) {
-    everyStepOf(entry, REPLAYED, input).survives(Disaster.LEADER_CRASH);
+    everyStepOf(entry, CRASH_TEST_WORKFLOW_ID, input).survives(Disaster.LEADER_CRASH);
   }
 
   /**
@@ -770,6 +773,8 @@ public class VirtualCluster implements AutoCloseable {
    */
   public <I, O extends @Nullable Object> void assertSurvivesCrashAtEveryStep(
       WorkflowType<I, O> type, I input, Consumer<RunDescription> check) {
-    everyStepOf(type, REPLAYED, input).withCheck(check).survives(Disaster.LEADER_CRASH);
+    everyStepOf(type, CRASH_TEST_WORKFLOW_ID, input)
+        .withCheck(check)
+        .survives(Disaster.LEADER_CRASH);
   }
 }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * never visited twice. Partitions of the model are checked one by one. An operation without a
  * response may be linearized anywhere after its call, or never.
  *
- * <p>Deciding is NP-complete; hence the budget, in steps of the model so that it does not depend on
- * the machine.
+ * <p>The problem is NP-complete, so the search has a budget. The budget counts steps of the model
+ * instead of time, so that the verdict does not depend on the machine.
  */
 public final class LinearizabilityChecker {
   /** The default limit on search steps. */
@@ -79,15 +79,15 @@ public final class LinearizabilityChecker {
    * A call or a return in the timeline, doubly linked so that an operation can be taken out and put
    * back in O(1).
    */
-  private static final class Mark {
+  private static final class TimelineEntry {
     final int operation;
     final long timeNanos;
     final boolean call;
-    @Nullable Mark match;
-    @Nullable Mark previous;
-    @Nullable Mark next;
+    @Nullable TimelineEntry match;
+    @Nullable TimelineEntry previous;
+    @Nullable TimelineEntry next;
 
-    Mark(int operation, long timeNanos, boolean call) {
+    TimelineEntry(int operation, long timeNanos, boolean call) {
       this.operation = operation;
       this.timeNanos = timeNanos;
       this.call = call;
@@ -96,17 +96,17 @@ public final class LinearizabilityChecker {
 
   private record Visited<S>(BitSet linearized, S state) {}
 
-  private record Choice<S>(Mark call, S before) {}
+  private record Choice<S>(TimelineEntry call, S before) {}
 
   private static final class Search<S, I, O> {
     private final Model<S, I, O> model;
     private final List<Operation<I, O>> operations;
     private final long budget;
-    private final Mark head = new Mark(-1, Long.MIN_VALUE, false);
-    private final Mark pendingHead = new Mark(-1, Long.MIN_VALUE, false);
+    private final TimelineEntry head = new TimelineEntry(-1, Long.MIN_VALUE, false);
+    private final TimelineEntry pendingHead = new TimelineEntry(-1, Long.MIN_VALUE, false);
     private final Set<Visited<S>> visited = new HashSet<>();
     private final ArrayDeque<Choice<S>> choices = new ArrayDeque<>();
-    private List<Integer> deepest = List.of();
+    private List<Integer> deepestOrder = List.of();
     private @Nullable S deepestState;
     private int deepestBlocked = -1;
     private int deepestAnswered = -1;
@@ -121,52 +121,52 @@ public final class LinearizabilityChecker {
     Verdict run() {
       int unanswered = link();
       int answered = operations.size() - unanswered;
-      int left = answered;
+      int remaining = answered;
       S state = model.initial();
       BitSet linearized = new BitSet(operations.size());
-      Mark mark = first();
-      while (left > 0) {
-        if (mark != null) {
+      TimelineEntry entry = firstCandidate();
+      while (remaining > 0) {
+        if (entry != null) {
           if (++steps > budget) {
             return Verdict.UNKNOWN;
           }
-          Operation<I, O> operation = operations.get(mark.operation);
+          Operation<I, O> operation = operations.get(entry.operation);
           Optional<S> after = step(state, operation);
           // Skip a pending operation that changes nothing: it may as well never happen.
-          boolean idle = operation.pending() && after.isPresent() && after.get().equals(state);
-          if (after.isPresent() && !idle && visit(linearized, mark.operation, after.get())) {
-            choices.push(new Choice<>(mark, state));
+          boolean noOp = operation.pending() && after.isPresent() && after.get().equals(state);
+          if (after.isPresent() && !noOp && visit(linearized, entry.operation, after.get())) {
+            choices.push(new Choice<>(entry, state));
             state = after.get();
-            linearized.set(mark.operation);
-            lift(mark);
-            left -= operation.pending() ? 0 : 1;
-            mark = first();
+            linearized.set(entry.operation);
+            removeOperation(entry);
+            remaining -= operation.pending() ? 0 : 1;
+            entry = firstCandidate();
           } else {
-            mark = after(mark);
+            entry = nextCandidate(entry);
           }
           continue;
         }
         // No remaining call can be linearized before the next return. Backtrack.
-        remember(state, firstReturn(), answered - left);
+        recordIfDeepest(state, firstReturn(), answered - remaining);
         if (choices.isEmpty()) {
           return Verdict.ILLEGAL;
         }
         Choice<S> choice = choices.pop();
         state = choice.before();
         linearized.clear(choice.call().operation);
-        unlift(choice.call());
-        left += operations.get(choice.call().operation).pending() ? 0 : 1;
-        mark = after(choice.call());
+        restoreOperation(choice.call());
+        remaining += operations.get(choice.call().operation).pending() ? 0 : 1;
+        entry = nextCandidate(choice.call());
       }
       return Verdict.LINEARIZABLE;
     }
 
     /** Returns the first candidate. Completed operations are tried before pending ones. */
-    private @Nullable Mark first() {
+    private @Nullable TimelineEntry firstCandidate() {
       return head.next != null && head.next.call ? head.next : firstPending(pendingHead.next);
     }
 
-    private @Nullable Mark after(Mark call) {
+    private @Nullable TimelineEntry nextCandidate(TimelineEntry call) {
       if (call.match == null) {
         return firstPending(call.next);
       }
@@ -176,17 +176,17 @@ public final class LinearizabilityChecker {
     /**
      * Pending calls have a separate list. They are candidates if they began before the next return.
      */
-    private @Nullable Mark firstPending(@Nullable Mark from) {
-      Mark limit = firstReturn();
+    private @Nullable TimelineEntry firstPending(@Nullable TimelineEntry from) {
+      TimelineEntry limit = firstReturn();
       return from != null && limit != null && from.timeNanos <= limit.timeNanos ? from : null;
     }
 
-    private @Nullable Mark firstReturn() {
-      Mark mark = head.next;
-      while (mark != null && mark.call) {
-        mark = mark.next;
+    private @Nullable TimelineEntry firstReturn() {
+      TimelineEntry entry = head.next;
+      while (entry != null && entry.call) {
+        entry = entry.next;
       }
-      return mark;
+      return entry;
     }
 
     private Optional<S> step(S state, Operation<I, O> operation) {
@@ -202,83 +202,86 @@ public final class LinearizabilityChecker {
       return visited.add(new Visited<>(now, after));
     }
 
-    /** Builds the timeline. At equal times calls precede returns, which is more permissive. */
+    /**
+     * Builds the timeline. At equal times calls precede returns, which is more permissive. Returns
+     * the number of operations without a response.
+     */
     private int link() {
-      List<Mark> marks = new ArrayList<>(2 * operations.size());
+      List<TimelineEntry> entries = new ArrayList<>(2 * operations.size());
       int unanswered = 0;
       for (int i = 0; i < operations.size(); i++) {
         Operation<I, O> operation = operations.get(i);
-        Mark call = new Mark(i, operation.callNanos(), true);
-        marks.add(call);
+        TimelineEntry call = new TimelineEntry(i, operation.callNanos(), true);
+        entries.add(call);
         if (operation.pending()) {
           unanswered++;
         } else {
-          Mark answer = new Mark(i, operation.returnNanos(), false);
+          TimelineEntry answer = new TimelineEntry(i, operation.returnNanos(), false);
           call.match = answer;
-          marks.add(answer);
+          entries.add(answer);
         }
       }
-      marks.sort(
-          Comparator.<Mark>comparingLong(m -> m.timeNanos)
+      entries.sort(
+          Comparator.<TimelineEntry>comparingLong(m -> m.timeNanos)
               .thenComparingInt(m -> m.call ? 0 : 1)
               .thenComparingInt(m -> m.operation));
-      Mark last = head;
-      Mark lastPending = pendingHead;
-      for (Mark mark : marks) {
-        boolean pending = mark.call && mark.match == null;
-        Mark before = pending ? lastPending : last;
-        before.next = mark;
-        mark.previous = before;
+      TimelineEntry last = head;
+      TimelineEntry lastPending = pendingHead;
+      for (TimelineEntry entry : entries) {
+        boolean pending = entry.call && entry.match == null;
+        TimelineEntry before = pending ? lastPending : last;
+        before.next = entry;
+        entry.previous = before;
         if (pending) {
-          lastPending = mark;
+          lastPending = entry;
         } else {
-          last = mark;
+          last = entry;
         }
       }
       return unanswered;
     }
 
-    private static void lift(Mark call) {
-      takeOut(call);
+    private static void removeOperation(TimelineEntry call) {
+      unlink(call);
       if (call.match != null) {
-        takeOut(call.match);
+        unlink(call.match);
       }
     }
 
-    private static void unlift(Mark call) {
+    private static void restoreOperation(TimelineEntry call) {
       if (call.match != null) {
-        putBack(call.match);
+        relink(call.match);
       }
-      putBack(call);
+      relink(call);
     }
 
-    private static void takeOut(Mark mark) {
-      Mark previous = mark.previous;
+    private static void unlink(TimelineEntry entry) {
+      TimelineEntry previous = entry.previous;
       if (previous != null) {
-        previous.next = mark.next;
+        previous.next = entry.next;
       }
-      if (mark.next != null) {
-        mark.next.previous = previous;
-      }
-    }
-
-    private static void putBack(Mark mark) {
-      if (mark.previous != null) {
-        mark.previous.next = mark;
-      }
-      if (mark.next != null) {
-        mark.next.previous = mark;
+      if (entry.next != null) {
+        entry.next.previous = previous;
       }
     }
 
-    private void remember(S state, @Nullable Mark blocked, int answeredSoFar) {
+    private static void relink(TimelineEntry entry) {
+      if (entry.previous != null) {
+        entry.previous.next = entry;
+      }
+      if (entry.next != null) {
+        entry.next.previous = entry;
+      }
+    }
+
+    private void recordIfDeepest(S state, @Nullable TimelineEntry blocked, int answeredSoFar) {
       if (answeredSoFar > deepestAnswered) {
         deepestAnswered = answeredSoFar;
         deepestState = state;
         deepestBlocked = blocked == null ? -1 : blocked.operation;
         List<Integer> order = new ArrayList<>(choices.size());
         choices.descendingIterator().forEachRemaining(choice -> order.add(choice.call().operation));
-        deepest = order;
+        deepestOrder = order;
       }
     }
 
@@ -287,10 +290,10 @@ public final class LinearizabilityChecker {
       StringBuilder text = new StringBuilder();
       text.append("part ").append(part).append(": no order explains all answers\n");
       text.append("  longest explanation: ").append(deepestAnswered).append(" answers");
-      int from = Math.max(0, deepest.size() - SHOWN_OPERATIONS);
+      int from = Math.max(0, deepestOrder.size() - SHOWN_OPERATIONS);
       text.append(from > 0 ? ", the last of them:\n" : ":\n");
-      for (int i = from; i < deepest.size(); i++) {
-        append(text, "    ", operations.get(deepest.get(i)));
+      for (int i = from; i < deepestOrder.size(); i++) {
+        append(text, "    ", operations.get(deepestOrder.get(i)));
       }
       text.append("  state then: ").append(deepestState).append('\n');
       if (deepestBlocked >= 0) {
@@ -299,7 +302,7 @@ public final class LinearizabilityChecker {
         append(text, "    ", blocked);
         text.append("  beside it:\n");
         BitSet done = new BitSet();
-        deepest.forEach(done::set);
+        deepestOrder.forEach(done::set);
         int shown = 0;
         for (int i = 0; i < operations.size() && shown < SHOWN_OPERATIONS; i++) {
           Operation<I, O> other = operations.get(i);

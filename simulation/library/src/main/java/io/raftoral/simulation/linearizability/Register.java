@@ -65,7 +65,7 @@ public final class Register implements Model<Long, Register.Input, Register.Outp
 
   @Override
   public String describe(Input input, @Nullable Output output) {
-    String asked =
+    String operation =
         switch (input) {
           case Input.Read read -> "read k" + read.key();
           case Input.Write write -> "write k" + write.key() + "=" + write.value();
@@ -73,7 +73,7 @@ public final class Register implements Model<Long, Register.Input, Register.Outp
           case Input.Add add -> "add k" + add.key() + " +" + add.delta();
         };
     return output == null
-        ? asked + " -> ?"
-        : asked + " -> " + output.value() + (output.ok() ? "" : " (not set)");
+        ? operation + " -> ?"
+        : operation + " -> " + output.value() + (output.ok() ? "" : " (not set)");
   }
 }

@@ -42,7 +42,7 @@ import java.util.Locale;
   @JsonSubTypes.Type(value = Fault.Shutdown.class, name = "shutdown")
 })
 public sealed interface Fault {
-  /** When it begins. */
+  /** Returns the time at which the fault begins. */
   long atMs();
 
   /** Returns the fault's duration, or 0 if it is instantaneous. */
@@ -173,8 +173,8 @@ public sealed interface Fault {
   record NewDisks(long atMs, Target spared, int lost, long durationMs) implements Fault {}
 
   /**
-   * A node is stopped and started again with other flags, as in a rolling upgrade of the
-   * configuration.
+   * A node is stopped and started again with different Raft settings, as in a rolling upgrade of
+   * the configuration.
    */
   record Reconfigure(
       long atMs,
@@ -241,9 +241,9 @@ public sealed interface Fault {
   record Replay(long atMs, long durationMs, double chance) implements Fault {}
 
   /**
-   * Register clients keep writing to every node that considers itself the leader, without waiting
-   * for responses. Each deposed leader so gets a conflicting tail, and each absent node falls
-   * behind.
+   * Clients of the key-value registers keep writing to every node that considers itself the leader,
+   * without waiting for responses. As a result, each deposed leader has uncommitted entries that
+   * conflict with its successor's log, and each absent node falls behind.
    */
   record Load(long atMs, long durationMs, long intervalMs) implements Fault {}
 

@@ -10,7 +10,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that determines a run. The same plan gives exactly the same run on every machine.
+ * Everything that determines a simulation run: a phase with faults, after which the cluster is
+ * healed (all faults end) and must recover. The same plan gives exactly the same run on every
+ * machine.
  *
  * @param format the version of the plan format
  * @param seed the seed of all random choices that the plan does not specify
@@ -72,7 +74,7 @@ public record SimPlan(
         10_000);
   }
 
-  /** Nodes that exist, voting or not. */
+  /** Returns the total number of nodes, including spares. */
   @JsonIgnore
   public int allNodes() {
     return nodes + spares;
@@ -402,10 +404,11 @@ public record SimPlan(
     /** Membership changes. */
     MEMBERSHIP,
     /**
-     * Lost disks, reused names and restores, with handshakes. The seed alone determines the run.
+     * Cluster bootstrap and connection handshakes, with lost disks, reused node names and restores
+     * from backups. The seed alone determines the run.
      */
     BOOTSTRAP,
-    /** The standalone Raft server, under all faults of the swarm. */
+    /** The standalone Raft server, under all faults of {@link #SWARM}. */
     SERVER,
     /** Workflows, with leaders that fail in the middle of a step. */
     WORKFLOW,

@@ -26,7 +26,8 @@ record ObservedStateMachine(
     @Nullable Map<Integer, CommandContext> contexts)
     implements ContextAwareStateMachine {
   /**
-   * Longer than a step, so that a captured state that is not isolated from later commands is found.
+   * The delay between capturing a snapshot and writing it. It is longer than the interval between
+   * two {@link ServerStep}s, which exposes a captured state that later commands can still change.
    */
   private static final Duration CAPTURE_TO_WRITE = Duration.ofMillis(30);
 

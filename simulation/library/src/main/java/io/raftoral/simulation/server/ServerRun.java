@@ -85,7 +85,8 @@ final class ServerRun {
   ServerHistory run(List<ServerStep> steps) {
     servers.forEach(SimulatedServer::start);
     awaitLeader();
-    // Lets the servers negotiate their format, so that the first steps keep their pace.
+    // Lets the servers agree on their format version first, so that this does not delay the first
+    // steps.
     advance(5 * STEP_NANOS);
     for (int i = 0; i < steps.size(); i++) {
       execute(steps.get(i));
@@ -111,8 +112,9 @@ final class ServerRun {
   }
 
   /**
-   * Depends on the steps and not on the seed, so that removing a step while shrinking leaves the
-   * pace of the others alone.
+   * Returns whether two consecutive steps run concurrently. This depends on the steps and not on
+   * the seed, so that removing a step while shrinking a failing test does not change the timing of
+   * the others.
    */
   private static boolean overlap(ServerStep first, ServerStep second) {
     return first.isRequest() && second.isRequest() && !first.servers.equals(second.servers);
@@ -169,8 +171,8 @@ final class ServerRun {
   }
 
   /**
-   * A command that was reported as not applied is left out, so the check fails if its effect is
-   * visible.
+   * Adds a finished request to the history. A command that was reported as not applied is left out,
+   * so the check fails if its effect is visible.
    */
   private void finish(Request request, byte @Nullable [] result, boolean maybeApplied) {
     inFlight.remove(request);

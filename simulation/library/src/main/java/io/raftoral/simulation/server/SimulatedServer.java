@@ -66,7 +66,7 @@ final class SimulatedServer {
   private final Supplier<? extends RaftStateMachine> stateMachines;
   private final SimDisk disk;
   private final MemorySnapshots snapshots = new MemorySnapshots();
-  private @Nullable Incarnation process;
+  private @Nullable ServerProcess process;
   private int starts;
   private @Nullable AssertionError failure;
 
@@ -111,7 +111,7 @@ final class SimulatedServer {
 
   void start() {
     try {
-      process = new Incarnation(world.random("process." + id + "." + ++starts));
+      process = new ServerProcess(world.random("process." + id + "." + ++starts));
     } catch (IOException | RuntimeException e) {
       throw new AssertionError("server " + id + " cannot start: " + e.getMessage(), e);
     }
@@ -142,7 +142,7 @@ final class SimulatedServer {
     }
   }
 
-  private void deliver(long to, Consumer<Incarnation> action) {
+  private void deliver(long to, Consumer<ServerProcess> action) {
     SimulatedServer receiver = cluster.get((int) to - 1);
     network.send(
         id,
@@ -157,7 +157,7 @@ final class SimulatedServer {
   /**
    * One process: the production replica and driver, hosted by the event queue instead of threads.
    */
-  private final class Incarnation implements ReplicaHost, DriverHost, Transport {
+  private final class ServerProcess implements ReplicaHost, DriverHost, Transport {
     private final SimRandom random;
     private final RaftDriver driver;
     private final ServerReplica replica;
@@ -204,12 +204,12 @@ final class SimulatedServer {
       }
     }
 
-    Incarnation(SimRandom random) throws IOException {
+    ServerProcess(SimRandom random) throws IOException {
       this.random = random;
-      DriverConfig production = NodeAssembly.driverConfig(id, ELECTION_TIMEOUT);
-      DriverConfig.SnapshotTransfer transfer = production.transfer();
+      DriverConfig productionConfig = NodeAssembly.driverConfig(id, ELECTION_TIMEOUT);
+      DriverConfig.SnapshotTransfer transfer = productionConfig.transfer();
       DriverConfig config =
-          production.withTransfer(
+          productionConfig.withTransfer(
               new DriverConfig.SnapshotTransfer(
                   SNAPSHOT_PART_BYTES,
                   transfer.bytesPerTick(),

@@ -28,8 +28,9 @@ public final class Describe {
 
   /** A fault, without the time at which it begins. */
   public static String fault(Fault fault) {
-    String lasting = fault.durationMs() > 0 ? " for " + fault.durationMs() + " ms" : "";
-    String down = lasting.isEmpty() ? ", and is back at once" : ", down" + lasting;
+    String durationText = fault.durationMs() > 0 ? " for " + fault.durationMs() + " ms" : "";
+    String downtimeText =
+        durationText.isEmpty() ? ", and is back at once" : ", down" + durationText;
     return switch (fault) {
       case Fault.Replay _,
           Fault.Load _,
@@ -38,7 +39,7 @@ public final class Describe {
           Fault.Refusals _,
           Fault.Shutdown _ ->
           fault.toString();
-      case Fault.Crash f -> f.target() + (f.power() ? " loses power" : " is killed") + down;
+      case Fault.Crash f -> f.target() + (f.power() ? " loses power" : " is killed") + downtimeText;
       case Fault.CrashAtDisk f ->
           f.target()
               + " is to die at its disk operation number "
@@ -50,32 +51,32 @@ public final class Describe {
       case Fault.Partition f ->
           "partition: "
               + cut(f)
-              + lasting
+              + durationText
               + (f.flapMs() > 0 ? ", on and off every " + f.flapMs() + " ms" : "");
       case Fault.Links f ->
           String.format(
               Locale.ROOT,
               "all links%s: %.0f%% lost, %.0f%% twice, %.0f%% out of order, %.1f%% very late, %.1f times as slow",
-              lasting,
+              durationText,
               100 * f.loss(),
               100 * f.duplicate(),
               100 * f.reorder(),
               100 * f.late(),
               f.slowdown());
-      case Fault.Congestion f -> f.target() + " takes less than it is sent" + lasting;
-      case Fault.Suspend f -> f.target() + " is suspended" + lasting;
-      case Fault.Pause f -> f.target() + " stands still" + lasting;
+      case Fault.Congestion f -> f.target() + " takes less than it is sent" + durationText;
+      case Fault.Suspend f -> f.target() + " is suspended" + durationText;
+      case Fault.Pause f -> f.target() + " stands still" + durationText;
       case Fault.ClockRate f ->
           String.format(
-              Locale.ROOT, "the clock of %s runs at %.3f%s", f.target(), f.rate(), lasting);
+              Locale.ROOT, "the clock of %s runs at %.3f%s", f.target(), f.rate(), durationText);
       case Fault.ClockJump f ->
           "the wall clock of " + f.target() + " jumps by " + f.jumpMs() + " ms";
       case Fault.DiskSlow f ->
-          "each sync of " + f.target() + " takes " + f.syncMs() + " ms longer" + lasting;
+          "each sync of " + f.target() + " takes " + f.syncMs() + " ms longer" + durationText;
       case Fault.DiskError f ->
           "the next " + (f.sync() ? "sync" : "write") + " of " + f.target() + " fails";
       case Fault.SlowApply f ->
-          f.target() + " applies each batch " + f.stepMs() + " ms later" + lasting;
+          f.target() + " applies each batch " + f.stepMs() + " ms later" + durationText;
       case Fault.NewDisks f ->
           f.lost()
               + " nodes after "
@@ -95,7 +96,7 @@ public final class Describe {
               + ", "
               + f.maxInFlightMessages()
               + " appends in flight"
-              + down;
+              + downtimeText;
       case Fault.BitFlip f -> "a bit in the log of " + f.target() + " flips";
       case Fault.Transfer f -> "leadership is to go to " + f.target();
       case Fault.Membership f ->

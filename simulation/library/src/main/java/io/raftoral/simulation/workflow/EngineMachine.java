@@ -15,8 +15,8 @@ import io.raftoral.workflow.engine.quarantine.CrashStore;
 import java.util.List;
 
 /**
- * The production engine of one process generation, on a simulated state store. Batches of entries
- * are split at random, which must not affect the result.
+ * Runs the production workflow engine as the Raft state machine of one simulated process, on a
+ * simulated state store. Batches of entries are split at random, which must not affect the result.
  */
 public final class EngineMachine implements StateMachine {
   private static final double SPLIT_CHANCE = 0.3;
@@ -32,7 +32,8 @@ public final class EngineMachine implements StateMachine {
     /**
      * An entry was applied.
      *
-     * @param digest of the whole state after it; 0 if it is written together with the next one
+     * @param digest the hash of the whole state after the entry; 0 if the entry's changes are
+     *     written later, together with those of another entry
      */
     void applied(Committed entry, long digest);
 
@@ -53,7 +54,7 @@ public final class EngineMachine implements StateMachine {
   private final Observer observer;
 
   /** The snapshot that was staged most recently. */
-  private SnapshotMetadata staged = SnapshotMetadata.EMPTY;
+  private SnapshotMetadata stagedSnapshot = SnapshotMetadata.EMPTY;
 
   /** Opens an engine on the disk's current state. */
   public EngineMachine(
@@ -96,10 +97,10 @@ public final class EngineMachine implements StateMachine {
   }
 
   /**
-   * Allows preemption after a read, except for the applier: simulated threads must not block on its
-   * lock.
+   * May preempt a thread that has read state, unless it is applying log entries. That thread holds
+   * a lock, on which other simulated threads must not block.
    */
-  @SuppressWarnings("NullAway") // the engine's constructor reads
+  @SuppressWarnings("NullAway") // also called before the engine field is assigned
   private void onRead(byte[] key) {
     if (engine == null || !engine.isCurrentThreadApplying()) {
       runtime.onRead(key);
@@ -145,13 +146,13 @@ public final class EngineMachine implements StateMachine {
       while (to < batch.size() && !random.chance(SPLIT_CHANCE)) {
         to++;
       }
-      List<Committed> piece = batch.subList(from, to);
-      long last = piece.getLast().index();
+      List<Committed> subBatch = batch.subList(from, to);
+      long last = subBatch.getLast().index();
       state.next(last);
-      setup.applying(node, piece);
-      engine.apply(piece, setup.watchesWrites(piece) || random.chance(EAGER_WRITE_CHANCE));
-      setup.applied(node, piece, engine);
-      for (Committed entry : piece) {
+      setup.applying(node, subBatch);
+      engine.apply(subBatch, setup.watchesWrites(subBatch) || random.chance(EAGER_WRITE_CHANCE));
+      setup.applied(node, subBatch, engine);
+      for (Committed entry : subBatch) {
         observer.applied(entry, entry.index() == state.writtenIndex() ? state.digest() : 0);
       }
       from = to;
@@ -166,7 +167,7 @@ public final class EngineMachine implements StateMachine {
 
   @Override
   public SnapshotStaging stage(SnapshotMetadata metadata) {
-    staged = metadata;
+    stagedSnapshot = metadata;
     return engine.stage(metadata);
   }
 
@@ -174,7 +175,7 @@ public final class EngineMachine implements StateMachine {
   public void restore(SnapshotStaging staging) {
     // Flush the engine's buffered writes, which do not belong to the snapshot.
     engine.view().close();
-    state.next(staged.index());
+    state.next(stagedSnapshot.index());
     state.restoring(true);
     engine.restore(staging);
     state.restoring(false);

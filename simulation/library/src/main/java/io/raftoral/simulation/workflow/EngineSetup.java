@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Configures a cluster's engines and receives their events. */
+/** Configures the workflow engines of a simulated cluster, and receives their events. */
 public interface EngineSetup {
   /** Returns the engine configuration for a node's new process. */
   EngineConfig config(int node, SimRandom random);
@@ -22,8 +22,8 @@ public interface EngineSetup {
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime);
 
   /**
-   * The fingerprint that a node announces for one of its types. Builds in one JVM may share their
-   * class files.
+   * Returns the code fingerprint that a node announces for one of its workflow types. It cannot be
+   * computed from class files, because the simulated builds in one JVM may share them.
    */
   default int fingerprint(int node, WorkflowType<?, ?> type) {
     return 1;
@@ -70,8 +70,9 @@ public interface EngineSetup {
   default void applied(int node, List<Committed> entries, WorkflowEngine engine) {}
 
   /**
-   * A thread of a node is about to run the body of a side effect, or has run it. To let the node
-   * die there, {@linkplain SimRuntime#hold() hold} the thread until then.
+   * Called before a thread runs the body of a side effect, and again after the body has returned.
+   * To crash the node at this point, {@linkplain SimRuntime#hold() park} the thread and then kill
+   * the node.
    */
   default void atEffect(
       int node, SimRuntime runtime, EngineRuntime.EffectRun effect, boolean returned) {}

@@ -33,7 +33,10 @@ public interface EngineWorkload extends EngineSetup {
   /** Sends a burst of requests. */
   default void rush(int requests) {}
 
-  /** Called when a leader has appended a reassignment of this node's slots. */
+  /**
+   * Called when a leader has appended a reassignment of this node's slots (partitions of the
+   * workflow IDs).
+   */
   default void onHandoff(int node, BitSet slots) {}
 
   /** Stops starting new work. All started work must then finish. */

@@ -26,13 +26,13 @@ final class HandedOverThreads implements EngineThreads {
   private final Turns turns;
   private final long warnAfterMs;
   private final Consumer<String> onWarning;
-  private @Nullable BatonThread running;
+  private @Nullable BatonThread runningThread;
 
   /**
    * The failure message if the test stopped waiting for a thread. That thread keeps the baton, so
    * no other can run.
    */
-  private @Nullable String lost;
+  private @Nullable String stuckThreadMessage;
 
   HandedOverThreads(Turns turns) {
     this(turns, WARN_AFTER_MS, LOG::warn);
@@ -69,16 +69,16 @@ final class HandedOverThreads implements EngineThreads {
   }
 
   private BatonThread self() {
-    BatonThread me = running;
-    if (me == null || me.thread != Thread.currentThread()) {
+    BatonThread caller = runningThread;
+    if (caller == null || caller.thread != Thread.currentThread()) {
       throw new IllegalStateException("not a thread of this runtime: " + Thread.currentThread());
     }
-    return me;
+    return caller;
   }
 
   private final class BatonThread implements EngineRuntime.EngineThread, Runnable {
     private final Semaphore baton = new Semaphore(0);
-    private final Semaphore returned = new Semaphore(0);
+    private final Semaphore batonReturned = new Semaphore(0);
     private @Nullable Thread thread;
     private boolean parked;
     private boolean permit;
@@ -90,18 +90,18 @@ final class HandedOverThreads implements EngineThreads {
         body.run();
       } finally {
         ended = true;
-        returned.release();
+        batonReturned.release();
       }
     }
 
-    /** A turn: from taking the baton to giving it back. */
+    /** Hands the baton to this thread, and waits until the thread gives it back. */
     @Override
     public void run() {
-      if (lost != null) {
-        throw new AssertionError(lost);
+      if (stuckThreadMessage != null) {
+        throw new AssertionError(stuckThreadMessage);
       }
       if (!ended) {
-        running = this;
+        runningThread = this;
         baton.release();
         boolean warned = false;
         while (!hasReturned()) {
@@ -111,7 +111,7 @@ final class HandedOverThreads implements EngineThreads {
             onWarning.accept(waitingAt(location));
           }
         }
-        running = null;
+        runningThread = null;
       }
     }
 
@@ -138,11 +138,11 @@ final class HandedOverThreads implements EngineThreads {
      */
     private boolean hasReturned() {
       try {
-        return returned.tryAcquire(warnAfterMs, TimeUnit.MILLISECONDS);
+        return batonReturned.tryAcquire(warnAfterMs, TimeUnit.MILLISECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        lost = waitingAt(location());
-        throw new AssertionError(lost, e);
+        stuckThreadMessage = waitingAt(location());
+        throw new AssertionError(stuckThreadMessage, e);
       }
     }
 
@@ -155,7 +155,7 @@ final class HandedOverThreads implements EngineThreads {
         return;
       }
       parked = true;
-      returned.release();
+      batonReturned.release();
       baton.acquireUninterruptibly();
       // As in the JDK, all wake-ups before a parked thread resumes count as one.
       permit = false;
@@ -163,7 +163,7 @@ final class HandedOverThreads implements EngineThreads {
 
     private void pause() {
       turns.soon(this);
-      returned.release();
+      batonReturned.release();
       baton.acquireUninterruptibly();
     }
 

@@ -17,8 +17,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Wraps the state store's table in one process generation, and maintains an incremental digest: the
- * sum of the hashes of all key-value pairs.
+ * Wraps the state store's table in one simulated process, and maintains an incremental digest: the
+ * sum of the hashes of all key-value pairs. The simulator compares digests to check that all nodes
+ * have the same state.
  */
 public final class ObservedState extends ForwardingTable {
   /** Receives the writes of run and schedule records. */
@@ -39,7 +40,7 @@ public final class ObservedState extends ForwardingTable {
   private final Runnable flushing;
 
   /** The nesting depth of scans. */
-  private int scans;
+  private int scanDepth;
 
   private long digest;
   private long nextIndex;
@@ -133,18 +134,18 @@ public final class ObservedState extends ForwardingTable {
 
   @Override
   public void scan(Family family, byte[] from, byte[] to, Visitor visitor) {
-    scans++;
+    scanDepth++;
     try {
       table.scan(family, from, to, visitor);
     } finally {
-      scans--;
+      scanDepth--;
     }
     onRead(from);
   }
 
   /** Reports a read, except during a scan, which must not be preempted. */
   private void onRead(byte[] key) {
-    if (scans == 0) {
+    if (scanDepth == 0) {
       onRead.accept(key);
     }
   }
@@ -163,13 +164,13 @@ public final class ObservedState extends ForwardingTable {
   public void append(RawBatch batch) {
     Map<StateKey, byte @Nullable []> before = new LinkedHashMap<>();
     Map<StateKey, byte @Nullable []> after = new LinkedHashMap<>();
-    for (RawBatch.Cursor at = batch.changes(); at.next(); ) {
-      switch (at.kind()) {
-        case PUT -> set(new StateKey(at.key()), content(at.second()), before, after);
-        case DELETE -> set(new StateKey(at.key()), null, before, after);
+    for (RawBatch.Cursor cursor = batch.changes(); cursor.next(); ) {
+      switch (cursor.kind()) {
+        case PUT -> set(new StateKey(cursor.key()), content(cursor.second()), before, after);
+        case DELETE -> set(new StateKey(cursor.key()), null, before, after);
         case DELETE_RANGE -> {
-          byte[] from = at.key();
-          byte[] to = at.second();
+          byte[] from = cursor.key();
+          byte[] to = cursor.second();
           List<StateKey> keys = new ArrayList<>();
           table.scan(Family.STATE, from, to, (key, value) -> keys.add(new StateKey(key)));
           after.keySet().stream().filter(key -> key.isWithin(from, to)).forEach(keys::add);

@@ -41,12 +41,12 @@ final class ScheduledThreads implements EngineThreads {
 
   ScheduledThreads(Turns turns) {
     this.turns = turns;
-    Internals known = INTERNALS;
-    if (known == null) {
+    Internals internals = INTERNALS;
+    if (internals == null) {
       throw new IllegalStateException(
           "a custom scheduler for virtual threads needs --add-opens java.base/java.lang=ALL-UNNAMED");
     }
-    jdk = known;
+    jdk = internals;
   }
 
   private static @Nullable Internals internals() {
@@ -85,7 +85,7 @@ final class ScheduledThreads implements EngineThreads {
     private @Nullable Thread thread;
 
     /** The carrier thread, while the virtual thread runs. */
-    private volatile @Nullable Thread runner;
+    private volatile @Nullable Thread carrier;
 
     /** Whether the monitor was released before the thread had finished unmounting. */
     private boolean monitorReleased;
@@ -94,15 +94,15 @@ final class ScheduledThreads implements EngineThreads {
     public void execute(Runnable continuation) {
       if (!isAtMonitor()) {
         turns.soon(() -> run(continuation));
-      } else if (Thread.currentThread() == runner) {
+      } else if (Thread.currentThread() == carrier) {
         monitorReleased = true;
-      } else if (runner == null || !isHandedOver(continuation)) {
+      } else if (carrier == null || !tryHandOver(continuation)) {
         // No event is waiting for the thread, because it was in Object.wait.
         turns.soon(() -> run(continuation));
       }
     }
 
-    private boolean isHandedOver(Runnable continuation) {
+    private boolean tryHandOver(Runnable continuation) {
       try {
         return unblocked.offer(continuation, MONITOR_SECONDS, TimeUnit.SECONDS);
       } catch (InterruptedException e) {
@@ -112,12 +112,12 @@ final class ScheduledThreads implements EngineThreads {
     }
 
     private void run(Runnable continuation) {
-      runner = Thread.currentThread();
+      carrier = Thread.currentThread();
       do {
         monitorReleased = false;
         continuation.run();
-      } while (isAtMonitor() && (monitorReleased || hasWaited()));
-      runner = null;
+      } while (isAtMonitor() && (monitorReleased || awaitMonitorRelease()));
+      carrier = null;
     }
 
     private boolean isAtMonitor() {
@@ -128,7 +128,7 @@ final class ScheduledThreads implements EngineThreads {
       }
     }
 
-    private boolean hasWaited() {
+    private boolean awaitMonitorRelease() {
       try {
         if (unblocked.poll(MONITOR_SECONDS, TimeUnit.SECONDS) != null) {
           return true;
@@ -152,12 +152,12 @@ final class ScheduledThreads implements EngineThreads {
       throw new IllegalStateException("cannot make a virtual thread: " + e, e);
     }
     scheduler.thread.start();
-    return new OnThread(scheduler.thread);
+    return new ThreadHandle(scheduler.thread);
   }
 
   @Override
   public EngineRuntime.EngineThread current() {
-    return new OnThread(Thread.currentThread());
+    return new ThreadHandle(Thread.currentThread());
   }
 
   @Override
@@ -172,7 +172,7 @@ final class ScheduledThreads implements EngineThreads {
     Thread.yield();
   }
 
-  private record OnThread(Thread thread) implements EngineRuntime.EngineThread {
+  private record ThreadHandle(Thread thread) implements EngineRuntime.EngineThread {
     @Override
     public void wake() {
       LockSupport.unpark(thread);

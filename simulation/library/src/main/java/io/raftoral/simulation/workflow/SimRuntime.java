@@ -31,8 +31,8 @@ public final class SimRuntime implements EngineRuntime {
   private static final double FLUSH_PREEMPTION_CHANCE = 0.5;
 
   /**
-   * The probability that background work is preempted after reading a group record, such as a
-   * schedule.
+   * The probability that background work is preempted after reading a record that belongs to no
+   * run, such as a schedule.
    */
   private static final double GROUP_READ_PREEMPTION_CHANCE = 0.2;
 
@@ -71,24 +71,24 @@ public final class SimRuntime implements EngineRuntime {
   private final SimRandom random;
   private final SimRandom delays;
   private final EngineThreads threads;
-  private final TreeMap<Moment, Runnable> alarms = new TreeMap<>();
+  private final TreeMap<TimerDeadline, Runnable> alarms = new TreeMap<>();
   private long alarmsSet;
   private final Worker engineWorker = new Worker("background");
   private final Worker driverWorker = new Worker("driver's background");
-  private int turns;
+  private int pendingTurns;
   private double preemptionChance;
-  private BiConsumer<EffectRun, Boolean> effects = (effect, returned) -> {};
+  private BiConsumer<EffectRun, Boolean> effectListener = (effect, returned) -> {};
   private long longestWaitMs = EngineRuntime.super.longestWaitMs();
   private boolean stallsNext;
   private boolean stopping;
-  private World.@Nullable Event planned;
-  private long plannedFor;
+  private World.@Nullable Event timerEvent;
+  private long timerEventNanos;
   private long generation;
 
   /** A timer's deadline, on a clock that includes skipped time. */
-  private record Moment(long atNanos, long order) implements Comparable<Moment> {
+  private record TimerDeadline(long atNanos, long order) implements Comparable<TimerDeadline> {
     @Override
-    public int compareTo(Moment that) {
+    public int compareTo(TimerDeadline that) {
       return atNanos != that.atNanos
           ? Long.compare(atNanos, that.atNanos)
           : Long.compare(order, that.order);
@@ -140,7 +140,7 @@ public final class SimRuntime implements EngineRuntime {
     this.host = host;
     this.random = random;
     this.delays = delays;
-    threads = kind.open(this::soon);
+    threads = kind.open(this::scheduleTurn);
   }
 
   /**
@@ -199,30 +199,30 @@ public final class SimRuntime implements EngineRuntime {
         && (engineWorker.isCurrent() || driverWorker.isCurrent());
   }
 
-  private void soon(Runnable turn) {
+  private void scheduleTurn(Runnable turn) {
     if (!host.isOnOwnThread()) {
       host.intruded();
       return;
     }
     double meanNanos = stallsNext ? STALL_NANOS : TURN_NANOS;
     stallsNext = false;
-    plan(delays.exponential(meanNanos), EventKind.WORKFLOW, turn);
+    scheduleWork(delays.exponential(meanNanos), EventKind.WORKFLOW, turn);
   }
 
-  private void plan(long nanos, EventKind kind, Runnable action) {
-    turns++;
+  private void scheduleWork(long nanos, EventKind kind, Runnable action) {
+    pendingTurns++;
     host.after(
         nanos,
         kind,
         () -> {
-          turns--;
+          pendingTurns--;
           action.run();
         });
   }
 
   /** Whether a thread or a background task is runnable. */
   public boolean hasRunnableWork() {
-    return turns > 0;
+    return pendingTurns > 0;
   }
 
   @Override
@@ -268,12 +268,12 @@ public final class SimRuntime implements EngineRuntime {
 
   /** Sets a listener that is called on a side effect's thread before and after its body. */
   void watchEffects(BiConsumer<EffectRun, Boolean> watcher) {
-    effects = watcher;
+    effectListener = watcher;
   }
 
   @Override
   public void onEffectBoundary(EffectRun effect, boolean returned) {
-    effects.accept(effect, returned);
+    effectListener.accept(effect, returned);
   }
 
   /** Returns the running thread. */
@@ -304,7 +304,8 @@ public final class SimRuntime implements EngineRuntime {
 
   @Override
   public void runInBackground(Runnable task) {
-    plan(delays.exponential(BACKGROUND_NANOS), EventKind.DISK_SYNC, () -> engineWorker.add(task));
+    scheduleWork(
+        delays.exponential(BACKGROUND_NANOS), EventKind.DISK_SYNC, () -> engineWorker.add(task));
   }
 
   /** Runs a background task of the Raft driver, on a different thread than the engine's. */
@@ -315,19 +316,19 @@ public final class SimRuntime implements EngineRuntime {
   /**
    * Lets time pass on the calling thread, as an effect that waits for the outside world does.
    *
-   * @throws InterruptedException if the thread is interrupted before
+   * @throws InterruptedException if the thread is interrupted before the time has passed
    */
   public void sleep(long nanos) throws InterruptedException {
-    EngineThread me = threads.current();
-    boolean[] over = {nanos <= 0};
+    EngineThread sleeper = threads.current();
+    boolean[] elapsed = {nanos <= 0};
     Cancellable alarm =
-        at(
+        setAlarm(
             nanos,
             () -> {
-              over[0] = true;
-              me.wake();
+              elapsed[0] = true;
+              sleeper.wake();
             });
-    while (!over[0]) {
+    while (!elapsed[0]) {
       if (Thread.interrupted()) {
         alarm.cancel();
         throw new InterruptedException("interrupted");
@@ -342,21 +343,24 @@ public final class SimRuntime implements EngineRuntime {
   @Override
   public Cancellable schedule(long delayMs, Runnable task) {
     long ms = Math.clamp(delayMs, 0, Long.MAX_VALUE / (4 * NANOS_PER_MS));
-    return at(ms * NANOS_PER_MS, task);
+    return setAlarm(ms * NANOS_PER_MS, task);
   }
 
-  /** Uses Raft's time, which is never skipped. */
+  /**
+   * Schedules a poll on the host's monotonic clock, which does not advance when idle time is
+   * skipped.
+   */
   @Override
   public void schedulePoll(long delayMs, Runnable task) {
     host.after(delayMs * NANOS_PER_MS, EventKind.WORKFLOW, task);
   }
 
-  private Cancellable at(long delayNanos, Runnable task) {
-    Moment moment = new Moment(clock() + delayNanos, ++alarmsSet);
-    alarms.put(moment, task);
+  private Cancellable setAlarm(long delayNanos, Runnable task) {
+    TimerDeadline deadline = new TimerDeadline(clock() + delayNanos, ++alarmsSet);
+    alarms.put(deadline, task);
     scheduleTimerEvent();
     return () -> {
-      if (alarms.remove(moment) != null) {
+      if (alarms.remove(deadline) != null) {
         scheduleTimerEvent();
       }
     };
@@ -378,10 +382,10 @@ public final class SimRuntime implements EngineRuntime {
   }
 
   private void cancelTimerEvent() {
-    World.Event event = planned;
+    World.Event event = timerEvent;
     if (event != null) {
       event.cancel();
-      planned = null;
+      timerEvent = null;
       generation++;
     }
   }
@@ -393,11 +397,13 @@ public final class SimRuntime implements EngineRuntime {
       return;
     }
     long first = alarms.firstKey().atNanos();
-    if (planned == null || plannedFor != first) {
+    if (timerEvent == null || timerEventNanos != first) {
       cancelTimerEvent();
-      long mine = generation;
-      plannedFor = first;
-      planned = host.after(Math.max(0, first - clock()), EventKind.WORKFLOW, () -> fireTimer(mine));
+      long eventGeneration = generation;
+      timerEventNanos = first;
+      timerEvent =
+          host.after(
+              Math.max(0, first - clock()), EventKind.WORKFLOW, () -> fireTimer(eventGeneration));
     }
   }
 
@@ -405,19 +411,19 @@ public final class SimRuntime implements EngineRuntime {
    * Fires the earliest timer. A paused process may still receive an event that was cancelled
    * meanwhile.
    */
-  private void fireTimer(long mine) {
-    if (mine != generation) {
+  private void fireTimer(long eventGeneration) {
+    if (eventGeneration != generation) {
       return;
     }
-    planned = null;
+    timerEvent = null;
     generation++;
-    Map.Entry<Moment, Runnable> due = alarms.firstEntry();
-    boolean rings = due != null && due.getKey().atNanos() <= clock();
-    if (rings) {
+    Map.Entry<TimerDeadline, Runnable> due = alarms.firstEntry();
+    boolean isDue = due != null && due.getKey().atNanos() <= clock();
+    if (isDue) {
       alarms.pollFirstEntry();
     }
     scheduleTimerEvent();
-    if (rings) {
+    if (isDue) {
       due.getValue().run();
     }
   }

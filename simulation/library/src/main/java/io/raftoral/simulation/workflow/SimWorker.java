@@ -21,14 +21,15 @@ import java.util.stream.IntStream;
 
 /**
  * A simulated worker process: the threads, clock and network under the production worker. Its
- * requests pass through the production codec to the task boards of the nodes.
+ * requests pass through the production codec to the {@link TaskBoard} of each node, which holds the
+ * tasks that wait for workers.
  */
 public final class SimWorker implements WorkerRuntime {
   private static final long NANOS_PER_MS = 1_000_000;
 
   /** What a worker needs of the simulation around it. */
   public interface Environment {
-    /** Nodes are numbered from 1 to this. */
+    /** Returns the number of nodes. Node numbers start at 1. */
     int nodes();
 
     /** Runs an action on a node; later if the node is paused, and never if it is down. */
@@ -131,7 +132,7 @@ public final class SimWorker implements WorkerRuntime {
     pausedUntilNanos = Math.max(pausedUntilNanos, world.nowNanos() + nanos);
   }
 
-  /** Returns whether the process was frozen at any time since then. */
+  /** Returns whether the process was frozen at any time since {@code nanos}. */
   public boolean wasPausedSince(long nanos) {
     return pausedUntilNanos >= nanos;
   }
@@ -218,16 +219,17 @@ public final class SimWorker implements WorkerRuntime {
       CompletableFuture<Answer> response) {
     Request.OfWorker request = decodeRequest(bytes);
     environment.onRequest(this, request);
-    CompletableFuture<Answer> served = environment.serve(node, engine.requests().tasks(), request);
-    if (request instanceof Request.AwaitTasks && !served.isDone()) {
+    CompletableFuture<Answer> boardResponse =
+        environment.serve(node, engine.requests().tasks(), request);
+    if (request instanceof Request.AwaitTasks && !boardResponse.isDone()) {
       Runnable expire =
-          () -> environment.onNode(node, _ -> served.complete(new Answer.StillRunning()));
+          () -> environment.onNode(node, _ -> boardResponse.complete(new Answer.StillRunning()));
       World.Event deadline =
           world.after(timeoutMs * NANOS_PER_MS * 9 / 10, World.NOBODY, EventKind.CLIENT, expire);
-      Futures.whenEnded(served, deadline::cancel);
+      Futures.whenEnded(boardResponse, deadline::cancel);
     }
     Futures.whenDone(
-        served,
+        boardResponse,
         answer -> {
           environment.onResponse(this, request, answer);
           byte[] reply = ClientCodec.encode(new ClientCodec.Reply(answer, ""));

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A state store key that can be used in maps. It is decoded from the documented layout ({@code
- * KeyLayout}), independently of the code under test:
+ * KeyLayout}), independently of the code under test. Below, {@code name:n} is a field of n bytes,
+ * and a slot is a partition of the workflow IDs:
  *
  * <pre>
  * group:8 slot:2 'R' run:8 3 depth:1 (fork:4 child:4)* last position:8   a record of a journal
@@ -20,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  */
 public final class StateKey {
-  /** Above every key. */
+  /** An upper bound for scans, which sorts after every key. */
   static final byte[] END = {-1, -1, -1, -1, -1, -1, -1, -1, -1};
 
-  private static final int KIND_AT = 10;
-  private static final int RUN_AT = 11;
-  private static final int PART_AT = 19;
-  private static final int DEPTH_AT = 20;
+  private static final int KIND_OFFSET = 10;
+  private static final int RUN_OFFSET = 11;
+  private static final int PART_OFFSET = 19;
+  private static final int DEPTH_OFFSET = 20;
   private static final int JOURNAL = 3;
   private static final int INBOX = 5;
   private static final int EXPIRY_ENTRY = 2;
@@ -54,43 +55,52 @@ public final class StateKey {
 
   /** Whether this is the key of a journal record. */
   public boolean isJournal() {
-    return bytes.length > DEPTH_AT && bytes[KIND_AT] == 'R' && bytes[PART_AT] == JOURNAL;
+    return bytes.length > DEPTH_OFFSET
+        && bytes[KIND_OFFSET] == 'R'
+        && bytes[PART_OFFSET] == JOURNAL;
   }
 
   /** Whether this is the key of a run's immutable metadata. */
   public boolean isRunInfo() {
-    return bytes.length == PART_AT + 1 && bytes[KIND_AT] == 'R' && bytes[PART_AT] == 0 && isOfRun();
+    return bytes.length == PART_OFFSET + 1
+        && bytes[KIND_OFFSET] == 'R'
+        && bytes[PART_OFFSET] == 0
+        && isOfRun();
   }
 
   /** Whether this is the key of a workflow ID record. */
   public boolean isId() {
-    return bytes.length > KIND_AT && bytes[KIND_AT] == 'I' && isOfRun();
+    return bytes.length > KIND_OFFSET && bytes[KIND_OFFSET] == 'I' && isOfRun();
   }
 
   /** Returns the ID in this key. */
   public String workflowId() {
-    return new String(bytes, KIND_AT + 1, bytes.length - KIND_AT - 1, StandardCharsets.UTF_8);
+    return new String(
+        bytes, KIND_OFFSET + 1, bytes.length - KIND_OFFSET - 1, StandardCharsets.UTF_8);
   }
 
   public boolean isRunHead() {
-    return bytes.length == PART_AT + 1 && bytes[KIND_AT] == 'R' && bytes[PART_AT] == 1 && isOfRun();
+    return bytes.length == PART_OFFSET + 1
+        && bytes[KIND_OFFSET] == 'R'
+        && bytes[PART_OFFSET] == 1
+        && isOfRun();
   }
 
   /** Returns the execution ID if this is the key of an execution record; otherwise null. */
   public @Nullable String execution() {
-    return isOfGroup(bytes) && bytes[KIND_AT] == 'W' ? workflowId() : null;
+    return isOfGroup(bytes) && bytes[KIND_OFFSET] == 'W' ? workflowId() : null;
   }
 
   /** Whether it lists a finished run in the expiry index. */
   boolean isExpiryEntry() {
-    return isOfGroup(bytes) && bytes[KIND_AT] == 'F' && bytes[KIND_AT + 1] >= EXPIRY_ENTRY;
+    return isOfGroup(bytes) && bytes[KIND_OFFSET] == 'F' && bytes[KIND_OFFSET + 1] >= EXPIRY_ENTRY;
   }
 
   /**
    * Whether this is the key of a timer: a pending one, or a stale one that format 1 did not remove.
    */
   public boolean isTimer() {
-    return bytes[KIND_AT] == 'T';
+    return bytes[KIND_OFFSET] == 'T';
   }
 
   /**
@@ -98,38 +108,40 @@ public final class StateKey {
    * the run's lock.
    */
   static boolean isReadWithoutLock(byte[] key) {
-    return key.length > KIND_AT
-        && (key[KIND_AT] == 'I'
-            || key.length > PART_AT
-                && key[KIND_AT] == 'R'
-                && (key[PART_AT] == JOURNAL || key[PART_AT] == INBOX));
+    return key.length > KIND_OFFSET
+        && (key[KIND_OFFSET] == 'I'
+            || key.length > PART_OFFSET
+                && key[KIND_OFFSET] == 'R'
+                && (key[PART_OFFSET] == JOURNAL || key[PART_OFFSET] == INBOX));
   }
 
   /** Whether this is the key of any record of a run. */
   public boolean isOfRun() {
-    return bytes.length > KIND_AT && !isOfGroup(bytes);
+    return bytes.length > KIND_OFFSET && !isOfGroup(bytes);
   }
 
   /** Whether it belongs to the group, and not to one of the slots. */
   static boolean isOfGroup(byte[] key) {
-    return key.length > KIND_AT
+    return key.length > KIND_OFFSET
         && ByteBuffer.wrap(key).getShort(GROUP_BYTES) == (short) NO_RUN_SLOT;
   }
 
   /** Whether this is the key of a schedule or of its due time. */
   public boolean isOfSchedule() {
-    return bytes.length > KIND_AT && !isOfRun() && (bytes[KIND_AT] == 'C' || bytes[KIND_AT] == 'D');
+    return bytes.length > KIND_OFFSET
+        && !isOfRun()
+        && (bytes[KIND_OFFSET] == 'C' || bytes[KIND_OFFSET] == 'D');
   }
 
   /** Returns the prototype of the stored protobuf message, or null if the value is not one. */
   public @Nullable Message message() {
-    if (bytes[KIND_AT] == 'C') {
+    if (bytes[KIND_OFFSET] == 'C') {
       return WorkflowProto.Schedule.getDefaultInstance();
     }
-    if (bytes[KIND_AT] != 'R' || !isOfRun()) {
+    if (bytes[KIND_OFFSET] != 'R' || !isOfRun()) {
       return null;
     }
-    return switch (bytes[PART_AT]) {
+    return switch (bytes[PART_OFFSET]) {
       case 0 -> WorkflowProto.RunInfo.getDefaultInstance();
       case 1 -> WorkflowProto.RunHead.getDefaultInstance();
       case JOURNAL -> WorkflowProto.JournalRecord.getDefaultInstance();
@@ -143,7 +155,7 @@ public final class StateKey {
 
   /** The run of a journal's record. */
   public long run() {
-    return ByteBuffer.wrap(bytes).getLong(RUN_AT);
+    return ByteBuffer.wrap(bytes).getLong(RUN_OFFSET);
   }
 
   /** The last position of a journal's record. */
@@ -151,9 +163,12 @@ public final class StateKey {
     return ByteBuffer.wrap(bytes).getLong(bytes.length - Long.BYTES);
   }
 
-  /** The branch of a journal's record as commands name it: fork and child for each step. */
+  /**
+   * Returns the branch path of a journal record as commands encode it: the fork position and child
+   * number at each nesting level.
+   */
   public byte[] path() {
-    return Arrays.copyOfRange(bytes, DEPTH_AT + 1, bytes.length - Long.BYTES);
+    return Arrays.copyOfRange(bytes, DEPTH_OFFSET + 1, bytes.length - Long.BYTES);
   }
 
   /**
@@ -161,7 +176,7 @@ public final class StateKey {
    * for the main one.
    */
   public String label() {
-    return bytes[DEPTH_AT] == 0 ? "" : label(path());
+    return bytes[DEPTH_OFFSET] == 0 ? "" : label(path());
   }
 
   /** Formats a branch path for display. */
@@ -177,7 +192,9 @@ public final class StateKey {
   /** The kind of record, and what follows in hexadecimal numbers. */
   @Override
   public String toString() {
-    return (char) bytes[KIND_AT] + " " + HexFormat.of().formatHex(bytes, KIND_AT + 1, bytes.length);
+    return (char) bytes[KIND_OFFSET]
+        + " "
+        + HexFormat.of().formatHex(bytes, KIND_OFFSET + 1, bytes.length);
   }
 
   @Override

@@ -7,17 +7,17 @@ import io.raftoral.storage.table.Table;
 import java.util.ArrayDeque;
 
 /**
- * The disk that holds a node's applied state. It outlives processes; a crash loses any suffix of
- * what is not flushed.
+ * The disk that holds a node's applied state. It outlives processes; a crash loses any number of
+ * the newest unflushed writes.
  */
 public final class StateMedia {
   private MemoryDisk disk = new MemoryDisk();
-  private final ArrayDeque<Long> unsynced = new ArrayDeque<>();
+  private final ArrayDeque<Long> unsyncedIndexes = new ArrayDeque<>();
   private long durableIndex;
   private boolean failing;
 
   /** Whether the current process has observed a failure of this disk. */
-  private boolean noticed;
+  private boolean failureObserved;
 
   /** Opens the table for a new process. */
   Table open() {
@@ -28,19 +28,19 @@ public final class StateMedia {
    * Loses a random suffix of the unflushed writes, because the state store has no write-ahead log.
    */
   public void crash(SimRandom random) {
-    noticed = false;
-    int kept = random.nextInt(disk.unsynced() + 1);
-    disk.crash(kept);
-    for (int i = 0; i < kept && !unsynced.isEmpty(); i++) {
-      durableIndex = unsynced.removeFirst();
+    failureObserved = false;
+    int survivingBatches = random.nextInt(disk.unsynced() + 1);
+    disk.crash(survivingBatches);
+    for (int i = 0; i < survivingBatches && !unsyncedIndexes.isEmpty(); i++) {
+      durableIndex = unsyncedIndexes.removeFirst();
     }
-    unsynced.clear();
+    unsyncedIndexes.clear();
   }
 
   /** Replaces the disk with an empty one. */
   public void wipe() {
     disk = new MemoryDisk();
-    unsynced.clear();
+    unsyncedIndexes.clear();
     durableIndex = 0;
   }
 
@@ -62,12 +62,12 @@ public final class StateMedia {
 
   /** Whether an injected fault explains a store error. */
   public boolean explainsError() {
-    return failing || noticed;
+    return failing || failureObserved;
   }
 
   /** Records a failed store operation. */
   void failed() {
-    noticed = failing;
+    failureObserved = failing;
   }
 
   /** Returns the applied index that would survive a crash. */
@@ -77,13 +77,13 @@ public final class StateMedia {
 
   /** A batch was written that brought the state to {@code index}. */
   void written(long index) {
-    unsynced.addLast(index);
+    unsyncedIndexes.addLast(index);
     noteDurable();
   }
 
   private void noteDurable() {
-    while (unsynced.size() > disk.unsynced()) {
-      durableIndex = unsynced.removeFirst();
+    while (unsyncedIndexes.size() > disk.unsynced()) {
+      durableIndex = unsyncedIndexes.removeFirst();
     }
   }
 

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 
 /** The view of a simulated cluster that workflow workloads and their checks use. */
 public interface WorkflowCluster {
-  /** Nodes are numbered from 1 to this. */
+  /** Returns the number of nodes. Node numbers start at 1. */
   int nodes();
 
   /**

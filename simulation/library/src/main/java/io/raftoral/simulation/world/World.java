@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread repeatedly takes the earliest event, advances the clock to it, and runs it.
  * Simultaneous events run in a seeded random order, so that code cannot rely on their order. A
- * running hash of all events, their times and their noted values shows whether two runs were
- * identical.
+ * running hash of all events, their times and the values passed to {@link #note} shows whether two
+ * runs were identical.
  */
 public final class World {
   /** The owner of events that belong to no node. */
@@ -28,7 +28,7 @@ public final class World {
   }
 
   private final long seed;
-  private final SimRandom ties;
+  private final SimRandom tieBreakers;
   private final PriorityQueue<Event> queue = new PriorityQueue<>(1024);
   private int purgeAtSize = MIN_PURGE_SIZE;
   private long nowNanos;
@@ -42,7 +42,7 @@ public final class World {
   /** Creates an empty event queue at time 0. */
   public World(long seed) {
     this.seed = seed;
-    this.ties = random("world.ties");
+    this.tieBreakers = random("world.ties");
     this.hash = SimRandom.mix(seed);
   }
 
@@ -103,7 +103,7 @@ public final class World {
       throw new IllegalStateException(
           "more than " + MAX_PENDING_EVENTS + " events are waiting at " + nowNanos + " ns");
     }
-    Event event = new Event(timeNanos, ties.nextLong(), ++sequence, owner, kind, action);
+    Event event = new Event(timeNanos, tieBreakers.nextLong(), ++sequence, owner, kind, action);
     queue.add(event);
     return event;
   }

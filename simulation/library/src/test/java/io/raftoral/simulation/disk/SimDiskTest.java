@@ -81,7 +81,7 @@ class SimDiskTest {
         1, new HardState(term, 1, index - 1), null, List.of(Entry.Normal.blank(term, index)), sync);
   }
 
-  private static SimDisk.Session opened(SimDisk disk) {
+  private static SimDisk.Session openSession(SimDisk disk) {
     SimDisk.Session session = disk.open();
     session.open(1);
     return session;
@@ -97,7 +97,7 @@ class SimDiskTest {
   @Test
   void writeIsDurableBeforeItIsAcknowledged() {
     RecordingCallback callback = new RecordingCallback();
-    opened(disk).write(List.of(write(1, 1, true)), callback);
+    openSession(disk).write(List.of(write(1, 1, true)), callback);
     while (disk.media(1).lastIndex() == 0) {
       assertThat(callback.written).isFalse();
       assertThat(world.step(Long.MAX_VALUE - 1)).isTrue();
@@ -109,36 +109,37 @@ class SimDiskTest {
 
   @Test
   void powerCutLeavesAnyPrefixOfTheBatchesThatWereNotSynced() {
-    TreeSet<Long> left = new TreeSet<>();
+    TreeSet<Long> lastIndexes = new TreeSet<>();
     for (long seed = 0; seed < 100; seed++) {
-      World other = new World(seed);
-      SimDisk cut = newDisk(other);
-      SimDisk.Session session = opened(cut);
+      World seededWorld = new World(seed);
+      SimDisk crashedDisk = newDisk(seededWorld);
+      SimDisk.Session session = openSession(crashedDisk);
       for (long index = 1; index <= 3; index++) {
         session.write(List.of(write(index, 1, false)), new RecordingCallback());
-        runAll(other);
+        runAll(seededWorld);
       }
-      cut.crash(true);
-      left.add(cut.media(1).lastIndex());
+      crashedDisk.crash(true);
+      lastIndexes.add(crashedDisk.media(1).lastIndex());
     }
-    assertThat(left).containsExactly(0L, 1L, 2L, 3L);
+    assertThat(lastIndexes).containsExactly(0L, 1L, 2L, 3L);
   }
 
   @Test
   void aBatchSurvivesACrashEntirelyOrNotAtAll() {
-    TreeSet<Long> left = new TreeSet<>();
+    TreeSet<Long> lastIndexes = new TreeSet<>();
     for (long seed = 0; seed < 100; seed++) {
-      World other = new World(seed);
-      SimDisk cut = newDisk(other);
+      World seededWorld = new World(seed);
+      SimDisk crashedDisk = newDisk(seededWorld);
       RecordingCallback callback = new RecordingCallback();
-      cut.onCrash(() -> cut.crash(true));
-      cut.crashAt(DiskPoint.AFTER_WRITE, 1);
-      opened(cut).write(List.of(write(1, 1, true), write(2, 1, true), write(3, 1, true)), callback);
-      runAll(other);
+      crashedDisk.onCrash(() -> crashedDisk.crash(true));
+      crashedDisk.crashAt(DiskPoint.AFTER_WRITE, 1);
+      openSession(crashedDisk)
+          .write(List.of(write(1, 1, true), write(2, 1, true), write(3, 1, true)), callback);
+      runAll(seededWorld);
       assertThat(callback.written).isFalse();
-      left.add(cut.media(1).lastIndex());
+      lastIndexes.add(crashedDisk.media(1).lastIndex());
     }
-    assertThat(left).containsExactly(0L, 3L);
+    assertThat(lastIndexes).containsExactly(0L, 3L);
   }
 
   @Test
@@ -148,7 +149,7 @@ class SimDiskTest {
         .isEqualTo(LogLayout.SEGMENTS);
     disk.onCrash(() -> disk.crash(false));
     disk.crashAt(DiskPoint.AFTER_WRITE, 1);
-    opened(disk).write(List.of(write(1, 1, true), write(2, 1, true)), new RecordingCallback());
+    openSession(disk).write(List.of(write(1, 1, true), write(2, 1, true)), new RecordingCallback());
     runAll(world);
     assertThat(disk.media(1).lastIndex()).isEqualTo(2);
   }
@@ -158,7 +159,7 @@ class SimDiskTest {
     RecordingCallback callback = new RecordingCallback();
     disk.onCrash(() -> disk.crash(true));
     disk.crashAt(DiskPoint.BEFORE_WRITE, 1);
-    opened(disk).write(List.of(write(1, 1, true)), callback);
+    openSession(disk).write(List.of(write(1, 1, true)), callback);
     runAll(world);
     assertThat(callback.written).isFalse();
   }
@@ -168,7 +169,7 @@ class SimDiskTest {
     RecordingCallback callback = new RecordingCallback();
     disk.onCrash(() -> disk.crash(true));
     disk.crashAt(DiskPoint.AFTER_SYNC, 1);
-    opened(disk).write(List.of(write(1, 1, true)), callback);
+    openSession(disk).write(List.of(write(1, 1, true)), callback);
     runAll(world);
     assertThat(callback.written).isFalse();
     assertThat(disk.media(1).lastIndex()).isEqualTo(1);
@@ -176,7 +177,7 @@ class SimDiskTest {
 
   @Test
   void afterAFailedSyncNothingIsEverAcknowledged() {
-    SimDisk.Session session = opened(disk);
+    SimDisk.Session session = openSession(disk);
     RecordingCallback first = new RecordingCallback();
     RecordingCallback second = new RecordingCallback();
     disk.failNext(true);
@@ -193,19 +194,20 @@ class SimDiskTest {
   @Test
   void anyFlippedBitIsNoticedWhenTheLogIsOpened() {
     for (long seed = 0; seed < 200; seed++) {
-      World other = new World(seed);
-      SimDisk flipped = newDisk(other);
-      opened(flipped).write(List.of(write(1, 1, true), write(2, 1, true)), new RecordingCallback());
-      runAll(other);
-      flipped.crash(false);
-      flipped.damage();
-      assertThatThrownBy(() -> opened(flipped)).isInstanceOf(StorageException.class);
+      World seededWorld = new World(seed);
+      SimDisk corruptedDisk = newDisk(seededWorld);
+      openSession(corruptedDisk)
+          .write(List.of(write(1, 1, true), write(2, 1, true)), new RecordingCallback());
+      runAll(seededWorld);
+      corruptedDisk.crash(false);
+      corruptedDisk.damage();
+      assertThatThrownBy(() -> openSession(corruptedDisk)).isInstanceOf(StorageException.class);
     }
   }
 
   @Test
   void retryingAFailedSyncDoesNotMakeTheDataDurable() {
-    SimDisk.Session session = opened(disk);
+    SimDisk.Session session = openSession(disk);
     session.write(List.of(write(1, 1, true)), new RecordingCallback());
     disk.failNext(true);
     runAll(world);
@@ -217,7 +219,7 @@ class SimDiskTest {
 
   @Test
   void pendingWritesShareOneSync() {
-    SimDisk.Session session = opened(disk);
+    SimDisk.Session session = openSession(disk);
     List<RecordingCallback> callback = new ArrayList<>();
     for (int i = 1; i <= 10; i++) {
       callback.add(new RecordingCallback());

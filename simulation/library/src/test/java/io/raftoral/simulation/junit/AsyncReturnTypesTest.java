@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** An effect whose return type cannot be recorded is rejected before it runs. */
 class AsyncReturnTypesTest {
-  private final AtomicInteger begun = new AtomicInteger();
+  private final AtomicInteger executions = new AtomicInteger();
 
   /** A custom future type, as a library might define. */
   static class Reply extends CompletableFuture<String> {}
@@ -26,7 +26,7 @@ class AsyncReturnTypesTest {
   record Receipt(String number, Future<String> paid) {}
 
   @SuppressWarnings("NullAway") // the effect never runs
-  private String run(TypeRef<?> declared) {
+  private String run(TypeRef<?> returnType) {
     WorkflowType<String, String> type =
         WorkflowType.of(
             "pays",
@@ -38,9 +38,9 @@ class AsyncReturnTypesTest {
                   context
                       .sideEffect(
                           "pay",
-                          declared,
+                          returnType,
                           effect -> {
-                            begun.incrementAndGet();
+                            executions.incrementAndGet();
                             return null;
                           })
                       .call();
@@ -63,16 +63,16 @@ class AsyncReturnTypesTest {
 
   @ParameterizedTest
   @MethodSource("promises")
-  void anEffectWithALazyOrAsyncReturnTypeIsRejectedBeforeItRuns(TypeRef<?> declared) {
-    assertThatThrownBy(() -> run(declared))
+  void anEffectWithALazyOrAsyncReturnTypeIsRejectedBeforeItRuns(TypeRef<?> returnType) {
+    assertThatThrownBy(() -> run(returnType))
         .hasMessageContaining("was not run because its return type")
         .hasMessageMatching("(?s).*(is not serializable|cannot be serialized).*");
-    assertThat(begun).hasValue(0);
+    assertThat(executions).hasValue(0);
   }
 
   @Test
   void plainReturnTypesAreAccepted() {
     assertThat(run(new TypeRef<List<String>>() {})).isEqualTo("null");
-    assertThat(begun).hasValue(1);
+    assertThat(executions).hasValue(1);
   }
 }

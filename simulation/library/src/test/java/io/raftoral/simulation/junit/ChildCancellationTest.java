@@ -25,7 +25,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What a parent's cancellation does to its children. */
+/**
+ * Tests how cancelling a parent workflow affects its children. The parent's workflow ID is {@code
+ * p}, and a child's ID is usually its parent's ID followed by {@code c}.
+ */
 class ChildCancellationTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final Duration DAY = Duration.ofDays(1);
@@ -134,13 +137,13 @@ class ChildCancellationTest {
   void explicitlyCancelledChildCompensatesWithACrashAtEveryStep() {
     parentCode =
         (context, _) -> {
-          ChildWorkflow<String> started = context.startChild(child, "pc", "saga");
+          ChildWorkflow<String> childRun = context.startChild(child, "pc", "saga");
           context.sleep(MINUTE);
-          started.cancel("no longer needed");
+          childRun.cancel("no longer needed");
           try {
-            return started.result();
+            return childRun.result();
           } catch (WorkflowFailedException failed) {
-            started.cancel("again");
+            childRun.cancel("again");
             return failed.status().name();
           }
         };
@@ -220,9 +223,9 @@ class ChildCancellationTest {
   void parentThatCancelsItsChildAndReturnsDoesNotInterruptTheCompensation() {
     parentCode =
         (context, _) -> {
-          ChildWorkflow<String> started = context.startChild(child, "pc", "saga");
+          ChildWorkflow<String> childRun = context.startChild(child, "pc", "saga");
           context.sleep(MINUTE);
-          started.cancel("no longer needed");
+          childRun.cancel("no longer needed");
           return "done";
         };
     assertThat(cluster.start(parent, "p", "").result()).isEqualTo("done");
@@ -308,16 +311,16 @@ class ChildCancellationTest {
   void losingARaceDoesNotCancelTheChild() {
     parentCode =
         (context, _) -> {
-          ChildWorkflow<String> started = context.startChild(child, "pc", "saga");
+          ChildWorkflow<String> childRun = context.startChild(child, "pc", "saga");
           String first =
               context.race(
                   List.of(
-                      started::result,
+                      childRun::result,
                       () -> {
                         context.sleep(MINUTE);
                         return "slow";
                       }));
-          return first + ", " + started.result();
+          return first + ", " + childRun.result();
         };
     assertThat(cluster.start(parent, "p", "").result()).isEqualTo("slow, reserved");
   }
@@ -361,12 +364,13 @@ class ChildCancellationTest {
           context.onSignal("order", String.class, (String kind) -> awaitChild(context, kind));
           return context.receive("never", String.class);
         };
-    try (VirtualCluster own = SimulatedCluster.of(3).register(cooperative, child).open()) {
-      SimulatedRun<String> run = own.start(cooperative, "p", "");
+    try (VirtualCluster cooperativeCluster =
+        SimulatedCluster.of(3).register(cooperative, child).open()) {
+      SimulatedRun<String> run = cooperativeCluster.start(cooperative, "p", "");
       run.signal("order", "saga");
-      own.advance(MINUTE);
+      cooperativeCluster.advance(MINUTE);
       run.cancel("stop");
-      own.advance(MINUTE.multipliedBy(2));
+      cooperativeCluster.advance(MINUTE.multipliedBy(2));
       assertThat(calls.values()).containsExactly("reserve pc", "release pc", "refund p");
     }
   }

@@ -22,8 +22,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Runs outlast a codec that throws, such as one that calls a key service, and do not repeat side
- * effects.
+ * Tests that runs survive an outage of the value codec, which encrypts their values and may depend
+ * on a remote key service. No side effect may be repeated.
  */
 class CodecOutageTest {
   private static final Duration OUTAGE = Duration.ofSeconds(5);
@@ -62,7 +62,7 @@ class CodecOutageTest {
   }
 
   private final RemoteCodec codec = new RemoteCodec();
-  private final List<String> executed = new ArrayList<>();
+  private final List<String> executedEffects = new ArrayList<>();
 
   private SimulatedCluster cluster(String owners, WorkflowType<?, ?>... types) {
     return SimulatedCluster.of(3)
@@ -78,7 +78,7 @@ class CodecOutageTest {
   }
 
   private String record(String name) {
-    executed.add(name);
+    executedEffects.add(name);
     return name;
   }
 
@@ -103,7 +103,7 @@ class CodecOutageTest {
                       "charge",
                       String.class,
                       effect -> {
-                        codec.down = executed.isEmpty();
+                        codec.down = executedEffects.isEmpty();
                         return record("charge");
                       })
                   .withDelivery(delivery)
@@ -118,7 +118,7 @@ class CodecOutageTest {
 
       codec.down = false;
       assertThat(run.result()).isEqualTo("charge");
-      assertThat(executed).containsExactly("charge");
+      assertThat(executedEffects).containsExactly("charge");
     }
   }
 
@@ -143,10 +143,10 @@ class CodecOutageTest {
       SimulatedRun<String> run = cluster.start(type, "p", "Ada");
       codec.down = true;
       cluster.advance(OUTAGE);
-      assertThat(executed).isEmpty();
+      assertThat(executedEffects).isEmpty();
       codec.down = false;
       assertThat(run.result()).isEqualTo("charge");
-      assertThat(executed).containsExactly("charge");
+      assertThat(executedEffects).containsExactly("charge");
     }
   }
 
@@ -171,13 +171,13 @@ class CodecOutageTest {
       cluster.advance(OUTAGE);
       codec.down = false;
       assertThat(run.result()).isEqualTo("reservecharge");
-      assertThat(executed).containsExactly("reserve", "charge");
+      assertThat(executedEffects).containsExactly("reserve", "charge");
     }
   }
 
   /**
-   * Owner and shadows share the codec, so this covers each call of either: before, during and after
-   * every effect.
+   * Owner and shadows share the codec, so this covers the codec calls of both: before, during and
+   * after every effect.
    */
   @Test
   void anOutageMayBeginAtAnyCallOfTheCodec() {
@@ -218,9 +218,9 @@ class CodecOutageTest {
             });
     try (SimulatedCluster cluster = cluster("every-node", type, child)) {
       int calls = 0;
-      boolean reached = true;
-      while (reached) {
-        executed.clear();
+      boolean outageBegan = true;
+      while (outageBegan) {
+        executedEffects.clear();
         SimulatedRun<String> run = cluster.start(type, "o" + ++calls, "Ada");
         run.signal("go", "now");
         codec.callsUntilOutage.set(calls);
@@ -228,14 +228,14 @@ class CodecOutageTest {
           cluster.advance(Duration.ofMillis(2));
         }
         cluster.advance(OUTAGE);
-        reached = codec.down;
+        outageBegan = codec.down;
         codec.callsUntilOutage.set(Integer.MAX_VALUE);
         codec.down = false;
         assertThat(run.result()).as("outage at call %d", calls).isEqualTo("paid[pack, now]ship");
-        assertThat(executed)
+        assertThat(executedEffects)
             .as("outage at call %d", calls)
             .containsExactly("charge1", "charge2", "pack", "ship");
-        // Shadows look for their key every five seconds.
+        // Blocked shadows retry the codec every five seconds.
         cluster.advance(OUTAGE.plusSeconds(1));
       }
       assertThat(calls).isGreaterThan(30);

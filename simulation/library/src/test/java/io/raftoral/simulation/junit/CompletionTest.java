@@ -35,6 +35,10 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link Completion}: a workflow gives a token to an external system, and waits until that
+ * system uses the token to send a result.
+ */
 @SuppressWarnings("NullAway.Init") // each test starts its own cluster
 class CompletionTest {
   record Report(int findings) {}
@@ -163,11 +167,12 @@ class CompletionTest {
               Completion<Report> second = submit(context, "b");
               return first.await().findings() + " " + second.await().findings();
             });
-    String dropped = token("b");
+    String discardedToken = token("b");
     client.restart(run.id(), 2, LaterSignals.DROP, "restart");
     cluster.advance(Duration.ofSeconds(1));
 
-    assertRefused(Code.RUN_ENDED, "restarted", () -> client.complete(dropped, new Report(9)));
+    assertRefused(
+        Code.RUN_ENDED, "restarted", () -> client.complete(discardedToken, new Report(9)));
     client.complete(token("a"), new Report(1));
     client.complete(token("b"), new Report(2));
 

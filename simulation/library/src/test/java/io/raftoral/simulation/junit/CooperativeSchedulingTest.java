@@ -42,7 +42,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Branches and handlers that share a run's fields. */
+/**
+ * Tests {@link Scheduling#COOPERATIVE}, under which a run's branches and message handlers execute
+ * one at a time, and can therefore share its fields.
+ */
 class CooperativeSchedulingTest {
   private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final Duration DAY = Duration.ofDays(1);
@@ -179,7 +182,10 @@ class CooperativeSchedulingTest {
     };
   }
 
-  /** The client would wait for the answer, and so run past the steps of the handler. */
+  /**
+   * Submits an update directly to the engine, without waiting. A client would wait for the result,
+   * so the handler's steps would be over before a fault could be injected at them.
+   */
   private void submitUpdate(String name, String requestId, String json) {
     Session session = cluster.session();
     var _ =

@@ -18,7 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Timeouts and recurring schedules in an application's tests. */
+/** Tests that run timeouts and recurring schedules work in a simulated cluster's virtual time. */
 class DeadlinesTest {
   private final List<String> bank = new ArrayList<>();
 
@@ -44,12 +44,12 @@ class DeadlinesTest {
   @Test
   void aChargeIsRefundedWhenTheOrderTimesOut() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(order).build().open()) {
-      StartOptions week = StartOptions.DEFAULT.withTimeout(Duration.ofDays(7));
-      WorkflowHandle<String> late = cluster.client().start(order, "late", 30, week);
+      StartOptions oneWeekTimeout = StartOptions.DEFAULT.withTimeout(Duration.ofDays(7));
+      WorkflowHandle<String> run = cluster.client().start(order, "late", 30, oneWeekTimeout);
       cluster.advance(Duration.ofDays(6));
       assertThat(bank).containsExactly("charge");
       cluster.restartAll();
-      assertThatThrownBy(() -> late.result(Duration.ofDays(2)))
+      assertThatThrownBy(() -> run.result(Duration.ofDays(2)))
           .isInstanceOfSatisfying(
               WorkflowFailedException.class,
               failed -> assertThat(failed.status()).isEqualTo(RunStatus.TIMED_OUT));

@@ -14,7 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A test rolls out changed code while runs are open. */
+/**
+ * Tests {@link VirtualCluster#deploy}, which rolls out changed workflow code while runs are open.
+ * The {@code world} lists record the side effects that were executed.
+ */
 class DeployTest {
   @DistributedWorkflow(name = "Shop")
   static class Before {

@@ -43,8 +43,8 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The semantics that a side effect has whether its body runs on the node or, as a task, on a
- * worker.
+ * Tests that a side effect behaves the same whether its body runs on the node or, as a task, on a
+ * worker. Every test runs in both modes.
  */
 @ParameterizedClass
 @EnumSource(EffectContractTest.Kind.class)
@@ -66,7 +66,8 @@ class EffectContractTest {
     }
   }
 
-  private static final RetryPolicy THREE = RetryPolicy.exponential(3, Duration.ofMillis(10));
+  private static final RetryPolicy THREE_ATTEMPTS =
+      RetryPolicy.exponential(3, Duration.ofMillis(10));
   private static final TaskType<String, String> CHARGE =
       TaskType.of("charge", String.class, String.class).withRetry(RetryPolicy.NONE);
 
@@ -92,7 +93,7 @@ class EffectContractTest {
 
   private void open(
       TaskBody<String, String> body, BiFunction<WorkflowContext, Effect<String>, String> code) {
-    TaskBody<String, String> counted =
+    TaskBody<String, String> recordingBody =
         (input, effect) -> {
           executions.add(effect);
           return body.run(input, effect);
@@ -109,11 +110,13 @@ class EffectContractTest {
                     kind == Kind.TASK
                         ? context.task(CHARGE, input)
                         : context.sideEffect(
-                            CHARGE.name(), String.class, effect -> counted.run(input, effect))));
+                            CHARGE.name(),
+                            String.class,
+                            effect -> recordingBody.run(input, effect))));
     cluster =
         builder
             .register(type)
-            .worker(worker -> worker.handle(CHARGE, counted))
+            .worker(worker -> worker.handle(CHARGE, recordingBody))
             .reset(executions::clear)
             .open();
   }
@@ -180,7 +183,7 @@ class EffectContractTest {
   }
 
   @Test
-  void attemptsShareTheOperationKeyAndTheirCounts() {
+  void attemptsShareTheOperationKeyAndAddToTheSameCounters() {
     SimulatedRun<String> run =
         start(
             (input, effect) -> {
@@ -189,7 +192,7 @@ class EffectContractTest {
                   ? fail(new IOException("busy"))
                   : effect.counts().sums().toString();
             },
-            effect -> effect.withRetry(THREE));
+            effect -> effect.withRetry(THREE_ATTEMPTS));
     assertThat(run.result()).isEqualTo("{cents=15}");
     assertThat(executions)
         .extracting(EffectContext::operationKey)
@@ -199,12 +202,12 @@ class EffectContractTest {
   }
 
   @Test
-  void aFailureKeepsItsTypesCauseAndFields() {
+  void aRecordedFailureKeepsItsClassHierarchyCauseAndFields() {
     open(
         (input, effect) -> fail(new Declined(51, new IllegalStateException("no funds"))),
         (context, effect) -> {
           try {
-            return effect.withRetry(THREE.notOn(List.of(IOException.class))).call();
+            return effect.withRetry(THREE_ATTEMPTS.notOn(List.of(IOException.class))).call();
           } catch (SideEffectFailedException failed) {
             RecordedException recorded =
                 (RecordedException) Objects.requireNonNull(failed.getCause());
@@ -230,7 +233,7 @@ class EffectContractTest {
                 effect.attempt() == 1
                     ? fail(new RetryLaterException(Duration.ofHours(2), new IOException("429")))
                     : "done",
-            effect -> effect.withRetry(THREE));
+            effect -> effect.withRetry(THREE_ATTEMPTS));
     Instant started = cluster.now();
     assertThat(run.result()).isEqualTo("done");
     assertThat(Duration.between(started, cluster.now())).isGreaterThan(Duration.ofMinutes(119));
@@ -241,7 +244,7 @@ class EffectContractTest {
     SimulatedRun<String> run =
         start(
             (input, effect) -> hang(),
-            effect -> effect.withTimeout(Duration.ofMillis(300)).withRetry(THREE));
+            effect -> effect.withTimeout(Duration.ofMillis(300)).withRetry(THREE_ATTEMPTS));
     assertThat(run.result())
         .isEqualTo("java.util.concurrent.TimeoutException: no outcome within PT0.3S");
     assertInterrupted(3);
@@ -260,21 +263,24 @@ class EffectContractTest {
                   ? hang()
                   : "from " + effect.progress().last(Integer.class).orElse(0);
             },
-            effect -> effect.withHeartbeatTimeout(Duration.ofMillis(600)).withRetry(THREE));
+            effect ->
+                effect.withHeartbeatTimeout(Duration.ofMillis(600)).withRetry(THREE_ATTEMPTS));
     assertThat(run.result()).isEqualTo("from 8");
   }
 
   @Test
   void anOversizedResultIsNotRetried() {
     assertThat(
-            start((input, effect) -> "x".repeat(1 << 20), effect -> effect.withRetry(THREE))
+            start(
+                    (input, effect) -> "x".repeat(1 << 20),
+                    effect -> effect.withRetry(THREE_ATTEMPTS))
                 .result())
         .isEqualTo("LimitExceededException");
     assertThat(executions).hasSize(1);
   }
 
   @Test
-  void anAtMostOnceCallIsRetriedOnlyAfterProofAndIsUnknownAfterAnIoTimeout() {
+  void anAtMostOnceCallIsRetriedAfterARefusedConnectionButNotAfterAReadTimeout() {
     SimulatedRun<String> run =
         start(
             (input, effect) ->
@@ -285,7 +291,7 @@ class EffectContractTest {
             effect ->
                 effect
                     .withDelivery(Delivery.AT_MOST_ONCE)
-                    .withRetry(THREE.notExecutedOn(List.of(ConnectException.class))));
+                    .withRetry(THREE_ATTEMPTS.notExecutedOn(List.of(ConnectException.class))));
     assertThat(run.result()).isEqualTo("OutcomeUnknownException");
     assertThat(executions).hasSize(2);
   }
@@ -353,10 +359,11 @@ class EffectContractTest {
 
   @Test
   void aQueueLimitsHowManyBodiesRun() {
-    int[] running = new int[2];
+    int[] running = {0};
+    int[] maxRunning = {0};
     open(
         (input, effect) -> {
-          running[1] = Math.max(running[1], ++running[0]);
+          maxRunning[0] = Math.max(maxRunning[0], ++running[0]);
           String result = work(Duration.ofMillis(100));
           running[0]--;
           return result;
@@ -366,7 +373,7 @@ class EffectContractTest {
     List<SimulatedRun<String>> runs =
         IntStream.range(0, 6).mapToObj(i -> cluster.start(type, "w" + i, "card")).toList();
     assertThat(runs).extracting(SimulatedRun::result).containsOnly("done");
-    assertThat(running[1]).isEqualTo(2);
+    assertThat(maxRunning[0]).isEqualTo(2);
   }
 
   @Test
@@ -406,7 +413,8 @@ class EffectContractTest {
   @Test
   void theWorkflowSurvivesACrashAtEveryStep() {
     open(
-        (input, effect) -> "paid by " + input, (context, effect) -> effect.withRetry(THREE).call());
+        (input, effect) -> "paid by " + input,
+        (context, effect) -> effect.withRetry(THREE_ATTEMPTS).call());
     cluster.assertSurvivesCrashAtEveryStep(type, "card");
   }
 }

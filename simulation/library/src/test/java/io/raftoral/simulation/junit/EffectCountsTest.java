@@ -25,11 +25,11 @@ class EffectCountsTest {
           1,
           Integer.class,
           String.class,
-          (context, more) -> {
+          (context, remainingRuns) -> {
             print(context, 1);
             context.all(
                 List.<Callable<Object>>of(() -> print(context, 1), () -> print(context, 2)));
-            return more > 0 ? context.continueAsNew(more - 1) : sums(context);
+            return remainingRuns > 0 ? context.continueAsNew(remainingRuns - 1) : sums(context);
           });
 
   @RegisterExtension
@@ -91,8 +91,9 @@ class EffectCountsTest {
                           return "done";
                         })
                     .call());
-    try (VirtualCluster other = SimulatedCluster.of(1).register(tooManyCounters).open()) {
-      assertThatThrownBy(() -> other.start(tooManyCounters, "c", "").result())
+    try (VirtualCluster singleNodeCluster =
+        SimulatedCluster.of(1).register(tooManyCounters).open()) {
+      assertThatThrownBy(() -> singleNodeCluster.start(tooManyCounters, "c", "").result())
           .hasMessageContaining(
               "a run can have at most 64 counters, so counter thing 64 cannot be added");
     }

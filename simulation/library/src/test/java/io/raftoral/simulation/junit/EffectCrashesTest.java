@@ -13,13 +13,14 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+/** Tests crashing the leader at each {@link EffectMoment} of a side effect. */
 class EffectCrashesTest {
   /** Which node charged, and under which key. */
   private record Charge(String node, String key) {}
 
   private final List<Charge> charges = new ArrayList<>();
 
-  private final WorkflowType<Integer, String> paying =
+  private final WorkflowType<Integer, String> payment =
       WorkflowType.of(
           "paying",
           1,
@@ -40,7 +41,7 @@ class EffectCrashesTest {
             return receipt;
           });
 
-  private final WorkflowType<Integer, String> once =
+  private final WorkflowType<Integer, String> atMostOncePayment =
       WorkflowType.of(
           "once",
           1,
@@ -77,33 +78,33 @@ class EffectCrashesTest {
 
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(paying, once).register(Shop.class).build();
+      SimulatedCluster.of(3).register(payment, atMostOncePayment).register(Shop.class).build();
 
   @Test
   void aCrashBeforeTheEffectMakesNoExternalCall() {
-    String first = cluster.leader();
+    String firstLeader = cluster.leader();
     cluster.killLeader(EffectMoment.BEFORE, "charge");
-    assertThat(cluster.start(paying, "p", 5).result()).isNotEqualTo("paid by " + first);
+    assertThat(cluster.start(payment, "p", 5).result()).isNotEqualTo("paid by " + firstLeader);
     assertThat(charges).hasSize(1);
   }
 
   @Test
   void aCrashDuringTheEffectLosesItsOutcome() {
-    String first = cluster.leader();
+    String firstLeader = cluster.leader();
     cluster.killLeader(EffectMoment.DURING, "charge");
-    assertThat(cluster.start(paying, "p", 5).result()).isNotEqualTo("paid by " + first);
+    assertThat(cluster.start(payment, "p", 5).result()).isNotEqualTo("paid by " + firstLeader);
     assertThat(charges).hasSize(2);
-    assertThat(charges.getFirst().node()).isEqualTo(first);
+    assertThat(charges.getFirst().node()).isEqualTo(firstLeader);
     assertThat(charges.getFirst().key()).isEqualTo(charges.getLast().key());
   }
 
   @Test
   void aCrashAfterTheEffectKeepsItsOutcome() {
-    String first = cluster.leader();
+    String firstLeader = cluster.leader();
     cluster.killLeader(EffectMoment.AFTER, "charge");
-    assertThat(cluster.start(paying, "p", 5).result()).isEqualTo("paid by " + first);
+    assertThat(cluster.start(payment, "p", 5).result()).isEqualTo("paid by " + firstLeader);
     assertThat(charges).hasSize(1);
-    assertThat(cluster.leader()).isNotEqualTo(first);
+    assertThat(cluster.leader()).isNotEqualTo(firstLeader);
   }
 
   @Test
@@ -111,7 +112,7 @@ class EffectCrashesTest {
     for (EffectMoment moment : EffectMoment.values()) {
       charges.clear();
       cluster.killLeader(moment, "charge");
-      assertThat(cluster.start(once, "once-" + moment, 5).result())
+      assertThat(cluster.start(atMostOncePayment, "once-" + moment, 5).result())
           .isEqualTo(moment == EffectMoment.AFTER ? "paid" : "unknown");
       assertThat(charges).hasSize(moment == EffectMoment.BEFORE ? 0 : 1);
     }
@@ -122,7 +123,7 @@ class EffectCrashesTest {
     for (EffectMoment moment : EffectMoment.values()) {
       cluster.killLeader(moment, "charge");
     }
-    assertThat(cluster.start(paying, "p", 5).result())
+    assertThat(cluster.start(payment, "p", 5).result())
         .isEqualTo("paid by " + charges.getLast().node());
     assertThat(charges).hasSize(2);
   }
@@ -135,9 +136,9 @@ class EffectCrashesTest {
 
   @Test
   void anExpectedEffectThatNeverRunsFailsTheTest() {
-    SimulatedCluster other = SimulatedCluster.of(1).register(paying).build().open();
+    SimulatedCluster other = SimulatedCluster.of(1).register(payment).build().open();
     other.killLeader(EffectMoment.BEFORE, "chrage");
-    other.start(paying, "p", 5).result();
+    other.start(payment, "p", 5).result();
     assertThatThrownBy(other::close)
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("BEFORE effect chrage");

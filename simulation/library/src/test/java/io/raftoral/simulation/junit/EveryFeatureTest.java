@@ -14,9 +14,10 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Runs each engine feature on one node and on three, with a disaster at every step. The result must
- * be unchanged, all journals must match, and each effect must happen in order and once per key. By
- * default the disasters rotate among the features; {@code -Dall} runs all four for each.
+ * Runs each engine feature on one node and on three, with a fault ({@link Disaster}) at every step.
+ * The result must be unchanged, all journals must match, and each effect must happen in order and
+ * once per operation key. By default, each {@link Feature} gets one of four combinations of fault
+ * and cluster size; {@code -Dall} runs all four for each.
  */
 @Order(1)
 class EveryFeatureTest {
@@ -42,7 +43,7 @@ class EveryFeatureTest {
               return DynamicContainer.dynamicContainer(
                   feature.toString(),
                   IntStream.range(0, DISASTERS)
-                      .mapToObj(turn -> disasters.get((i + turn) % disasters.size())));
+                      .mapToObj(offset -> disasters.get((i + offset) % disasters.size())));
             });
   }
 

@@ -9,12 +9,13 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * A small workflow that exercises one feature, and its expected outcome under any failure.
+ * A small workflow that exercises one feature, and its expected outcome under any failure. {@link
+ * EveryFeatureTest} runs it with a fault at each step.
  *
  * @param result the run's result or failure message
  * @param effects the expected effect names, in order; repeats with the same key count once
  * @param once whether repeating any effect is an error
- * @param requests client requests, sent soon after the start and again after the disaster
+ * @param requests client requests, sent soon after the start and again after the fault
  * @param afterwards checks to run after the run has finished
  */
 record Feature(
@@ -42,7 +43,7 @@ record Feature(
         cluster -> {});
   }
 
-  Feature ending(RunStatus changed) {
+  Feature withStatus(RunStatus changed) {
     return new Feature(type, changed, result, effects, once, options, requests, afterwards);
   }
 
@@ -54,11 +55,11 @@ record Feature(
     return new Feature(type, status, result, effects, once, changed, requests, afterwards);
   }
 
-  Feature asked(Consumer<RaftoralClient> changed) {
+  Feature withRequests(Consumer<RaftoralClient> changed) {
     return new Feature(type, status, result, effects, once, options, changed, afterwards);
   }
 
-  Feature thenHolds(Consumer<SimulatedCluster> changed) {
+  Feature withFinalCheck(Consumer<SimulatedCluster> changed) {
     return new Feature(type, status, result, effects, once, options, requests, changed);
   }
 

@@ -28,7 +28,10 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
 
-/** A small workflow for each feature of the engine. */
+/**
+ * A small workflow for each feature of the engine, for {@link EveryFeatureTest}. The strings after
+ * each workflow's code are its expected result, followed by the names of its expected side effects.
+ */
 final class Features {
   private static final Duration MINUTE = Duration.ofMinutes(1);
   private static final Duration HOUR = Duration.ofHours(1);
@@ -50,11 +53,11 @@ final class Features {
               try {
                 context.sleep(HOUR);
               } catch (WorkflowCancelledException cancelled) {
-                act(context, "tidy");
+                runEffect(context, "tidy");
                 throw cancelled;
               }
             }
-            return act(context, "child");
+            return runEffect(context, "child");
           });
 
   /** Returns the headers that the run and its effects see. */
@@ -88,7 +91,7 @@ final class Features {
   }
 
   /** An effect that cannot fail; returns its name. */
-  private String act(WorkflowContext context, String name) {
+  private String runEffect(WorkflowContext context, String name) {
     return context
         .<String>sideEffect(
             name,
@@ -109,13 +112,13 @@ final class Features {
                   for (int i = 0; i < 3; i++) {
                     sum.update(before -> before * 3);
                   }
-                  act(context, "show");
+                  runEffect(context, "show");
                   sum.set(sum.get() + 1);
                   return "sum " + sum.get();
                 },
                 "sum 28",
                 "show")
-            .thenHolds(
+            .withFinalCheck(
                 cluster ->
                     assertThat(cluster.client().handle(Feature.ID).query("sum", Integer.class))
                         .isEqualTo(28)),
@@ -126,7 +129,7 @@ final class Features {
               ReplicatedMap<String, Integer> stock = new ReplicatedMap<>("stock");
               items.add("a");
               stock.put("a", 1);
-              act(context, "count");
+              runEffect(context, "count");
               items.addAll(List.of("b", "c"));
               stock.put("a", 2);
               items.removeFirst();
@@ -144,7 +147,7 @@ final class Features {
               ReplicatedVar<String> seen = context.replicated("seen", String.class, "");
               seen.set(id + " " + drawn + " " + before);
               context.commit();
-              act(context, "use");
+              runEffect(context, "use");
               boolean same =
                   seen.get().equals(id + " " + drawn + " " + before)
                       && !context.now().isBefore(before);
@@ -156,7 +159,7 @@ final class Features {
             "versions",
             (context, none) -> {
               boolean changed = context.changed("fraud-check");
-              act(context, "check");
+              runEffect(context, "check");
               return changed + " " + context.version("fee", 3) + context.version("fee", 3);
             },
             "true 33",
@@ -167,7 +170,7 @@ final class Features {
     return List.of(
         Feature.of(
             "at least once",
-            (context, none) -> act(context, "a") + act(context, "b"),
+            (context, none) -> runEffect(context, "a") + runEffect(context, "b"),
             "ab",
             "a",
             "b"),
@@ -218,7 +221,7 @@ final class Features {
                 "paid",
                 "pay")
             .atMostOnce()
-            .thenHolds(cluster -> assertThat(ledger.effects()).containsExactly("pay")),
+            .withFinalCheck(cluster -> assertThat(ledger.effects()).containsExactly("pay")),
         Feature.of(
             "retries",
             (context, none) ->
@@ -255,7 +258,7 @@ final class Features {
                             .notOn(List.of(IllegalArgumentException.class)))
                     .call();
               } catch (SideEffectFailedException failed) {
-                return act(context, "write")
+                return runEffect(context, "write")
                     + " "
                     + String.valueOf(failed.getMessage()).contains("wrong number");
               }
@@ -291,7 +294,7 @@ final class Features {
             (context, none) -> {
               Instant before = context.now();
               context.sleep(HOUR);
-              act(context, "wake");
+              runEffect(context, "wake");
               context.sleep(HOUR);
               Duration slept = Duration.between(before, context.now());
               return slept.compareTo(HOUR.multipliedBy(2)) >= 0
@@ -306,20 +309,20 @@ final class Features {
             (context, none) -> {
               boolean received = context.receive("answer", String.class, HOUR).isPresent();
               boolean held = context.await(() -> false, HOUR);
-              return act(context, "remind") + " " + received + held;
+              return runEffect(context, "remind") + " " + received + held;
             },
             "remind falsefalse",
             "remind"),
         Feature.of(
                 "time limit of a run",
                 (context, none) -> {
-                  act(context, "begin");
+                  runEffect(context, "begin");
                   context.sleep(HOUR);
-                  return act(context, "never");
+                  return runEffect(context, "never");
                 },
                 "the run took longer than it was allowed to",
                 "begin")
-            .ending(RunStatus.TIMED_OUT)
+            .withStatus(RunStatus.TIMED_OUT)
             .with(StartOptions.DEFAULT.withTimeout(MINUTE)));
   }
 
@@ -330,7 +333,7 @@ final class Features {
                 (context, none) -> {
                   context.sleep(MINUTE);
                   String first = context.receive("word", String.class);
-                  act(context, "read");
+                  runEffect(context, "read");
                   String second = context.receive("word", String.class);
                   return first
                       + second
@@ -339,7 +342,7 @@ final class Features {
                 },
                 "abcOptional.empty",
                 "read")
-            .asked(
+            .withRequests(
                 client -> {
                   for (String word : List.of("a", "b", "c")) {
                     client.signal(Feature.ID, "word", "request " + word, '"' + word + '"');
@@ -353,12 +356,12 @@ final class Features {
                   context.<String>onSignal(
                       "word", String.class, word -> words.update(before -> before + word));
                   context.await(() -> words.get().length() == 2);
-                  act(context, "read");
+                  runEffect(context, "read");
                   return words.get();
                 },
                 "ab",
                 "read")
-            .asked(
+            .withRequests(
                 client -> {
                   client.signal(Feature.ID, "word", "request a", "\"a\"");
                   client.signal(Feature.ID, "word", "request b", "\"b\"");
@@ -373,13 +376,13 @@ final class Features {
                       Integer.class,
                       more -> sum.update(before -> before + more));
                   boolean reached = context.await(() -> sum.get() == 5, HOUR);
-                  act(context, "show");
+                  runEffect(context, "show");
                   context.sleep(MINUTE);
                   return reached + " " + sum.get();
                 },
                 "true 5",
                 "show")
-            .asked(
+            .withRequests(
                 client -> {
                   assertThat(client.update(Feature.ID, "add", "request 1", "2")).isEqualTo("2");
                   assertThat(client.update(Feature.ID, "add", "request 2", "3")).isEqualTo("5");
@@ -397,7 +400,7 @@ final class Features {
                         List.of("a", "b", "c"),
                         name -> {
                           context.sleep(MINUTE);
-                          act(context, "branch");
+                          runEffect(context, "branch");
                           return name;
                         })),
             "abc",
@@ -414,11 +417,11 @@ final class Features {
                         },
                         () -> {
                           context.sleep(MINUTE);
-                          return act(context, "win");
+                          return runEffect(context, "win");
                         },
                         () -> {
                           context.sleep(HOUR);
-                          return act(context, "lose");
+                          return runEffect(context, "lose");
                         })),
             "win",
             "win"),
@@ -435,7 +438,7 @@ final class Features {
                           try {
                             return context.receive("answer", String.class);
                           } catch (WorkflowCancelledException lost) {
-                            act(context, "tidy");
+                            runEffect(context, "tidy");
                             throw lost;
                           }
                         })),
@@ -473,7 +476,7 @@ final class Features {
                 "gone",
                 "tidy",
                 "child")
-            .thenHolds(
+            .withFinalCheck(
                 cluster -> {
                   cluster.advance(HOUR);
                   assertThat(
@@ -491,10 +494,10 @@ final class Features {
                 (context, none) ->
                     context.saga(
                         saga -> {
-                          saga.compensateWith(() -> act(context, "cancel hotel"));
-                          act(context, "hotel");
-                          saga.compensateWith(() -> act(context, "cancel flight"));
-                          act(context, "flight");
+                          saga.compensateWith(() -> runEffect(context, "cancel hotel"));
+                          runEffect(context, "hotel");
+                          saga.compensateWith(() -> runEffect(context, "cancel flight"));
+                          runEffect(context, "flight");
                           throw new IllegalStateException("no car");
                         }),
                 "no car",
@@ -502,24 +505,24 @@ final class Features {
                 "flight",
                 "cancel flight",
                 "cancel hotel")
-            .ending(RunStatus.FAILED),
+            .withStatus(RunStatus.FAILED),
         Feature.of(
                 "cancellation",
                 (context, none) ->
                     context.saga(
                         saga -> {
-                          saga.compensateWith(() -> act(context, "undo"));
+                          saga.compensateWith(() -> runEffect(context, "undo"));
                           context.sleep(HOUR);
-                          return act(context, "never");
+                          return runEffect(context, "never");
                         }),
                 "no longer needed",
                 "undo")
-            .ending(RunStatus.CANCELLED)
-            .asked(client -> client.cancel(Feature.ID, "no longer needed")),
+            .withStatus(RunStatus.CANCELLED)
+            .withRequests(client -> client.cancel(Feature.ID, "no longer needed")),
         Feature.of(
                 "headers",
                 (context, round) -> {
-                  act(context, context.headers() + round);
+                  runEffect(context, context.headers() + round);
                   return round.isEmpty()
                       ? context.continueAsNew("2")
                       : context.startChild(headerReporter, "heir", "").result();
@@ -528,13 +531,13 @@ final class Features {
                 "{tenant=blue}",
                 "{tenant=blue}2")
             .with(StartOptions.DEFAULT.withHeader("tenant", "blue"))
-            .thenHolds(
+            .withFinalCheck(
                 cluster ->
                     assertThat(cluster.describe("heir").headers()).containsEntry("tenant", "blue")),
         Feature.of(
             "continue as new",
             (context, round) -> {
-              act(context, "round");
+              runEffect(context, "round");
               context.sleep(HOUR);
               return round.length() == 2 ? "round " + round : context.continueAsNew(round + "i");
             },
@@ -551,7 +554,7 @@ final class Features {
                 "two hours",
                 "child",
                 "child")
-            .asked(
+            .withRequests(
                 client ->
                     client
                         .schedules()

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class InterceptorsTest {
-  private final List<String> seen = new ArrayList<>();
+  private final List<String> events = new ArrayList<>();
 
   /** Runs for an hour, with two branches and an effect that succeeds on its second attempt. */
   private final WorkflowType<String, String> work =
@@ -33,14 +33,14 @@ class InterceptorsTest {
           String.class,
           (context, none) -> {
             context.sleep(Duration.ofHours(1));
-            List<String> both = context.all(List.of(() -> "a", () -> "b"));
-            return String.join("", both)
+            List<String> branchResults = context.all(List.of(() -> "a", () -> "b"));
+            return String.join("", branchResults)
                 + context
                     .<String>sideEffect(
                         "call",
                         String.class,
                         effect -> {
-                          seen.add("body " + effect.attempt());
+                          events.add("body " + effect.attempt());
                           if (effect.attempt() == 1) {
                             throw new IllegalStateException("busy");
                           }
@@ -70,11 +70,11 @@ class InterceptorsTest {
         throws Exception {
       threads++;
       if (run.isLive()) {
-        seen.add(name + " begins " + run.workflowType() + run.branch());
+        events.add(name + " begins " + run.workflowType() + run.branch());
       }
       T result = code.call();
       if (run.isLive()) {
-        seen.add(name + " ends " + run.workflowId() + run.branch());
+        events.add(name + " ends " + run.workflowId() + run.branch());
       }
       return result;
     }
@@ -82,7 +82,7 @@ class InterceptorsTest {
     @Override
     public <T extends @Nullable Object> T effect(EffectContext effect, Callable<T> attempt)
         throws Exception {
-      seen.add(
+      events.add(
           name
               + " attempt "
               + effect.attempt()
@@ -99,7 +99,7 @@ class InterceptorsTest {
     try (SimulatedCluster cluster = cluster(work, outer, new RecordingInterceptor("inner"))) {
       assertThat(cluster.start(work, "w", "").result()).isEqualTo("abc");
     }
-    assertThat(seen)
+    assertThat(events)
         .containsSubsequence(
             "outer begins work",
             "inner begins work",
@@ -123,7 +123,7 @@ class InterceptorsTest {
       cluster.restartAll();
       assertThat(run.result()).isEqualTo("abc");
     }
-    assertThat(seen).contains("log begins work", "log ends w").doesNotHaveDuplicates();
+    assertThat(events).contains("log begins work", "log ends w").doesNotHaveDuplicates();
   }
 
   /** Violates the interceptor contract in every way. */
@@ -167,7 +167,7 @@ class InterceptorsTest {
         assertThat(cluster.start(work, "w" + i, "").result()).isEqualTo("abc");
       }
     }
-    assertThat(seen.stream().filter("body 2"::equals)).hasSize(4);
+    assertThat(events.stream().filter("body 2"::equals)).hasSize(4);
   }
 
   @Test
@@ -186,7 +186,7 @@ class InterceptorsTest {
     try (SimulatedCluster cluster = cluster(work, breaker)) {
       assertThat(cluster.start(work, "w", "").result()).isEqualTo("abc");
     }
-    assertThat(seen).containsExactly("body 2");
+    assertThat(events).containsExactly("body 2");
   }
 
   @Test
@@ -208,7 +208,7 @@ class InterceptorsTest {
           @Override
           public <T extends @Nullable Object> T intercept(ClientCall call, Supplier<T> next) {
             call.header("trace", "7");
-            seen.add(call.toString());
+            events.add(call.toString());
             var _ = next.get();
             return next.get();
           }
@@ -228,7 +228,7 @@ class InterceptorsTest {
       assertThat(run.result()).isEqualTo("end{tenant=blue, trace=7}");
       assertThat(run.describe().headers()).isEqualTo(Map.of("tenant", "blue", "trace", "7"));
     }
-    assertThat(seen)
+    assertThat(events)
         .containsExactly(
             "start asked of w",
             "update add of w",

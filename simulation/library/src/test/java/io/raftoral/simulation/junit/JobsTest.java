@@ -22,6 +22,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+/** Tests jobs: workflows that consist of a single task, created with {@code TaskType.asJob}. */
 class JobsTest {
   private static final RetryPolicy RETRY = RetryPolicy.exponential(3, Duration.ofSeconds(1));
   private static final TaskType<String, String> MAIL =
@@ -95,15 +96,16 @@ class JobsTest {
             client -> {
               client.queues().put("q", QueueLimits.NONE);
               client.queues().pause("q");
-              RaftoralClient queued =
+              RaftoralClient queueClient =
                   client.with(
                       StartOptions.DEFAULT.withQueue(
                           QueueEntry.in("q").withDeduplicationKey("bob")));
-              long holder = queued.startJob(MAIL, "first", "bob").describe().summary().run();
-              assertThatThrownBy(() -> queued.startJob(MAIL, "second", "bob"))
+              long keyHolderRun =
+                  queueClient.startJob(MAIL, "first", "bob").describe().summary().run();
+              assertThatThrownBy(() -> queueClient.startJob(MAIL, "second", "bob"))
                   .isInstanceOf(RefusedException.class)
                   .hasMessageEndingWith(
-                      "deduplication key: workflow \"first\" (run " + holder + ")");
+                      "deduplication key: workflow \"first\" (run " + keyHolderRun + ")");
             })
         .survives(Disaster.COLD_RESTART);
   }

@@ -84,7 +84,7 @@ class LargeValuesTest {
   }
 
   private final FaultyStore store = new FaultyStore();
-  private final List<String> executed = new ArrayList<>();
+  private final List<String> executedEffects = new ArrayList<>();
 
   private SimulatedCluster.Builder cluster(WorkflowType<?, ?>... types) {
     return SimulatedCluster.of(3)
@@ -164,7 +164,7 @@ class LargeValuesTest {
                         "make",
                         String.class,
                         _ -> {
-                          executed.add("make");
+                          executedEffects.add("make");
                           return LARGE;
                         })
                     .withDelivery(delivery)
@@ -180,7 +180,7 @@ class LargeValuesTest {
       store.writesFail = false;
       assertThat(run.result()).isEqualTo("secret");
     }
-    assertThat(executed).containsExactly("make");
+    assertThat(executedEffects).containsExactly("make");
     assertThat(store.downloads).hasValue(0);
   }
 
@@ -242,7 +242,7 @@ class LargeValuesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"input", "upload", "download"})
-  void anOutageThatOutlastsATasksTimeoutDoesNotRepeatIt(String failing) {
+  void anOutageThatOutlastsATasksTimeoutDoesNotRepeatIt(String failingTransfer) {
     WorkflowType<String, String> type =
         type(
             "w",
@@ -254,13 +254,13 @@ class LargeValuesTest {
                     worker.handle(
                         RENDER,
                         (input, _) -> {
-                          executed.add("render");
-                          store.writesFail = failing.equals("upload");
-                          store.readsFail = failing.equals("download");
+                          executedEffects.add("render");
+                          store.writesFail = failingTransfer.equals("upload");
+                          store.readsFail = failingTransfer.equals("download");
                           return input + "!";
                         }))
             .open()) {
-      store.writesFail = failing.equals("input");
+      store.writesFail = failingTransfer.equals("input");
       SimulatedRun<String> run = cluster.start(type, "w", "");
       cluster.advance(Duration.ofSeconds(15));
       assertThat(run.describe().failureMessage()).isNull();
@@ -268,7 +268,7 @@ class LargeValuesTest {
       store.writesFail = false;
       store.readsFail = false;
       assertThat(run.result().equals(HUGE + "!")).isTrue();
-      assertThat(executed).containsExactly("render");
+      assertThat(executedEffects).containsExactly("render");
     }
   }
 
@@ -335,7 +335,7 @@ class LargeValuesTest {
                     worker.handle(
                         RENDER,
                         (input, _) -> {
-                          executed.add("render");
+                          executedEffects.add("render");
                           store.writesFail = true;
                           return input + "!";
                         }))
@@ -346,7 +346,7 @@ class LargeValuesTest {
       cluster.session().runFor(Duration.ofSeconds(15), () -> false);
       store.writesFail = false;
       assertThat(run.result()).isEqualTo(LARGE + "!");
-      assertThat(executed).containsExactly("render");
+      assertThat(executedEffects).containsExactly("render");
     }
   }
 }

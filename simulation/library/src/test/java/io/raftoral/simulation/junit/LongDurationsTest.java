@@ -48,8 +48,8 @@ class LongDurationsTest {
           1,
           String.class,
           String.class,
-          (context, first) -> {
-            var plan = context.replicated("plan", String.class, first);
+          (context, initialPlan) -> {
+            var plan = context.replicated("plan", String.class, initialPlan);
             var ended = context.replicated("ended", Boolean.class, false);
             context.onSignal("plan", String.class, plan::set);
             context.onSignal("end", Boolean.class, ended::set);

@@ -13,15 +13,18 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Outcomes lost in a leader crash are recovered at every journal position. */
+/**
+ * Tests that a workflow recovers when the leader crashes after executing an operation, but before
+ * its outcome is replicated. The crash is injected at every journal position.
+ */
 class LostOutcomesTest {
   /** The keys of the posts that the external service has received. */
   private final List<String> posts = new ArrayList<>();
 
   /** Parts that were copied, in order. */
-  private final List<Integer> copied = new ArrayList<>();
+  private final List<Integer> copiedParts = new ArrayList<>();
 
-  private final WorkflowType<String, String> verified =
+  private final WorkflowType<String, String> verifiedPost =
       WorkflowType.of(
           "verified",
           1,
@@ -46,7 +49,7 @@ class LostOutcomesTest {
                               : Verified.ruledOut())
                   .call());
 
-  private final WorkflowType<Integer, Integer> copying =
+  private final WorkflowType<Integer, Integer> resumableCopy =
       WorkflowType.of(
           "copying",
           1,
@@ -60,14 +63,14 @@ class LostOutcomesTest {
                       effect -> {
                         int from = effect.progress().last(Integer.class).orElse(0);
                         for (int part = from + 1; part <= parts; part++) {
-                          copied.add(part);
+                          copiedParts.add(part);
                           effect.progress().report(part);
                         }
                         return parts;
                       })
                   .call());
 
-  private final WorkflowType<Integer, String> family =
+  private final WorkflowType<Integer, String> parentWithBranches =
       WorkflowType.of(
           "family",
           1,
@@ -75,34 +78,34 @@ class LostOutcomesTest {
           String.class,
           (context, parts) -> {
             ChildWorkflow<Integer> child =
-                context.startChild(copying, context.workflowId() + "-copy", parts);
+                context.startChild(resumableCopy, context.workflowId() + "-copy", parts);
             return context.all(List.of(() -> "a", () -> "b")) + " " + child.result();
           });
 
   @RegisterExtension
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
-          .register(verified, copying, family)
+          .register(verifiedPost, resumableCopy, parentWithBranches)
           .reset(
               () -> {
                 posts.clear();
-                copied.clear();
+                copiedParts.clear();
               })
           .build();
 
   @Test
   void anEffectThatIsVerifiedHappensOnceAndItsOutcomeIsKnown() {
-    cluster.assertSurvivesCrashAtEveryStep(verified, "x", run -> assertThat(posts).hasSize(1));
+    cluster.assertSurvivesCrashAtEveryStep(verifiedPost, "x", run -> assertThat(posts).hasSize(1));
   }
 
   @Test
   void aLongEffectResumesFromItsProgressWithoutSkippingWork() {
     cluster.assertSurvivesCrashAtEveryStep(
-        copying, 5, run -> assertThat(copied).contains(1, 2, 3, 4, 5));
+        resumableCopy, 5, run -> assertThat(copiedParts).contains(1, 2, 3, 4, 5));
   }
 
   @Test
   void branchesAndChildrenHaveTheSameResultsWhereverTheLeaderDies() {
-    cluster.assertSurvivesCrashAtEveryStep(family, 2);
+    cluster.assertSurvivesCrashAtEveryStep(parentWithBranches, 2);
   }
 }

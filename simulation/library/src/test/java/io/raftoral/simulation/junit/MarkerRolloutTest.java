@@ -28,8 +28,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Version markers during canaries, rollouts and rollbacks. A simulated cluster fails its test on
- * any divergence.
+ * Tests version markers (calls of {@code changed} or {@code version} that select a code path)
+ * during canaries, rollouts and rollbacks. A simulated cluster fails its test whenever workflow
+ * code diverges from a journal.
  */
 class MarkerRolloutTest {
   private static final Duration SHORT_WAIT = Duration.ofMillis(300);
@@ -37,21 +38,21 @@ class MarkerRolloutTest {
 
   private final List<String> effects = new ArrayList<>();
 
-  private final WorkflowType<String, String> unmarked =
+  private final WorkflowType<String, String> withoutMarker =
       order(
           (context, id) -> {
             call(context, "charge");
             return ship(context, 0);
           });
 
-  private final WorkflowType<String, String> marked =
+  private final WorkflowType<String, String> withMarkerV1 =
       order(
           (context, id) -> {
             call(context, "charge");
             return ship(context, context.changed("fee") ? 1 : 0);
           });
 
-  private final WorkflowType<String, String> markedTwice =
+  private final WorkflowType<String, String> withMarkerV2 =
       order(
           (context, id) -> {
             call(context, "charge");
@@ -72,7 +73,10 @@ class MarkerRolloutTest {
         .call();
   }
 
-  /** The wait records nothing until the signal arrives. */
+  /**
+   * Charges the given version of the fee, if any, and waits for payment. The wait records nothing
+   * until the signal arrives.
+   */
   private String ship(WorkflowContext context, int fee) {
     if (fee > 0) {
       call(context, "fee" + fee);
@@ -87,7 +91,7 @@ class MarkerRolloutTest {
     return SimulatedCluster.of(3).owners(owners).register(type).build().open();
   }
 
-  /** Makes a node the leader, and waits for the slots to be distributed. */
+  /** Makes a node the leader, and waits for workflow ownership to be redistributed. */
   static void makeLeader(SimulatedCluster cluster, int node) {
     if (!cluster.leader().equals("n" + node)) {
       cluster.engine(cluster.session().control().active()).transferLeadership(node);
@@ -99,7 +103,7 @@ class MarkerRolloutTest {
   /** Starts enough runs for every node to own some, and lets them reach their wait. */
   private List<SimulatedRun<String>> start(SimulatedCluster cluster, String prefix) {
     List<SimulatedRun<String>> runs =
-        IntStream.range(0, 6).mapToObj(i -> cluster.start(unmarked, prefix + i, "")).toList();
+        IntStream.range(0, 6).mapToObj(i -> cluster.start(withoutMarker, prefix + i, "")).toList();
     cluster.advance(SHORT_WAIT);
     return runs;
   }
@@ -112,9 +116,9 @@ class MarkerRolloutTest {
   @ParameterizedTest
   @MethodSource("owners")
   void runsAlreadyPastANewMarkerKeepTheOldPathAndNewRunsTakeTheNewPath(Owners owners) {
-    try (SimulatedCluster cluster = open(owners, unmarked)) {
+    try (SimulatedCluster cluster = open(owners, withoutMarker)) {
       List<SimulatedRun<String>> old = start(cluster, "old");
-      cluster.deploy(marked);
+      cluster.deploy(withMarkerV1);
       List<SimulatedRun<String>> newRuns = start(cluster, "young");
       cluster.restartAll();
       cluster.advance(Duration.ofSeconds(5));
@@ -132,8 +136,8 @@ class MarkerRolloutTest {
   @ParameterizedTest
   @MethodSource("owners")
   void aPartialRolloutKeepsTheOldPathSoFailoverAndRollbackWork(Owners owners) {
-    try (SimulatedCluster cluster = open(owners, unmarked)) {
-      cluster.deployTo(List.of("n1", "n2"), marked);
+    try (SimulatedCluster cluster = open(owners, withoutMarker)) {
+      cluster.deployTo(List.of("n1", "n2"), withMarkerV1);
       makeLeader(cluster, 1);
       List<SimulatedRun<String>> failedOver = start(cluster, "a");
       List<SimulatedRun<String>> rolledBack = start(cluster, "b");
@@ -154,14 +158,14 @@ class MarkerRolloutTest {
   @ParameterizedTest
   @MethodSource("owners")
   void runsThatPassedTheMarkerDuringARollbackKeepTheOldPathAfterTheNextRollout(Owners owners) {
-    try (SimulatedCluster cluster = open(owners, unmarked)) {
-      cluster.deploy(marked);
-      cluster.deployTo(CANARY, unmarked);
-      List<SimulatedRun<String>> during = start(cluster, "during");
-      cluster.deploy(marked);
+    try (SimulatedCluster cluster = open(owners, withoutMarker)) {
+      cluster.deploy(withMarkerV1);
+      cluster.deployTo(CANARY, withoutMarker);
+      List<SimulatedRun<String>> runsDuringRollout = start(cluster, "during");
+      cluster.deploy(withMarkerV1);
       List<SimulatedRun<String>> after = start(cluster, "after");
 
-      assertThat(finish(during)).containsOnly("fee 0");
+      assertThat(finish(runsDuringRollout)).containsOnly("fee 0");
       assertThat(finish(after)).containsOnly("fee 1");
     }
   }
@@ -169,31 +173,32 @@ class MarkerRolloutTest {
   @ParameterizedTest
   @MethodSource("owners")
   void aVersionIsRaisedOnlyOnceAllMembersHaveIt(Owners owners) {
-    try (SimulatedCluster cluster = open(owners, marked)) {
-      cluster.deployTo(List.of("n1", "n2"), markedTwice);
-      List<SimulatedRun<String>> during = start(cluster, "during");
-      cluster.deployTo(List.of("n3"), markedTwice);
+    try (SimulatedCluster cluster = open(owners, withMarkerV1)) {
+      cluster.deployTo(List.of("n1", "n2"), withMarkerV2);
+      List<SimulatedRun<String>> runsDuringRollout = start(cluster, "during");
+      cluster.deployTo(List.of("n3"), withMarkerV2);
       List<SimulatedRun<String>> after = start(cluster, "after");
 
-      assertThat(finish(during)).containsOnly("fee 1");
+      assertThat(finish(runsDuringRollout)).containsOnly("fee 1");
       assertThat(finish(after)).containsOnly("fee 2");
     }
   }
 
   @Test
   void aRunThatTookAMarkerBlocksOnCodeWithoutThatVersion() {
-    for (WorkflowType<String, String> older : List.of(unmarked, marked)) {
+    for (WorkflowType<String, String> older : List.of(withoutMarker, withMarkerV1)) {
       assertThatThrownBy(
               () -> {
                 try (SimulatedCluster cluster = open(Owners.LEADER, older)) {
-                  cluster.deploy(markedTwice);
+                  cluster.deploy(withMarkerV2);
                   start(cluster, "r");
                   cluster.rollBack();
                 }
               })
           .hasMessageContaining("was started with different code than is deployed")
           .hasMessageContaining("version of fee")
-          .hasMessageContaining(older.equals(marked) ? "version(\"fee\", 2)" : "changed(\"fee\")");
+          .hasMessageContaining(
+              older.equals(withMarkerV1) ? "version(\"fee\", 2)" : "changed(\"fee\")");
     }
   }
 
@@ -324,11 +329,11 @@ class MarkerRolloutTest {
             List.of("a", "b"),
             1,
             parcel -> {
-              int taken = fee.getAsInt();
-              if (taken > 0) {
+              int feeVersion = fee.getAsInt();
+              if (feeVersion > 0) {
                 call(context, "fee");
               }
-              return context.receive("paid " + parcel, String.class) + taken;
+              return context.receive("paid " + parcel, String.class) + feeVersion;
             }));
   }
 
@@ -388,8 +393,8 @@ class MarkerRolloutTest {
   void aMarkerInACompensationAppliesOnlyIfTheCompensationStartsAfterTheRollout(Owners owners) {
     try (SimulatedCluster cluster =
         open(owners, order((context, id) -> refundIfCancelled(context, () -> false)))) {
-      SimulatedRun<String> early = cluster.start(unmarked, "early", "");
-      SimulatedRun<String> late = cluster.start(unmarked, "late", "");
+      SimulatedRun<String> early = cluster.start(withoutMarker, "early", "");
+      SimulatedRun<String> late = cluster.start(withoutMarker, "late", "");
       cluster.advance(SHORT_WAIT);
       early.cancel("too slow");
       cluster.advance(SHORT_WAIT);
@@ -408,14 +413,14 @@ class MarkerRolloutTest {
   @ParameterizedTest
   @MethodSource("owners")
   void aMemberThatIsDownDelaysTheMarker(Owners owners) {
-    try (SimulatedCluster cluster = open(owners, unmarked)) {
+    try (SimulatedCluster cluster = open(owners, withoutMarker)) {
       cluster.kill("n3");
-      cluster.deployTo(List.of("n1", "n2"), marked);
-      List<SimulatedRun<String>> during = start(cluster, "during");
-      cluster.deployTo(List.of("n3"), marked);
+      cluster.deployTo(List.of("n1", "n2"), withMarkerV1);
+      List<SimulatedRun<String>> runsDuringRollout = start(cluster, "during");
+      cluster.deployTo(List.of("n3"), withMarkerV1);
       List<SimulatedRun<String>> after = start(cluster, "after");
 
-      assertThat(finish(during)).containsOnly("fee 0");
+      assertThat(finish(runsDuringRollout)).containsOnly("fee 0");
       assertThat(finish(after)).containsOnly("fee 1");
     }
   }
@@ -423,10 +428,10 @@ class MarkerRolloutTest {
   @ParameterizedTest
   @MethodSource("owners")
   void anOldRunRestartedBeforeTheMarkerTakesTheNewPath(Owners owners) {
-    try (SimulatedCluster cluster = open(owners, unmarked)) {
-      SimulatedRun<String> run = cluster.start(unmarked, "old", "");
+    try (SimulatedCluster cluster = open(owners, withoutMarker)) {
+      SimulatedRun<String> run = cluster.start(withoutMarker, "old", "");
       cluster.advance(SHORT_WAIT);
-      cluster.deploy(marked);
+      cluster.deploy(withMarkerV1);
       cluster.client().restart("old", 1);
       assertThat(finish(List.of(run))).containsExactly("fee 1");
       assertThat(effects).containsExactly("charge old", "fee1 old");

@@ -35,7 +35,7 @@ class MixedBuildStartsTest {
 
   record Visit(String name, int times) {}
 
-  private final List<String> scheduled = new ArrayList<>();
+  private final List<String> scheduledCalls = new ArrayList<>();
 
   static List<Owners> owners() {
     return List.of(Owners.LEADER, Owners.EVERY_NODE);
@@ -51,14 +51,17 @@ class MixedBuildStartsTest {
   }
 
   /**
-   * Opens a cluster in which only n1 and n2 have {@code added}. The leader is one of them if {@code
-   * leaderIsNew}.
+   * Opens a cluster in which only n1 and n2 have {@code addedTypes}. The leader is one of them if
+   * {@code leaderIsNew}.
    */
-  private static SimulatedCluster mixed(
-      Owners owners, boolean leaderIsNew, WorkflowType<?, ?> common, WorkflowType<?, ?>... added) {
+  private static SimulatedCluster openMixedCluster(
+      Owners owners,
+      boolean leaderIsNew,
+      WorkflowType<?, ?> commonType,
+      WorkflowType<?, ?>... addedTypes) {
     SimulatedCluster cluster =
-        SimulatedCluster.of(3).owners(owners).register(common).build().open();
-    cluster.deployTo(List.of("n1", "n2"), added);
+        SimulatedCluster.of(3).owners(owners).register(commonType).build().open();
+    cluster.deployTo(List.of("n1", "n2"), addedTypes);
     MarkerRolloutTest.makeLeader(cluster, leaderIsNew ? 1 : 3);
     return cluster;
   }
@@ -67,7 +70,7 @@ class MixedBuildStartsTest {
   @MethodSource("owners")
   void aTypedStartFallsBackToTheVersionThatAllMembersHave(Owners owners) {
     for (boolean leaderIsNew : List.of(true, false)) {
-      try (SimulatedCluster cluster = mixed(owners, leaderIsNew, V1, V2)) {
+      try (SimulatedCluster cluster = openMixedCluster(owners, leaderIsNew, V1, V2)) {
         for (int i = 0; i < 6; i++) {
           assertThat(cluster.client().start(V2, "r" + i, "ann").result(TIMEOUT))
               .isEqualTo("v1 ann");
@@ -75,9 +78,9 @@ class MixedBuildStartsTest {
               .as("a retry")
               .isEqualTo("v1 ann");
         }
-        StartOptions again =
+        StartOptions reuseOptions =
             StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED).withSignal("hello", "");
-        assertThat(cluster.client().start(V2, "r0", "bob", again).result(TIMEOUT))
+        assertThat(cluster.client().start(V2, "r0", "bob", reuseOptions).result(TIMEOUT))
             .isEqualTo("v1 bob");
 
         cluster.deployTo(List.of("n3"), V2);
@@ -92,7 +95,7 @@ class MixedBuildStartsTest {
   void aStartWithoutAFallbackIsRejectedPromptlyAndNamesTheMember(Owners owners) {
     WorkflowType<Visit, String> otherInput =
         WorkflowType.of("greeting", 2, Visit.class, String.class, (context, visit) -> "");
-    try (SimulatedCluster cluster = mixed(owners, true, V1, NEW_TYPE, otherInput)) {
+    try (SimulatedCluster cluster = openMixedCluster(owners, true, V1, NEW_TYPE, otherInput)) {
       for (int i = 0; i < 6; i++) {
         String id = "r" + i;
         for (Runnable start :
@@ -127,7 +130,7 @@ class MixedBuildStartsTest {
   @MethodSource("owners")
   void aParentWaitsForTheRolloutOfItsChildsTypeAndCanBeCancelledMeanwhile(Owners owners) {
     WorkflowType<String, String> parent = parent();
-    try (SimulatedCluster cluster = mixed(owners, true, parent, parent, NEW_TYPE)) {
+    try (SimulatedCluster cluster = openMixedCluster(owners, true, parent, parent, NEW_TYPE)) {
       List<SimulatedRun<String>> parents =
           IntStream.range(0, 6).mapToObj(i -> cluster.start(parent, "p" + i, "x")).toList();
       SimulatedRun<String> cancelled = cluster.start(parent, "cancelled", "x");
@@ -158,7 +161,7 @@ class MixedBuildStartsTest {
                 context.changed("report")
                     ? context.startChild(NEW_TYPE, context.workflowId() + "/child", text).result()
                     : "none");
-    try (SimulatedCluster cluster = mixed(owners, true, before, after, NEW_TYPE)) {
+    try (SimulatedCluster cluster = openMixedCluster(owners, true, before, after, NEW_TYPE)) {
       assertThat(IntStream.range(0, 6).mapToObj(i -> cluster.start(after, "p" + i, "x").result()))
           .containsOnly("none");
       cluster.deployTo(List.of("n3"), after, NEW_TYPE);
@@ -175,7 +178,7 @@ class MixedBuildStartsTest {
         (context, value) ->
             context
                 .sideEffect(
-                    "note", Boolean.class, call -> scheduled.add("v" + version + " " + value))
+                    "note", Boolean.class, call -> scheduledCalls.add("v" + version + " " + value))
                 .call());
   }
 
@@ -184,8 +187,8 @@ class MixedBuildStartsTest {
   void aScheduleOfANewTypeIsAcceptedAndFiresOnceTheRolloutCompletes(Owners owners) {
     WorkflowType<String, Boolean> job = job(1, String.class);
     for (boolean leaderIsNew : List.of(true, false)) {
-      scheduled.clear();
-      try (SimulatedCluster cluster = mixed(owners, leaderIsNew, V1, job)) {
+      scheduledCalls.clear();
+      try (SimulatedCluster cluster = openMixedCluster(owners, leaderIsNew, V1, job)) {
         cluster
             .client()
             .schedules()
@@ -195,7 +198,7 @@ class MixedBuildStartsTest {
             .schedules()
             .put("nightly", EVERY_TEN_SECONDS, job, "x", ScheduleOptions.DEFAULT);
         cluster.advance(Duration.ofSeconds(15));
-        assertThat(scheduled).isEmpty();
+        assertThat(scheduledCalls).isEmpty();
 
         cluster.deployTo(List.of("n3"), job);
         cluster
@@ -203,7 +206,7 @@ class MixedBuildStartsTest {
             .schedules()
             .put("nightly", EVERY_TEN_SECONDS, job, "x", ScheduleOptions.DEFAULT);
         cluster.advance(Duration.ofSeconds(15));
-        assertThat(scheduled).isNotEmpty().containsOnly("v1 x");
+        assertThat(scheduledCalls).isNotEmpty().containsOnly("v1 x");
       }
     }
   }
@@ -211,20 +214,21 @@ class MixedBuildStartsTest {
   @ParameterizedTest
   @MethodSource("owners")
   void aScheduleWithTheInputOfANewVersionWaitsForThatVersion(Owners owners) {
-    WorkflowType<Visit, Boolean> next = job(2, Visit.class);
+    WorkflowType<Visit, Boolean> jobV2 = job(2, Visit.class);
     for (boolean leaderIsNew : List.of(true, false)) {
-      scheduled.clear();
-      try (SimulatedCluster cluster = mixed(owners, leaderIsNew, job(1, String.class), next)) {
+      scheduledCalls.clear();
+      try (SimulatedCluster cluster =
+          openMixedCluster(owners, leaderIsNew, job(1, String.class), jobV2)) {
         cluster
             .client()
             .schedules()
-            .put("nightly", EVERY_TEN_SECONDS, next, new Visit("ann", 2), ScheduleOptions.DEFAULT);
+            .put("nightly", EVERY_TEN_SECONDS, jobV2, new Visit("ann", 2), ScheduleOptions.DEFAULT);
         cluster.advance(Duration.ofSeconds(15));
-        assertThat(scheduled).isEmpty();
+        assertThat(scheduledCalls).isEmpty();
 
-        cluster.deployTo(List.of("n3"), next);
+        cluster.deployTo(List.of("n3"), jobV2);
         cluster.advance(Duration.ofSeconds(15));
-        assertThat(scheduled).isNotEmpty().containsOnly("v2 " + new Visit("ann", 2));
+        assertThat(scheduledCalls).isNotEmpty().containsOnly("v2 " + new Visit("ann", 2));
       }
     }
   }
@@ -239,7 +243,7 @@ class MixedBuildStartsTest {
             String.class,
             String.class,
             (context, name) -> context.continueAsNew(context.receive("next", String.class)));
-    try (SimulatedCluster cluster = mixed(owners, true, loop, V2)) {
+    try (SimulatedCluster cluster = openMixedCluster(owners, true, loop, V2)) {
       SimulatedRun<String> run = cluster.start(loop, "r", "ann");
       run.signal("next", "bob");
       cluster.advance(Duration.ofSeconds(1));
@@ -284,7 +288,7 @@ class MixedBuildStartsTest {
             String.class,
             String.class,
             (context, text) -> context.receive("go", String.class));
-    try (SimulatedCluster cluster = mixed(owners, true, before, parent(), NEW_TYPE)) {
+    try (SimulatedCluster cluster = openMixedCluster(owners, true, before, parent(), NEW_TYPE)) {
       List<SimulatedRun<String>> parents =
           IntStream.range(0, 6).mapToObj(i -> cluster.start(before, "p" + i, "x")).toList();
       cluster.advance(Duration.ofSeconds(3));
@@ -298,7 +302,7 @@ class MixedBuildStartsTest {
   @MethodSource("owners")
   void aScheduleOfATypeThatIsRolledBackStaysAndDoesNotFire(Owners owners) {
     WorkflowType<String, Boolean> job = job(1, String.class);
-    try (SimulatedCluster cluster = mixed(owners, true, V1, job)) {
+    try (SimulatedCluster cluster = openMixedCluster(owners, true, V1, job)) {
       cluster
           .client()
           .schedules()

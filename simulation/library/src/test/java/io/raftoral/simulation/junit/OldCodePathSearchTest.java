@@ -12,8 +12,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/** Tests listing runs by the code path that they took at a {@code newRun} version marker. */
 class OldCodePathSearchTest {
-  private final AtomicBoolean released = new AtomicBoolean();
+  private final AtomicBoolean newCodeDeployed = new AtomicBoolean();
 
   private final WorkflowType<String, String> reminder =
       WorkflowType.of(
@@ -22,8 +23,9 @@ class OldCodePathSearchTest {
           String.class,
           String.class,
           (context, text) -> {
-            String way = released.get() && context.changed("by-mail") ? "mail" : "post";
-            String sent = context.<String>sideEffect(way, String.class, effect -> way).call();
+            String channel = newCodeDeployed.get() && context.changed("by-mail") ? "mail" : "post";
+            String sent =
+                context.<String>sideEffect(channel, String.class, effect -> channel).call();
             context.sleep(Duration.ofDays(30));
             return sent;
           });
@@ -34,25 +36,25 @@ class OldCodePathSearchTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void runsThatNeedOldCodeAreFoundWhileTheySleep(boolean shared) {
+  void runsThatNeedOldCodeAreFoundWhileTheySleep(boolean everyNodeOwns) {
     try (VirtualCluster cluster =
         VirtualCluster.of(3)
             .register(reminder)
-            .owners(shared ? Owners.EVERY_NODE : Owners.LEADER)
+            .owners(everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER)
             .open()) {
-      SimulatedRun<String> old = cluster.start(reminder, "old", "milk");
+      SimulatedRun<String> oldRun = cluster.start(reminder, "old", "milk");
       cluster.advance(Duration.ofDays(10));
-      released.set(true);
-      SimulatedRun<String> changed = cluster.start(reminder, "new", "eggs");
+      newCodeDeployed.set(true);
+      SimulatedRun<String> newRun = cluster.start(reminder, "new", "eggs");
       cluster.advance(Duration.ofDays(10));
 
       assertThat(ids(cluster, RunFilter.ALL.withUnchanged("by-mail"))).containsExactly("old");
       assertThat(ids(cluster, RunFilter.ALL.withChanged("by-mail"))).containsExactly("new");
       cluster.killLeader();
       assertThat(ids(cluster, RunFilter.ALL.withUnchanged("by-mail"))).containsExactly("old");
-      assertThat(old.result()).isEqualTo("post");
+      assertThat(oldRun.result()).isEqualTo("post");
       assertThat(ids(cluster, RunFilter.ALL.withUnchanged("by-mail"))).isEmpty();
-      assertThat(changed.result()).isEqualTo("mail");
+      assertThat(newRun.result()).isEqualTo("mail");
     }
   }
 }

@@ -72,10 +72,12 @@ class OwnerReadsTest {
   void theHistoryIsCompleteRightAfterTheResult() {
     for (String id : IDS) {
       cluster.start(ECHO, id, "a").result();
-      List<HistoryEntry> atOnce = cluster.client().history(id).toList();
+      List<HistoryEntry> immediateHistory = cluster.client().history(id).toList();
       cluster.advance(Duration.ofSeconds(1));
 
-      assertThat(atOnce).isNotEmpty().hasSameSizeAs(cluster.client().history(id).toList());
+      assertThat(immediateHistory)
+          .isNotEmpty()
+          .hasSameSizeAs(cluster.client().history(id).toList());
     }
   }
 }

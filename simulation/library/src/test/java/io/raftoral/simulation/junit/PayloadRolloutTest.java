@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 
 /** Changes to the types of task results, updates and inputs while runs are open. */
 class PayloadRolloutTest {
-  private static final Duration MOMENT = Duration.ofSeconds(1);
+  private static final Duration SHORT_WAIT = Duration.ofSeconds(1);
 
   record Parcel(String id) {}
 
@@ -64,12 +64,13 @@ class PayloadRolloutTest {
 
   @Test
   void aTaskResultKeepsAFieldThatOnlyTheWorkerHas() {
-    WorkflowType<String, String> older = withTask(Parcel.class);
+    WorkflowType<String, String> oldType = withTask(Parcel.class);
     TrackedParcel parcel = new TrackedParcel("p1", "T-7");
-    try (SimulatedCluster cluster = withWorker(older, TrackedParcel.class, parcel)) {
-      assertThat(finish(cluster.start(older, "before", ""))).isEqualTo(new Parcel("p1").toString());
-      SimulatedRun<String> run = cluster.start(older, "across", "");
-      cluster.advance(MOMENT);
+    try (SimulatedCluster cluster = withWorker(oldType, TrackedParcel.class, parcel)) {
+      assertThat(finish(cluster.start(oldType, "before", "")))
+          .isEqualTo(new Parcel("p1").toString());
+      SimulatedRun<String> run = cluster.start(oldType, "across", "");
+      cluster.advance(SHORT_WAIT);
       cluster.deploy(withTask(TrackedParcel.class));
       assertThat(finish(run)).isEqualTo(parcel.toString());
     }
@@ -77,9 +78,9 @@ class PayloadRolloutTest {
 
   @Test
   void aTaskResultWithAnEnumConstantThatTheOwnerLacksFailsTheTask() {
-    WorkflowType<String, String> older = withTask(OldState.class);
-    try (SimulatedCluster cluster = withWorker(older, NewState.class, NewState.WAITLISTED)) {
-      assertThatThrownBy(cluster.start(older, "a", "")::result)
+    WorkflowType<String, String> oldType = withTask(OldState.class);
+    try (SimulatedCluster cluster = withWorker(oldType, NewState.class, NewState.WAITLISTED)) {
+      assertThatThrownBy(cluster.start(oldType, "a", "")::result)
           .isInstanceOf(WorkflowFailedException.class)
           .hasMessageContaining(PayloadException.class.getSimpleName());
     }
@@ -110,9 +111,9 @@ class PayloadRolloutTest {
 
   @Test
   void anUpdateMayGainAFieldInItsArgumentAndResult() {
-    WorkflowType<String, String> older = withUpdate(Parcel.class, Parcel::id);
-    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(older).build().open()) {
-      SimulatedRun<String> run = cluster.start(older, "a", "");
+    WorkflowType<String, String> oldType = withUpdate(Parcel.class, Parcel::id);
+    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(oldType).build().open()) {
+      SimulatedRun<String> run = cluster.start(oldType, "a", "");
       run.update("add", Parcel.class, new Parcel("1"));
       cluster.deploy(withUpdate(TrackedParcel.class, TrackedParcel::id));
       TrackedParcel tracked = new TrackedParcel("2", "T-7");
@@ -133,11 +134,11 @@ class PayloadRolloutTest {
   }
 
   private static String afterRenaming(Class<?> renamed) {
-    WorkflowType<Parcel, String> older = withInput(Parcel.class);
-    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(older).build().open()) {
-      SimulatedRun<String> run = cluster.start(older, "a", new Parcel("1"));
+    WorkflowType<Parcel, String> oldType = withInput(Parcel.class);
+    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(oldType).build().open()) {
+      SimulatedRun<String> run = cluster.start(oldType, "a", new Parcel("1"));
       run.signal("parcel", new Parcel("2"));
-      cluster.advance(MOMENT);
+      cluster.advance(SHORT_WAIT);
       cluster.deploy(withInput(renamed));
       return finish(run);
     }
@@ -194,14 +195,14 @@ class PayloadRolloutTest {
 
   @Test
   void theResultOfAWorkerWithAnOldPropertyNameBlocksTheOwner() {
-    WorkflowType<String, String> older =
+    WorkflowType<String, String> oldType =
         WorkflowType.of(
             "order",
             1,
             String.class,
             String.class,
             (context, input) -> context.task(BOOK, input).call().id());
-    WorkflowType<String, String> newer =
+    WorkflowType<String, String> newType =
         WorkflowType.of(
                 "order",
                 1,
@@ -211,9 +212,9 @@ class PayloadRolloutTest {
             .withStandby(Standby.COLD);
     assertThatThrownBy(
             () -> {
-              try (SimulatedCluster cluster = withWorker(older, Parcel.class, new Parcel("p1"))) {
-                cluster.deploy(newer);
-                cluster.start(newer, "a", "").result();
+              try (SimulatedCluster cluster = withWorker(oldType, Parcel.class, new Parcel("p1"))) {
+                cluster.deploy(newType);
+                cluster.start(newType, "a", "").result();
               }
             })
         .hasMessageContaining("@JsonAlias(\"id\")");

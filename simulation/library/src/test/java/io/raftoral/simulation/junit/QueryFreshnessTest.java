@@ -35,7 +35,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Queries return the state that follows all earlier requests, under both schedulers. */
+/**
+ * Tests that a query reflects all earlier requests to its run, in both {@link Scheduling} modes. A
+ * query has "settled" once the run has processed those requests.
+ */
 @ParameterizedClass
 @EnumSource(
     value = Scheduling.class,
@@ -176,7 +179,7 @@ class QueryFreshnessTest {
     }
   }
 
-  /** Its charge fails twice. */
+  /** A workflow whose {@code charge} side effect succeeds only on its third attempt. */
   @DistributedWorkflow(scheduling = Scheduling.COOPERATIVE)
   static class Billing {
     private int charges;
@@ -204,7 +207,7 @@ class QueryFreshnessTest {
     }
   }
 
-  /** Is never idle. */
+  /** A workflow that runs side effects continuously, and so is never idle. */
   @DistributedWorkflow
   static class Import {
     @Replicated private int rows;
@@ -325,7 +328,7 @@ class QueryFreshnessTest {
   }
 
   @Test
-  void aCancellationIsVisible() {
+  void aQuerySeesAnEarlierCancellation() {
     var review = cluster.start(Review::run, "r");
     assertThat(review.query(Review::status)).isEqualTo("NEW");
     review.cancel("no longer needed");

@@ -109,16 +109,16 @@ class SignalWithStartAndIdReuseTest {
 
   @Test
   void theIdOfAFailedRunCanBeReusedWhileACompletedRunIsKept() {
-    StartOptions again = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_FAILED);
+    StartOptions reuseIfFailed = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_FAILED);
     WorkflowHandle<Integer> failed = start(add(-1));
     assertThatThrownBy(failed::result).isInstanceOf(WorkflowFailedException.class);
 
-    WorkflowHandle<Integer> run = start(again);
+    WorkflowHandle<Integer> run = start(reuseIfFailed);
     run.signal("add", 3);
     run.signal("add", 4);
     assertThat(run.result()).isEqualTo(7);
 
-    assertThat(start(again).result()).isEqualTo(7);
+    assertThat(start(reuseIfFailed).result()).isEqualTo(7);
   }
 
   @Test
@@ -138,16 +138,16 @@ class SignalWithStartAndIdReuseTest {
 
   @Test
   void clientOptionsApplyToStartsWithoutTheirOwn() {
-    RaftoralClient adding = client.with(add(1));
+    RaftoralClient signallingClient = client.with(add(1));
 
-    adding.start("sum", "s", "\"\"");
-    WorkflowHandle<Integer> run = adding.start(SUM, "s", "", add(5));
+    signallingClient.start("sum", "s", "\"\"");
+    WorkflowHandle<Integer> run = signallingClient.start(SUM, "s", "", add(5));
 
     assertThat(run.result()).isEqualTo(6);
   }
 
   @Test
-  void anotherInputIsRefusedWithoutASignal() {
+  void aStartWithADifferentInputIsRefusedAndItsSignalIsNotDelivered() {
     start(add(1));
 
     assertThatThrownBy(() -> client.start(SUM, "s", "other", add(9)))

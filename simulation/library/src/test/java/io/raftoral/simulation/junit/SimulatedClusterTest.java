@@ -62,7 +62,7 @@ class SimulatedClusterTest {
             return paid.get();
           });
 
-  private final WorkflowType<String, String> careless =
+  private final WorkflowType<String, String> failsOnUnknownOutcome =
       WorkflowType.of(
           "careless",
           1,
@@ -74,7 +74,7 @@ class SimulatedClusterTest {
                   .withDelivery(Delivery.AT_MOST_ONCE)
                   .call());
 
-  private final WorkflowType<String, String> careful =
+  private final WorkflowType<String, String> handlesUnknownOutcome =
       WorkflowType.of(
           "careful",
           1,
@@ -161,7 +161,7 @@ class SimulatedClusterTest {
             return "";
           });
 
-  private final WorkflowType<String, String> listening =
+  private final WorkflowType<String, String> callbackReceiver =
       WorkflowType.of(
           "listening",
           1,
@@ -190,7 +190,15 @@ class SimulatedClusterTest {
   @RegisterExtension
   final SimulatedCluster cluster =
       SimulatedCluster.of(3)
-          .register(reminder, charging, careless, careful, failing, flaky, caller, listening)
+          .register(
+              reminder,
+              charging,
+              failsOnUnknownOutcome,
+              handlesUnknownOutcome,
+              failing,
+              flaky,
+              caller,
+              callbackReceiver)
           .reset(charges::clear)
           .build();
 
@@ -230,10 +238,10 @@ class SimulatedClusterTest {
   @Test
   void minorityThatIsCutOffDoesNothingAndCatchesUpWhenHealed() {
     SimulatedRun<Integer> run = cluster.start(charging, "c", 1);
-    String old = cluster.leader();
-    cluster.partition(old);
+    String oldLeader = cluster.leader();
+    cluster.partition(oldLeader);
     assertThat(run.result()).isEqualTo(3);
-    assertThat(cluster.leader()).isNotEqualTo(old);
+    assertThat(cluster.leader()).isNotEqualTo(oldLeader);
     cluster.heal();
     cluster.advance(Duration.ofSeconds(5));
     cluster.kill(cluster.leader());
@@ -274,7 +282,7 @@ class SimulatedClusterTest {
 
   @Test
   void anUnhandledUnknownOutcomeIsReportedWithItsPosition() {
-    assertThatThrownBy(() -> cluster.assertSurvivesCrashAtEveryStep(careless, "news"))
+    assertThatThrownBy(() -> cluster.assertSurvivesCrashAtEveryStep(failsOnUnknownOutcome, "news"))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("workflow careless misbehaves when the leader dies at position")
         .hasMessageContaining("expected: COMPLETED \"posted news\"")
@@ -284,7 +292,10 @@ class SimulatedClusterTest {
   @Test
   void anUnhandledUnknownOutcomeIsDetectedByAFullClusterCrash() {
     assertThatThrownBy(
-            () -> cluster.everyStepOf(careless, "news", "x").survives(Disaster.COLD_RESTART))
+            () ->
+                cluster
+                    .everyStepOf(failsOnUnknownOutcome, "news", "x")
+                    .survives(Disaster.COLD_RESTART))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining(
             "workflow careless misbehaves when all nodes die at once at position 0 (its start)")
@@ -293,20 +304,26 @@ class SimulatedClusterTest {
 
   @Test
   void aFaultThatNeedsMoreNodesIsRejected() {
-    SimulatedCluster one = SimulatedCluster.of(1).register(reminder).build();
-    assertThatThrownBy(() -> one.everyStepOf(reminder, "r", "milk").survives(Disaster.LEADER_CRASH))
+    SimulatedCluster singleNodeCluster = SimulatedCluster.of(1).register(reminder).build();
+    assertThatThrownBy(
+            () ->
+                singleNodeCluster
+                    .everyStepOf(reminder, "r", "milk")
+                    .survives(Disaster.LEADER_CRASH))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("the failure in which the leader dies requires 3 nodes, but the cluster has 1");
   }
 
   @Test
   void workflowThatHandlesTheUnknownOutcomeSurvivesACrashAtEveryStep() {
-    cluster.assertSurvivesCrashAtEveryStep(careful, "news");
+    cluster.assertSurvivesCrashAtEveryStep(handlesUnknownOutcome, "news");
   }
 
   @Test
   void messagesHandledWhileAwaitingBranchesAndChildrenSurviveACrashAtEveryStep() {
     cluster.assertSurvivesCrashAtEveryStep(
-        listening, "", run -> assertThat(run.result()).isEqualTo("\" branch, branch child\""));
+        callbackReceiver,
+        "",
+        run -> assertThat(run.result()).isEqualTo("\" branch, branch child\""));
   }
 }

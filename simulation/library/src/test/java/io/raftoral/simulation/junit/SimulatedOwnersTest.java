@@ -76,17 +76,18 @@ class SimulatedOwnersTest {
   @Test
   void aDeadNodesWorkflowsFailOverWithoutAffectingOthers() {
     SimulatedRun<String> run = cluster.start(subscription, "s", "Ann");
-    String other = "t";
-    while (cluster.owner(other).equals(cluster.owner("s"))) {
-      other += "t";
+    String otherId = "t";
+    while (cluster.owner(otherId).equals(cluster.owner("s"))) {
+      otherId += "t";
     }
-    SimulatedRun<String> healthy = cluster.start(subscription, other, "Bob");
+    SimulatedRun<String> unaffectedRun = cluster.start(subscription, otherId, "Bob");
     cluster.advance(Duration.ofDays(1));
 
-    String dead = cluster.killOwner("s");
+    String killedNode = cluster.killOwner("s");
 
-    assertThat(run.result()).startsWith(dead + " ").doesNotEndWith(dead);
-    assertThat(healthy.result()).isEqualTo(cluster.owner(other) + " " + cluster.owner(other));
+    assertThat(run.result()).startsWith(killedNode + " ").doesNotEndWith(killedNode);
+    assertThat(unaffectedRun.result())
+        .isEqualTo(cluster.owner(otherId) + " " + cluster.owner(otherId));
     assertThat(charges).hasSize(4);
   }
 
@@ -121,9 +122,9 @@ class SimulatedOwnersTest {
               context.replicated("item", String.class, "").set(item);
               return context.sideEffect("ship", String.class, effect -> item + " shipped").call();
             });
-    try (SimulatedCluster own =
+    try (SimulatedCluster orderCluster =
         SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(order).build().open()) {
-      own.everyStepOf(order, "o", "pen").survives(disaster);
+      orderCluster.everyStepOf(order, "o", "pen").survives(disaster);
     }
   }
 

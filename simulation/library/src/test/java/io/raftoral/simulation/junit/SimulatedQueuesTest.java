@@ -29,12 +29,12 @@ class SimulatedQueuesTest {
   private static final int CONCURRENCY = 4;
 
   /** The orders in progress. {@code maxOpen} is their peak number. */
-  private final Set<String> open = new HashSet<>();
+  private final Set<String> openOrders = new HashSet<>();
 
   private int maxOpen;
 
   /** Each customer's orders, in arrival order. */
-  private final Map<String, Set<String>> seen = new LinkedHashMap<>();
+  private final Map<String, Set<String>> ordersByCustomer = new LinkedHashMap<>();
 
   private final WorkflowType<String, String> order =
       WorkflowType.of(
@@ -54,20 +54,20 @@ class SimulatedQueuesTest {
           });
 
   private boolean begin(String customer, String id) {
-    open.add(id);
-    maxOpen = Math.max(maxOpen, open.size());
-    return seen.computeIfAbsent(customer, _ -> new LinkedHashSet<>()).add(id);
+    openOrders.add(id);
+    maxOpen = Math.max(maxOpen, openOrders.size());
+    return ordersByCustomer.computeIfAbsent(customer, _ -> new LinkedHashSet<>()).add(id);
   }
 
   private String end(String id) {
-    open.remove(id);
+    openOrders.remove(id);
     return id;
   }
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void concurrencyLimitAndPerCustomerOrderHoldDespiteCrashes(boolean shared) {
-    Owners owners = shared ? Owners.EVERY_NODE : Owners.LEADER;
+  void concurrencyLimitAndPerCustomerOrderHoldDespiteCrashes(boolean everyNodeOwns) {
+    Owners owners = everyNodeOwns ? Owners.EVERY_NODE : Owners.LEADER;
     try (SimulatedCluster cluster =
         SimulatedCluster.of(3).owners(owners).register(order).build().open()) {
       cluster
@@ -91,15 +91,15 @@ class SimulatedQueuesTest {
       for (int limit : new int[] {CONCURRENCY, 1, CONCURRENCY}) {
         cluster.client().queues().put("sale", QueueLimits.atMost(limit).withRunningPerKey(1));
         cluster.advance(Duration.ofSeconds(5));
-        String dead = cluster.killLeader();
+        String killedNode = cluster.killLeader();
         cluster.advance(Duration.ofSeconds(3));
-        cluster.restart(dead);
+        cluster.restart(killedNode);
       }
       for (WorkflowHandle<String> each : orders) {
         assertThat(each.result(Duration.ofHours(1))).isEqualTo(each.id());
       }
       assertThat(maxOpen).isEqualTo(CONCURRENCY);
-      seen.forEach(
+      ordersByCustomer.forEach(
           (customer, ids) ->
               assertThat(ids).as(customer).containsExactlyElementsOf(expected.get(customer)));
       assertThat(cluster.client().queues().list())

@@ -39,7 +39,10 @@ class SimulatedWorkersTest {
   }
 
   private final SimulatedCluster.Builder builder = VirtualCluster.of(3).owners(Owners.EVERY_NODE);
-  private final List<String> begun = new ArrayList<>();
+
+  /** The inputs of the tasks that have begun, and any other events that a task handler reports. */
+  private final List<String> taskEvents = new ArrayList<>();
+
   private final List<Long> stepNanos = new ArrayList<>();
 
   @SuppressWarnings("NullAway.Init")
@@ -73,15 +76,15 @@ class SimulatedWorkersTest {
         .handle(
             RENDER,
             (input, effect) -> {
-              begun.add(input);
+              taskEvents.add(input);
               Objects.requireNonNull(SimRuntime.ofEffect()).sleep(taskTime.toNanos());
               return input + effect.attempt();
             })
         .start();
   }
 
-  private void awaitBegun(int count) {
-    cluster.session().await("the tasks", () -> begun.size() >= count);
+  private void awaitTaskEvents(int count) {
+    cluster.session().await("the tasks", () -> taskEvents.size() >= count);
   }
 
   @Test
@@ -119,9 +122,9 @@ class SimulatedWorkersTest {
                   } catch (InterruptedException ignored) {
                     SimRuntime runtime = Objects.requireNonNull(SimRuntime.ofEffect());
                     runtime.sleep(Duration.ofSeconds(25).toNanos());
-                    begun.add("still hangs");
+                    taskEvents.add("still hangs");
                     runtime.sleep(Duration.ofSeconds(1).toNanos());
-                    runtime.schedule(8_000, () -> begun.add("has returned"));
+                    runtime.schedule(8_000, () -> taskEvents.add("has returned"));
                   }
                   return title;
                 })
@@ -129,14 +132,14 @@ class SimulatedWorkersTest {
     assertThatThrownBy(cluster.client().start(type, "w", "sales")::result)
         .hasMessageContaining("TimeoutException");
 
-    awaitBegun(1);
+    awaitTaskEvents(1);
     assertThat(cluster.client().tasks().status().workers())
         .extracting(TaskStatus.ConnectedWorker::running)
         .containsExactly(1);
     assertThat(cluster.client().tasks().status().tasks())
         .extracting(TaskStatus.Demand::workers)
         .containsExactly(0);
-    awaitBegun(2);
+    awaitTaskEvents(2);
     assertThat(cluster.client().tasks().status().workers())
         .extracting(TaskStatus.ConnectedWorker::running)
         .containsExactly(0);
@@ -178,7 +181,7 @@ class SimulatedWorkersTest {
             })
         .hasMessageContaining("A call was inserted");
     assertThatThrownBy(cluster::close).hasMessageContaining("A call was inserted");
-    assertThat(begun).containsExactly("invoice");
+    assertThat(taskEvents).containsExactly("invoice");
   }
 
   @Test
@@ -191,7 +194,7 @@ class SimulatedWorkersTest {
     cluster.deploy(type(renderAndWait("receipt")));
 
     assertThat(run.result()).isEqualTo("index1");
-    assertThat(begun).containsExactly("invoice", "index");
+    assertThat(taskEvents).containsExactly("invoice", "index");
   }
 
   @Test
@@ -244,13 +247,13 @@ class SimulatedWorkersTest {
         .put("printer", QueueLimits.atMost(1).withKeptFor(Duration.ofMinutes(1)));
     var _ = startWorker(Duration.ofHours(1));
     SimulatedRun<String> run = cluster.start(type, "w", "a");
-    awaitBegun(1);
-    Instant lost = cluster.now();
+    awaitTaskEvents(1);
+    Instant killTime = cluster.now();
     cluster.killWorkers();
     var _ = startWorker(Duration.ZERO);
 
     assertThat(run.result()).isEqualTo("a2");
-    assertThat(Duration.between(lost, cluster.now())).isGreaterThan(Duration.ofSeconds(59));
+    assertThat(Duration.between(killTime, cluster.now())).isGreaterThan(Duration.ofSeconds(59));
     assertThat(run.describe().journal())
         .anyMatch(entry -> entry.value().contains("sent no heartbeat within its lease of PT2S"));
   }
@@ -263,11 +266,11 @@ class SimulatedWorkersTest {
                 context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE).call());
     var _ = startWorker(Duration.ofHours(1));
     SimulatedRun<String> run = cluster.start(type, "w", "a");
-    awaitBegun(1);
+    awaitTaskEvents(1);
     cluster.killWorkers();
     var _ = startWorker(Duration.ZERO);
     assertThatThrownBy(run::result).hasMessageContaining("OutcomeUnknownException");
-    assertThat(begun).hasSize(1);
+    assertThat(taskEvents).hasSize(1);
   }
 
   @Test
@@ -280,14 +283,14 @@ class SimulatedWorkersTest {
         IntStream.range(0, 40).mapToObj(i -> cluster.start(type, "w" + i, i + "-")).toList();
     List<Worker> workers =
         List.of(startWorker(Duration.ofMillis(200)), startWorker(Duration.ofMillis(200)));
-    awaitBegun(10);
+    awaitTaskEvents(10);
     workers.forEach(Worker::close);
-    assertThat(begun.size()).isLessThan(runs.size());
+    assertThat(taskEvents.size()).isLessThan(runs.size());
     cluster.advance(Duration.ofHours(1));
 
     var _ = startWorker(Duration.ofMillis(10));
     assertThat(runs).extracting(SimulatedRun::result).allMatch(result -> result.endsWith("-1"));
-    assertThat(begun).hasSize(runs.size());
+    assertThat(taskEvents).hasSize(runs.size());
   }
 
   @Test
@@ -305,10 +308,12 @@ class SimulatedWorkersTest {
     cluster.session().runFor(Duration.ofSeconds(2), () -> false);
 
     var _ = startWorker(Duration.ofMillis(20));
-    // 240 ms of work, and one take that the isolated node holds for 200 ms.
-    assertThat(cluster.session().runFor(Duration.ofMillis(700), () -> begun.size() >= ids.size()))
+    // The limit allows for 240 ms of work, and for one request to take tasks, which the isolated
+    // node holds for 200 ms.
+    assertThat(
+            cluster.session().runFor(Duration.ofMillis(700), () -> taskEvents.size() >= ids.size()))
         .isTrue();
-    assertThat(begun).containsExactlyInAnyOrderElementsOf(ids);
+    assertThat(taskEvents).containsExactlyInAnyOrderElementsOf(ids);
   }
 
   @Test
@@ -317,17 +322,17 @@ class SimulatedWorkersTest {
     for (int busy = 1; busy <= 3; busy++) {
       var _ = startWorker(Duration.ofHours(1), 1);
       cluster.start(type, "long" + busy, "long");
-      awaitBegun(busy);
+      awaitTaskEvents(busy);
     }
     cluster.session().runFor(Duration.ofMillis(100), () -> false);
-    // Its polls are the newest, so each node wakes the saturated workers first.
+    // The idle worker's polls are the newest, so each node wakes the saturated workers first.
     var _ = startWorker(Duration.ZERO);
     cluster.session().runFor(Duration.ofMillis(100), () -> false);
 
     for (int i = 0; i < 10; i++) {
       String id = "w" + i;
       cluster.start(type, id, id);
-      assertThat(cluster.session().runFor(Duration.ofMillis(10), () -> begun.contains(id)))
+      assertThat(cluster.session().runFor(Duration.ofMillis(10), () -> taskEvents.contains(id)))
           .as("%s begins before its node wakes all workers", id)
           .isTrue();
     }

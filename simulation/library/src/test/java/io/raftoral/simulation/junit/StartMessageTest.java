@@ -18,7 +18,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** When the handler of a signal that was sent with the start runs. */
+/**
+ * Tests when the handler runs for a signal that is sent with the start request: after the workflow
+ * has initialized its state, and before its first side effect.
+ */
 class StartMessageTest {
   private static final WorkflowType<String, String> PLAIN =
       WorkflowType.of(

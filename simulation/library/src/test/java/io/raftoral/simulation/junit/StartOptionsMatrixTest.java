@@ -33,12 +33,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class StartOptionsMatrixTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Duration DELAY = Duration.ofMinutes(1);
-  private static final Duration MOMENT = Duration.ofSeconds(1);
+  private static final Duration SHORT_WAIT = Duration.ofSeconds(1);
   private static final QueueEntry ENTRY = QueueEntry.in("q").withKey("k");
   private static final WorkflowType<String, String> PROBE =
       WorkflowType.of("probe", 1, String.class, String.class, StartOptionsMatrixTest::probe);
 
-  /** Obeys signals until it is ended from outside. */
+  /**
+   * The workflow under test. Each signal tells it to continue as new, start a child or set a
+   * variable. It never completes on its own.
+   */
   private static String probe(WorkflowContext context, String input) {
     while (true) {
       switch (context.receive("do", String.class)) {
@@ -53,7 +56,7 @@ class StartOptionsMatrixTest {
     }
   }
 
-  /** In the order of the table's columns. */
+  /** The start options, in the order of the columns of the {@code @CsvSource} table below. */
   private enum Option {
     TIMEOUT_ALONE(options -> options.withTimeout(TIMEOUT)),
     TIMEOUT_IN_QUEUE(options -> options.withTimeout(TIMEOUT).withQueue(ENTRY)),
@@ -72,7 +75,7 @@ class StartOptionsMatrixTest {
     }
   }
 
-  enum Way {
+  enum Creation {
     START,
     START_JSON,
     CLIENT_WITH_OPTIONS,
@@ -116,7 +119,7 @@ class StartOptionsMatrixTest {
     "CHILD,                 no  no  no  yes no  no  -   -",
     "SCHEDULE,              -   -   yes yes -   -   -   -"
   })
-  void eachOptionAppliesToTheNewRunAsDocumented(Way way, String row) {
+  void eachOptionAppliesToTheNewRunAsDocumented(Creation creation, String row) {
     Iterator<String> expected = List.of(row.split(" +")).iterator();
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(PROBE).build().open()) {
       cluster.client().queues().put(ENTRY.queue(), QueueLimits.atMost(100));
@@ -124,10 +127,10 @@ class StartOptionsMatrixTest {
         String cell = expected.next();
         if (!cell.equals("-")) {
           StartOptions options = option.add.apply(StartOptions.DEFAULT);
-          String id = create(cluster, way, option.name(), options);
-          cluster.advance(MOMENT);
+          String id = create(cluster, creation, option.name(), options);
+          cluster.advance(SHORT_WAIT);
           assertThat(applies(cluster, option, id, options) ? "yes" : "no")
-              .as("%s with %s", way, option)
+              .as("%s with %s", creation, option)
               .isEqualTo(cell);
         }
       }
@@ -135,9 +138,10 @@ class StartOptionsMatrixTest {
   }
 
   /** Creates a run in the given way, and returns its workflow ID. */
-  private static String create(SimulatedCluster cluster, Way way, String id, StartOptions options) {
+  private static String create(
+      SimulatedCluster cluster, Creation creation, String id, StartOptions options) {
     RaftoralClient client = cluster.client();
-    switch (way) {
+    switch (creation) {
       case START -> client.start(PROBE, id, "in", options);
       case START_JSON -> client.start(PROBE.name(), id, "\"in\"", options);
       case CLIENT_WITH_OPTIONS -> client.with(options).start(PROBE, id, "in");
@@ -147,39 +151,40 @@ class StartOptionsMatrixTest {
         client.start(PROBE, id, "in", options.withIdReuse(IdReuse.IF_ENDED));
       }
       case SCHEDULE -> {
-        ScheduleOptions each =
+        ScheduleOptions scheduleOptions =
             new ScheduleOptions(
                 ScheduleOptions.DEFAULT.overlap(), TIMEOUT, options.headers(), options.queue());
-        client.schedules().create(id, ScheduleTiming.every(DELAY), PROBE, "in", each);
-        cluster.advance(DELAY.plus(MOMENT));
+        client.schedules().create(id, ScheduleTiming.every(DELAY), PROBE, "in", scheduleOptions);
+        cluster.advance(DELAY.plus(SHORT_WAIT));
         return client.schedules().describe(id).lastWorkflowId();
       }
       default -> {
         client.start(PROBE, id, "in", options);
-        cluster.advance(DELAY.plus(MOMENT));
-        return derive(cluster, way, id);
+        cluster.advance(DELAY.plus(SHORT_WAIT));
+        return createFromExistingRun(cluster, creation, id);
       }
     }
     return id;
   }
 
-  private static String derive(SimulatedCluster cluster, Way way, String id) {
+  private static String createFromExistingRun(
+      SimulatedCluster cluster, Creation creation, String id) {
     RaftoralClient client = cluster.client();
-    if (way == Way.CHILD) {
+    if (creation == Creation.CHILD) {
       client.handle(id, String.class).signal("do", "child");
       return id + "-child";
     }
-    if (way == Way.CONTINUE_AS_NEW || way == Way.CONTINUE_THEN_RESTART) {
+    if (creation == Creation.CONTINUE_AS_NEW || creation == Creation.CONTINUE_THEN_RESTART) {
       client.handle(id, String.class).signal("do", "continue");
-      cluster.advance(MOMENT);
+      cluster.advance(SHORT_WAIT);
     }
-    if (way == Way.RESTART_FINISHED || way == Way.RESTART_TWICE) {
+    if (creation == Creation.RESTART_FINISHED || creation == Creation.RESTART_TWICE) {
       client.terminate(id, "to be restarted");
     }
-    if (way == Way.RESTART_TWICE) {
+    if (creation == Creation.RESTART_TWICE) {
       client.restart(id, 0);
     }
-    if (way != Way.CONTINUE_AS_NEW) {
+    if (creation != Creation.CONTINUE_AS_NEW) {
       client.restart(id, 0);
     }
     return id;
@@ -193,7 +198,7 @@ class StartOptionsMatrixTest {
     assertThat(run.summary().status()).isEqualTo(RunStatus.RUNNING);
     return switch (option) {
       case TIMEOUT_ALONE, TIMEOUT_IN_QUEUE -> {
-        cluster.advance(TIMEOUT.plus(MOMENT));
+        cluster.advance(TIMEOUT.plus(SHORT_WAIT));
         yield client.describe(id).summary().status() == RunStatus.TIMED_OUT;
       }
       case QUEUE ->

@@ -35,8 +35,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Running tasks through changes of their owner, declined inputs, total timeouts and cancellations
- * that wait.
+ * Tests task adoption: when a run's owner fails, the new owner takes over a task that is still
+ * running on a worker, instead of starting it again. Also tests workers that decline an input that
+ * they cannot read, total timeouts, and cancellations that wait for a task to stop.
  */
 class TaskAdoptionTest {
   private static final TaskType<String, String> RENDER =
@@ -65,7 +66,7 @@ class TaskAdoptionTest {
     cluster = builder.register(type).open();
   }
 
-  private static Effect<String> once(WorkflowContext context, String input) {
+  private static Effect<String> atMostOnceTask(WorkflowContext context, String input) {
     return context.task(RENDER, input).withDelivery(Delivery.AT_MOST_ONCE);
   }
 
@@ -77,7 +78,7 @@ class TaskAdoptionTest {
     Objects.requireNonNull(SimRuntime.ofEffect()).sleep(ms * 1_000_000);
   }
 
-  private void pass(long ms) {
+  private void runForMs(long ms) {
     cluster.session().runFor(Duration.ofMillis(ms), () -> false);
   }
 
@@ -120,9 +121,9 @@ class TaskAdoptionTest {
 
   private void failOver(String id) {
     String killed = cluster.killOwner(id);
-    pass(5_000);
+    runForMs(5_000);
     cluster.restart(killed);
-    pass(2_000);
+    runForMs(2_000);
   }
 
   @ParameterizedTest
@@ -134,14 +135,14 @@ class TaskAdoptionTest {
             context
                 .all(
                     List.<Callable<String>>of(
-                        once(context, "a")::call, context.task(RENDER, "b")::call))
+                        atMostOnceTask(context, "a")::call, context.task(RENDER, "b")::call))
                 .toString());
     startWorker(12_000);
     var run = start("w");
-    pass(2_000);
+    runForMs(2_000);
     failOver("w");
     // The tasks end during this failover.
-    pass(2_500);
+    runForMs(2_500);
     failOver("w");
 
     assertThat(run.result()).isEqualTo("[a, b]");
@@ -175,10 +176,10 @@ class TaskAdoptionTest {
   }
 
   private SimulatedRun<String> startAndFailOver(Duration timeout) {
-    open((context, input) -> once(context, input).withTimeout(timeout).call());
+    open((context, input) -> atMostOnceTask(context, input).withTimeout(timeout).call());
     startWorker(5_000);
     var run = start("w");
-    pass(2_000);
+    runForMs(2_000);
     failOver("w");
     return run;
   }
@@ -206,7 +207,7 @@ class TaskAdoptionTest {
   void aSlowAdoptionDoesNotMakeTheWorkerDropItsResult() {
     delayAdoption(60_000);
     var run = startAndFailOver(Duration.ofMinutes(5));
-    pass(25_000);
+    runForMs(25_000);
     failOver("w");
 
     assertThat(run.result()).isEqualTo("w");
@@ -215,12 +216,12 @@ class TaskAdoptionTest {
 
   @Test
   void aTaskSurvivesARestartOfAllNodes() {
-    open((context, input) -> once(context, input).call());
+    open((context, input) -> atMostOnceTask(context, input).call());
     startWorker(10_000);
     var run = start("w");
-    pass(2_000);
+    runForMs(2_000);
     cluster.restartAll();
-    pass(5_000);
+    runForMs(5_000);
 
     assertThat(run.result()).isEqualTo("w");
   }
@@ -230,7 +231,7 @@ class TaskAdoptionTest {
     open((context, input) -> context.task(RENDER.withoutAdoption(), input).call());
     startWorker(5_000);
     var run = start("w");
-    pass(2_000);
+    runForMs(2_000);
     failOver("w");
 
     assertThat(run.result()).isEqualTo("w");
@@ -241,17 +242,18 @@ class TaskAdoptionTest {
   void losingTheOwnerAndTheWorkerUsesNoAttempt() {
     open(
         (context, input) ->
-            (input.equals("once") ? once(context, input) : context.task(RENDER, input)).call());
+            (input.equals("once") ? atMostOnceTask(context, input) : context.task(RENDER, input))
+                .call());
     startWorker(5_000);
-    var once = start("once");
-    var again = start("again");
-    pass(2_000);
+    var atMostOnceRun = start("once");
+    var atLeastOnceRun = start("again");
+    runForMs(2_000);
     cluster.killWorkers();
     failOver("once");
     startWorker(0);
 
-    assertThat(again.result()).isEqualTo("again");
-    assertThatThrownBy(once::result).hasMessageContaining("OutcomeUnknownException");
+    assertThat(atLeastOnceRun.result()).isEqualTo("again");
+    assertThatThrownBy(atMostOnceRun::result).hasMessageContaining("OutcomeUnknownException");
     assertThat(events).containsOnlyOnce("begin once");
   }
 
@@ -261,7 +263,7 @@ class TaskAdoptionTest {
         (context, input) -> context.task(RENDER, input).withTimeout(Duration.ofSeconds(10)).call());
     startWorker(11_000);
     var run = start("w");
-    pass(2_000);
+    runForMs(2_000);
     failOver("w");
 
     assertThatThrownBy(run::result).hasMessageContaining("no outcome within PT10S");
@@ -269,35 +271,35 @@ class TaskAdoptionTest {
 
   @Test
   void aPermitOutlivesItsProcessAndIsReleasedWithTheResult() {
-    open((context, input) -> once(context, input).withLimit("printer").call());
+    open((context, input) -> atMostOnceTask(context, input).withLimit("printer").call());
     cluster
         .client()
         .queues()
         .put("printer", QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
     startWorker(15_000);
     var first = start("a");
-    pass(2_000);
+    runForMs(2_000);
     start("b");
     failOver("a");
 
     assertThat(first.result()).isEqualTo("a");
-    pass(500);
+    runForMs(500);
     assertThat(events).containsExactly("begin a", "end a", "begin b");
   }
 
   @Test
   void thePermitOfATerminatedRunIsRetainedForALease() {
-    open((context, input) -> once(context, input).withLimit("printer").call());
+    open((context, input) -> atMostOnceTask(context, input).withLimit("printer").call());
     cluster
         .client()
         .queues()
         .put("printer", QueueLimits.atMost(1).withKeptFor(Duration.ofSeconds(5)));
     startWorker(60_000);
     start("a");
-    pass(3_000);
+    runForMs(3_000);
     start("b");
     cluster.client().terminate("a", "test");
-    pass(11_000);
+    runForMs(11_000);
 
     assertThat(events).containsExactly("begin a", "stopped a", "begin b");
   }
@@ -315,24 +317,24 @@ class TaskAdoptionTest {
         .worker()
         .handle(RENDER, (input, _) -> work(input, input.equals("long") ? 1_500 : 900))
         .start();
-    pass(1_000);
+    runForMs(1_000);
 
-    long local = entriesOf("local");
-    assertThat(entriesOf("short")).isEqualTo(local);
-    assertThat(entriesOf("long")).isEqualTo(local + 1);
+    long local = logEntriesOfRun("local");
+    assertThat(logEntriesOfRun("short")).isEqualTo(local);
+    assertThat(logEntriesOfRun("long")).isEqualTo(local + 1);
   }
 
-  private long entriesOf(String id) {
+  private long logEntriesOfRun(String id) {
     var engine = cluster.engine(cluster.ownerOf(id));
     long before = engine.status().appliedIndex();
     start(id);
-    pass(2_000);
+    runForMs(2_000);
     return engine.status().appliedIndex() - before;
   }
 
   @Test
   void aGatewayFindsTheNewOwner() {
-    open((context, input) -> once(context, input).call());
+    open((context, input) -> atMostOnceTask(context, input).call());
     var run = start("w");
     Tasks tasks = cluster.client().tasks();
     String id =
@@ -346,11 +348,11 @@ class TaskAdoptionTest {
                 () -> true)
             .getFirst()
             .id();
-    pass(2_000);
+    runForMs(2_000);
     cluster.killOwner("w");
 
     assertThatThrownBy(() -> tasks.heartbeat(id, null)).hasMessageContaining("send it again");
-    pass(5_000);
+    runForMs(5_000);
     assertThat(tasks.heartbeat(id, null).verdict()).isEqualTo(Tasks.Verdict.ACCEPTED);
     assertThat(tasks.complete(id, "\"first\"").verdict()).isEqualTo(Tasks.Verdict.ACCEPTED);
     assertThat(tasks.complete(id, "\"second\"").verdict()).isEqualTo(Tasks.Verdict.DUPLICATE);
@@ -363,7 +365,10 @@ class TaskAdoptionTest {
     Duration timeout = Duration.ofMillis(500);
     open(
         (context, input) ->
-            once(context, input).withTimeout(timeout).withHeartbeatTimeout(timeout).call());
+            atMostOnceTask(context, input)
+                .withTimeout(timeout)
+                .withHeartbeatTimeout(timeout)
+                .call());
     startOutdatedWorker();
     startWorker(200, 1);
     var runs = IntStream.range(0, 30).mapToObj(i -> start("SVG" + i)).toList();
@@ -375,15 +380,15 @@ class TaskAdoptionTest {
   @Test
   void aWorkerWithoutTheKeyLeavesTasksToAnother() {
     builder.valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("new", new byte[32])));
-    open((context, input) -> once(context, input).call());
-    Envelopes old =
+    open((context, input) -> atMostOnceTask(context, input).call());
+    Envelopes oldKeyEnvelopes =
         Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("old", new byte[32])));
-    new WorkerBuilder(cluster.session().workers()::newProcess, old)
+    new WorkerBuilder(cluster.session().workers()::newProcess, oldKeyEnvelopes)
         .handle(RENDER, (_, _) -> "old")
         .start();
     startWorker(200, 1);
     var runs = Stream.of("a", "b", "c").map(this::start).toList();
-    pass(2_000);
+    runForMs(2_000);
 
     assertThat(events).hasSize(6);
     assertThat(runs).extracting(SimulatedRun::result).containsExactly("a", "b", "c");
@@ -391,7 +396,7 @@ class TaskAdoptionTest {
 
   @Test
   void anInputThatEveryWorkerDeclinesFailsTheAttempt() {
-    open((context, input) -> once(context, input).call());
+    open((context, input) -> atMostOnceTask(context, input).call());
     startOutdatedWorker();
     startOutdatedWorker();
 
@@ -402,7 +407,9 @@ class TaskAdoptionTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void theTotalTimeoutEndsTheWaitForAWorker(boolean declined) {
-    open((context, input) -> once(context, input).withTotalTimeout(Duration.ofSeconds(1)).call());
+    open(
+        (context, input) ->
+            atMostOnceTask(context, input).withTotalTimeout(Duration.ofSeconds(1)).call());
     if (declined) {
       startOutdatedWorker();
     }
@@ -411,7 +418,7 @@ class TaskAdoptionTest {
         .hasMessageContaining("TimeoutException")
         .hasMessageContaining("waited for a worker");
     startWorker(0);
-    pass(500);
+    runForMs(500);
     assertThat(events).isEmpty();
   }
 
@@ -433,9 +440,9 @@ class TaskAdoptionTest {
                 }));
     startWorker(60_000);
     var run = start(input);
-    pass(300);
+    runForMs(300);
     run.cancel("not needed");
-    pass(100);
+    runForMs(100);
     return run;
   }
 
@@ -446,7 +453,7 @@ class TaskAdoptionTest {
     if (kind.equals("failover")) {
       failOver(kind);
     }
-    pass(9_000);
+    runForMs(9_000);
 
     assertThat(events).containsExactly("begin " + kind, "stopped " + kind, "undo");
     assertThatThrownBy(run::result).hasMessageContaining("not needed");
@@ -456,9 +463,9 @@ class TaskAdoptionTest {
   @ValueSource(strings = {"local", "task"})
   void theCancellationWaitIsLimited(String kind) {
     var _ = startSaga(kind, 3);
-    pass(2_000);
+    runForMs(2_000);
     assertThat(events).doesNotContain("undo");
-    pass(2_000);
+    runForMs(2_000);
 
     assertThat(events).containsExactly("begin " + kind, "undo");
   }
@@ -467,7 +474,7 @@ class TaskAdoptionTest {
   void theCancellationWaitEndsWithTheLeaseOfALostWorker() {
     var _ = startSaga("task", 3_600);
     cluster.killWorkers();
-    pass(11_000);
+    runForMs(11_000);
 
     assertThat(events).containsExactly("begin task", "undo");
   }

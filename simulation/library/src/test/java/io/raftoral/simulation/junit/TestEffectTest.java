@@ -32,7 +32,7 @@ class TestEffectTest {
   }
 
   @Test
-  void aRetryHasANewIdempotencyKeyAndTheEarlierReports() {
+  void aRetryHasANewIdempotencyKeyAndKeepsProgressAndCounters() {
     TestEffect first = TestEffect.of("w");
     first.run(() -> Workflow.progress().report(7));
     first.run(() -> Workflow.effect().counts().add("pages", 2));

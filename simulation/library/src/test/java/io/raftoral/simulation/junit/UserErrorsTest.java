@@ -53,7 +53,9 @@ class UserErrorsTest {
             return text + context.receive("more", String.class);
           });
 
-  /** Runs a workflow, and ends the test. */
+  /**
+   * Runs a workflow on a new cluster, and then closes the cluster, which checks for divergences.
+   */
   private String run(WorkflowType<String, String> type) {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(type, OTHER).build().open()) {
       client = cluster.client();
@@ -191,11 +193,11 @@ class UserErrorsTest {
   }
 
   /** Blocks on another thread, which responds as soon as the caller is waiting. */
-  private static String answer() {
-    Thread waiting = Thread.currentThread();
+  private static String blockOnAnotherThread() {
+    Thread caller = Thread.currentThread();
     return CompletableFuture.supplyAsync(
             () -> {
-              while (waiting.getState() != Thread.State.WAITING) {
+              while (caller.getState() != Thread.State.WAITING) {
                 Thread.onSpinWait();
               }
               return "";
@@ -206,12 +208,12 @@ class UserErrorsTest {
   @Test
   void waitingForAnotherThreadIsReportedWithItsLocationAndAFix() {
     if (EngineThreads.Kind.best() == EngineThreads.Kind.SCHEDULED) {
-      assertThatThrownBy(() -> run(effect(UserErrorsTest::answer)))
+      assertThatThrownBy(() -> run(effect(UserErrorsTest::blockOnAnotherThread)))
           .isInstanceOf(AssertionError.class)
           .hasMessageStartingWith("side effect call of workflow w waits for another thread, at ")
           .hasMessageContaining("(UserErrorsTest.java:")
           .hasMessageContaining("effectsMayBlock()");
-      assertThatThrownBy(() -> run(code(UserErrorsTest::answer)))
+      assertThatThrownBy(() -> run(code(UserErrorsTest::blockOnAnotherThread)))
           .isInstanceOf(AssertionError.class)
           .hasMessageStartingWith("the code of workflow w blocks, at ")
           .hasMessageContaining("(UserErrorsTest.java:");

@@ -47,7 +47,7 @@ class ValuesTest {
 
   record Item(String name, BigDecimal price) {}
 
-  private static final Map<String, Integer> COUNT = new ConcurrentHashMap<>();
+  private static final Map<String, Integer> EXECUTION_COUNTS = new ConcurrentHashMap<>();
 
   private static <I, O extends @Nullable Object> WorkflowType<I, O> type(
       Class<I> input, Class<O> result, WorkflowCode<I, O> code) {
@@ -80,9 +80,9 @@ class ValuesTest {
             Room.class,
             Room.class,
             (context, room) -> {
-              var kept = context.replicated("room", Room.class, Room.SINGLE);
-              kept.set(context.sideEffect("book", Room.class, call -> room).call());
-              return room == Room.SINGLE ? context.continueAsNew(Room.DOUBLE) : kept.get();
+              var variable = context.replicated("room", Room.class, Room.SINGLE);
+              variable.set(context.sideEffect("book", Room.class, call -> room).call());
+              return room == Room.SINGLE ? context.continueAsNew(Room.DOUBLE) : variable.get();
             });
     try (SimulatedCluster cluster = cluster(type)) {
       var run = cluster.start(type, "a", Room.SINGLE);
@@ -101,11 +101,11 @@ class ValuesTest {
             new TypeRef<String>() {},
             (context, input) -> {
               List<Item> found = context.sideEffect("find", items, call -> input).call();
-              var kept = context.replicated("found", items, List.of());
-              kept.set(found);
+              var variable = context.replicated("found", items, List.of());
+              variable.set(found);
               context.sleep(Duration.ofSeconds(1));
-              return kept.get().getFirst().name()
-                  + context.compute("again", items, kept::get).getFirst().price();
+              return variable.get().getFirst().name()
+                  + context.compute("again", items, variable::get).getFirst().price();
             });
     try (SimulatedCluster cluster = cluster(type)) {
       var run = cluster.start(type, "a", List.of(new Item("pen", new BigDecimal("1.50"))));
@@ -181,13 +181,13 @@ class ValuesTest {
                             .sideEffect(
                                 "count",
                                 Integer.class,
-                                call -> COUNT.merge(call.workflowId(), 1, Integer::sum))
+                                call -> EXECUTION_COUNTS.merge(call.workflowId(), 1, Integer::sum))
                             .call()
                         < 2
                     ? context.continueAsNew(null)
                     : "end");
     try (SimulatedCluster cluster = cluster(type)) {
-      COUNT.clear();
+      EXECUTION_COUNTS.clear();
       assertThat(cluster.client().start("w", "a", "null").result()).isEqualTo("\"end\"");
     }
   }
@@ -230,7 +230,7 @@ class ValuesTest {
       cluster.client().handle("a").signal("go", "on");
       assertThat(run.result()).isEqualTo("end");
       assertThat(cluster.client().query("a", "size", "null"))
-          .as("of a run that has ended")
+          .as("the query response after the run has ended")
           .isEqualTo("\"very large\"");
     }
   }
@@ -278,9 +278,9 @@ class ValuesTest {
       cluster.advance(Duration.ofMillis(10));
       int last = 1;
       for (int i = 0; i < 300; i++) {
-        int seen = cluster.client().handle("a").query("round", Integer.class);
-        assertThat(seen).isGreaterThanOrEqualTo(last);
-        last = seen;
+        int queriedRound = cluster.client().handle("a").query("round", Integer.class);
+        assertThat(queriedRound).isGreaterThanOrEqualTo(last);
+        last = queriedRound;
         cluster.advance(Duration.ofMillis(1));
       }
       assertThat(run.result()).isEqualTo(5);
@@ -302,7 +302,9 @@ class ValuesTest {
                         "find",
                         new TypeRef<Map<Place, String>>() {},
                         call ->
-                            Map.of(new Place(1, 2), "ran " + COUNT.merge("find", 1, Integer::sum)))
+                            Map.of(
+                                new Place(1, 2),
+                                "ran " + EXECUTION_COUNTS.merge("find", 1, Integer::sum)))
                     .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)))
                     .call()
                     .toString();
@@ -310,17 +312,17 @@ class ValuesTest {
                 return String.valueOf(refused.getMessage());
               }
             });
-    COUNT.clear();
+    EXECUTION_COUNTS.clear();
     try (SimulatedCluster cluster = cluster(type)) {
       assertThat(cluster.start(type, "a", "x").result())
           .contains("Place")
           .contains("was not run because its return type");
-      assertThat(COUNT).isEmpty();
+      assertThat(EXECUTION_COUNTS).isEmpty();
       assertThat(cluster.describe("a").journal()).as("attempts").hasSizeLessThan(4);
     }
   }
 
-  /** The work so far is done, and an exception would cause it to be repeated. */
+  /** Reporting progress must not throw, because a retry would repeat work that is already done. */
   @Test
   void anEffectContinuesWhenItsProgressCannotBeStored() {
     WorkflowType<String, String> type =
@@ -333,7 +335,7 @@ class ValuesTest {
                         "copy",
                         String.class,
                         call -> {
-                          int run = COUNT.merge("copy", 1, Integer::sum);
+                          int run = EXECUTION_COUNTS.merge("copy", 1, Integer::sum);
                           call.progress().report("half");
                           call.progress().report("x".repeat(2_000_000));
                           call.progress().report(new BitSet());
@@ -341,7 +343,7 @@ class ValuesTest {
                         })
                     .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)))
                     .call());
-    COUNT.clear();
+    EXECUTION_COUNTS.clear();
     try (SimulatedCluster cluster = cluster(type)) {
       assertThat(cluster.start(type, "a", "x").result()).isEqualTo("1 half");
     }

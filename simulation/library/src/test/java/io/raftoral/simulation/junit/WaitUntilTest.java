@@ -45,22 +45,22 @@ class WaitUntilTest {
   void aWaitEndsAtItsDeadlineEvenIfTheDeadlineChanges() {
     try (SimulatedCluster cluster = SimulatedCluster.of(3).register(Offer.class).build().open()) {
       Instant noon = cluster.now().plus(Duration.ofHours(12));
-      var over = cluster.client().start(Offer::run, "over", noon);
-      var late = cluster.client().start(Offer::run, "late", noon);
-      var open = cluster.client().start(Offer::run, "open", Instant.MAX);
-      late.signal(Offer::extend, noon.plus(Duration.ofDays(20)));
+      var expiringOffer = cluster.client().start(Offer::run, "over", noon);
+      var extendedOffer = cluster.client().start(Offer::run, "late", noon);
+      var unlimitedOffer = cluster.client().start(Offer::run, "open", Instant.MAX);
+      extendedOffer.signal(Offer::extend, noon.plus(Duration.ofDays(20)));
       cluster.advance(Duration.ofHours(11));
       cluster.restartAll();
-      assertThat(over.describe().result()).isNull();
-      assertThat(over.result()).startsWith("over ");
+      assertThat(expiringOffer.describe().result()).isNull();
+      assertThat(expiringOffer.result()).startsWith("over ");
       assertThat(cluster.now()).isBetween(noon, noon.plusSeconds(60));
 
       cluster.advance(Duration.ofDays(19));
-      assertThat(late.describe().result()).isNull();
-      late.signal(Offer::take);
-      open.signal(Offer::take);
-      assertThat(late.result()).startsWith("taken ");
-      assertThat(open.result()).startsWith("taken ");
+      assertThat(extendedOffer.describe().result()).isNull();
+      extendedOffer.signal(Offer::take);
+      unlimitedOffer.signal(Offer::take);
+      assertThat(extendedOffer.result()).startsWith("taken ");
+      assertThat(unlimitedOffer.result()).startsWith("taken ");
     }
   }
 
@@ -73,9 +73,9 @@ class WaitUntilTest {
           new TypeRef<>() {},
           (context, time) -> {
             context.sleepUntil(time);
-            long late = Duration.between(time, context.now()).toSeconds();
+            long lateSeconds = Duration.between(time, context.now()).toSeconds();
             context.sleepUntil(time);
-            return List.of(late, Duration.between(time, context.now()).toSeconds());
+            return List.of(lateSeconds, Duration.between(time, context.now()).toSeconds());
           });
 
   @Test

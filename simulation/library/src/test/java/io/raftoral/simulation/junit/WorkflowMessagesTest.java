@@ -41,7 +41,10 @@ class WorkflowMessagesTest {
     }
   }
 
-  /** Receives the workflow object, and is therefore woven with it. */
+  /**
+   * A helper that receives the workflow object, so its bytecode is rewritten (woven) along with the
+   * workflow class.
+   */
   static final class Helper {
     private Helper() {}
 

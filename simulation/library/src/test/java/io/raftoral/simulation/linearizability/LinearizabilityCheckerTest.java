@@ -15,17 +15,21 @@ import org.junit.jupiter.api.Test;
 class LinearizabilityCheckerTest {
   private final LinearizabilityChecker checker = new LinearizabilityChecker();
 
-  private static Operation<Input, Output> read(int process, long value, long call, long answer) {
-    return new Operation<>(process, new Input.Read(0), new Output(value, true), call, answer);
-  }
-
-  private static Operation<Input, Output> write(int process, long value, long call, long answer) {
+  private static Operation<Input, Output> read(
+      int process, long value, long callNanos, long returnNanos) {
     return new Operation<>(
-        process, new Input.Write(0, value), new Output(value, true), call, answer);
+        process, new Input.Read(0), new Output(value, true), callNanos, returnNanos);
   }
 
-  private static Operation<Input, Output> lostWrite(int process, long value, long call) {
-    return new Operation<>(process, new Input.Write(0, value), null, call, 0);
+  private static Operation<Input, Output> write(
+      int process, long value, long callNanos, long returnNanos) {
+    return new Operation<>(
+        process, new Input.Write(0, value), new Output(value, true), callNanos, returnNanos);
+  }
+
+  private static Operation<Input, Output> writeWithoutResponse(
+      int process, long value, long callNanos) {
+    return new Operation<>(process, new Input.Write(0, value), null, callNanos, 0);
   }
 
   private Verdict verdict(List<Operation<Input, Output>> history) {
@@ -86,28 +90,29 @@ class LinearizabilityCheckerTest {
 
   @Test
   void writeWithoutAnswerMayTakeEffectMuchLaterOrNever() {
-    assertThat(verdict(List.of(lostWrite(1, 5, 0), read(2, 0, 1, 2), read(2, 5, 3, 4))))
+    assertThat(verdict(List.of(writeWithoutResponse(1, 5, 0), read(2, 0, 1, 2), read(2, 5, 3, 4))))
         .isEqualTo(Verdict.LINEARIZABLE);
-    assertThat(verdict(List.of(lostWrite(1, 5, 0), read(2, 0, 1, 2), read(2, 0, 3, 4))))
+    assertThat(verdict(List.of(writeWithoutResponse(1, 5, 0), read(2, 0, 1, 2), read(2, 0, 3, 4))))
         .isEqualTo(Verdict.LINEARIZABLE);
-    assertThat(verdict(List.of(lostWrite(1, 5, 0), read(2, 5, 1, 2), read(2, 0, 3, 4))))
+    assertThat(verdict(List.of(writeWithoutResponse(1, 5, 0), read(2, 5, 1, 2), read(2, 0, 3, 4))))
         .isEqualTo(Verdict.ILLEGAL);
   }
 
   @Test
   void writeWithoutAnswerCannotTakeEffectBeforeItWasCalled() {
-    assertThat(verdict(List.of(read(2, 5, 0, 1), lostWrite(1, 5, 2)))).isEqualTo(Verdict.ILLEGAL);
+    assertThat(verdict(List.of(read(2, 5, 0, 1), writeWithoutResponse(1, 5, 2))))
+        .isEqualTo(Verdict.ILLEGAL);
   }
 
   @Test
   void compareAndSetResultMustMatchTheRegisterValue() {
     Operation<Input, Output> set =
         new Operation<>(1, new Input.Cas(0, 0, 7), new Output(7, true), 0, 1);
-    Operation<Input, Output> missed =
+    Operation<Input, Output> failedCas =
         new Operation<>(2, new Input.Cas(0, 0, 8), new Output(7, false), 2, 3);
     Operation<Input, Output> impossible =
         new Operation<>(2, new Input.Cas(0, 0, 8), new Output(8, true), 2, 3);
-    assertThat(verdict(List.of(set, missed))).isEqualTo(Verdict.LINEARIZABLE);
+    assertThat(verdict(List.of(set, failedCas))).isEqualTo(Verdict.LINEARIZABLE);
     assertThat(verdict(List.of(set, impossible))).isEqualTo(Verdict.ILLEGAL);
   }
 
@@ -183,12 +188,12 @@ class LinearizabilityCheckerTest {
       Input input =
           random.chance(0.5) ? new Input.Read(key) : new Input.Add(key, 1 + random.nextInt(5));
       values[key] = Register.MODEL.stepUnknown(values[key], input);
-      long call = Math.max(freeAt[process], instant - random.nextInt(400));
-      long answer = Math.max(call, instant) + random.nextInt(400);
-      if (call > instant) {
-        call = instant;
+      long callNanos = Math.max(freeAt[process], instant - random.nextInt(400));
+      long returnNanos = Math.max(callNanos, instant) + random.nextInt(400);
+      if (callNanos > instant) {
+        callNanos = instant;
       }
-      freeAt[process] = answer + 1;
+      freeAt[process] = returnNanos + 1;
       long value = corrupt && i == 150 ? -1 : values[key];
       boolean pending = i != 150 && random.chance(0.02);
       history.add(
@@ -196,8 +201,8 @@ class LinearizabilityCheckerTest {
               pending ? 1_000 + i : process,
               input,
               pending ? null : new Output(value, true),
-              call,
-              answer));
+              callNanos,
+              returnNanos));
     }
     return history;
   }

@@ -43,7 +43,7 @@ class Counters implements RaftStateMachine {
   public void restore(InputStream in) throws IOException {
     DataInputStream data = new DataInputStream(in);
     values.clear();
-    for (int left = data.readInt(); left > 0; left--) {
+    for (int remaining = data.readInt(); remaining > 0; remaining--) {
       values.put(data.readUTF(), data.readLong());
     }
   }

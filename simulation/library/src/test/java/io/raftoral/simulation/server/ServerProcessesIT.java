@@ -43,7 +43,7 @@ class ServerProcessesIT {
 
   @TempDir Path root;
   private final Map<String, String> addresses = new TreeMap<>();
-  private final Map<String, Child> processes = new ConcurrentHashMap<>();
+  private final Map<String, ServerProcess> processes = new ConcurrentHashMap<>();
   private final Queue<Operation<Call, Long>> history = new ConcurrentLinkedQueue<>();
   private final AtomicInteger ids = new AtomicInteger();
   private final AtomicBoolean stopped = new AtomicBoolean();
@@ -80,14 +80,14 @@ class ServerProcessesIT {
 
   @Test
   void historyIsLinearizableThroughKillWipeAndMembershipChange() throws Exception {
-    List<String> initial = List.of("n1", "n2", "n3");
+    List<String> initialMembers = List.of("n1", "n2", "n3");
     Stream.of("n1", "n2", "n3", "n4")
         .forEach(name -> addresses.put(name, "127.0.0.1:" + FreePorts.next()));
     String peers =
-        initial.stream()
+        initialMembers.stream()
             .map(name -> name + "=" + addresses.get(name))
             .collect(Collectors.joining(","));
-    initial.forEach(name -> start(name, peers));
+    initialMembers.forEach(name -> start(name, peers));
     List<Thread> clients =
         IntStream.range(0, CLIENTS)
             .mapToObj(seed -> Thread.ofPlatform().daemon().start(() -> runClient(seed)))
@@ -101,7 +101,8 @@ class ServerProcessesIT {
     awaitServing(killed);
 
     String leader = leader();
-    String wiped = initial.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
+    String wiped =
+        initialMembers.stream().filter(name -> !name.equals(leader)).findFirst().orElseThrow();
     kill(wiped);
     try (Stream<Path> files = Files.walk(root.resolve(wiped))) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -116,9 +117,9 @@ class ServerProcessesIT {
         .isNotEqualTo("0");
 
     ask(wiped, "add n4 " + addresses.get("n4"));
-    start("n4", initial.stream().map(addresses::get).collect(Collectors.joining(",")));
+    start("n4", initialMembers.stream().map(addresses::get).collect(Collectors.joining(",")));
     eventually().until(() -> ask("n4", "voters").contains("n4"));
-    String removed = initial.contains(leader()) ? leader() : leader;
+    String removed = initialMembers.contains(leader()) ? leader() : leader;
     ask("n4", "remove " + removed);
     kill(removed);
     awaitProgress();
@@ -136,7 +137,7 @@ class ServerProcessesIT {
     }
     for (String member : members) {
       for (int key = 0; key < KEYS; key++) {
-        assertThat(call(child(member), new Call(false, key))).isTrue();
+        assertThat(call(serverProcess(member), new Call(false, key))).isTrue();
       }
     }
     LinearizabilityChecker.CheckResult result =
@@ -155,7 +156,7 @@ class ServerProcessesIT {
     Random random = new Random(seed);
     while (!stopped.get()) {
       // Clients avoid a process that is still starting, or all of them would soon wait for it.
-      List<Child> ready =
+      List<ServerProcess> ready =
           processes.values().stream().filter(child -> child.ready.isDone()).toList();
       if (ready.isEmpty()) {
         eventually()
@@ -172,7 +173,7 @@ class ServerProcessesIT {
   }
 
   /** Records one operation, and returns whether it succeeded. */
-  private boolean call(Child server, Call call) {
+  private boolean call(ServerProcess server, Call call) {
     long callNanos = System.nanoTime();
     String response =
         server.send((call.increment() ? "increment k" : "read k") + call.key()).join();
@@ -203,7 +204,7 @@ class ServerProcessesIT {
   }
 
   private void awaitServing(String name) {
-    eventually().until(() -> call(child(name), new Call(true, 0)));
+    eventually().until(() -> call(serverProcess(name), new Call(true, 0)));
     awaitProgress();
   }
 
@@ -212,12 +213,12 @@ class ServerProcessesIT {
         .until(() -> ask(processes.keySet().iterator().next(), "leader"), processes::containsKey);
   }
 
-  private Child child(String name) {
+  private ServerProcess serverProcess(String name) {
     return Objects.requireNonNull(processes.get(name));
   }
 
   private String ask(String name, String request) {
-    String response = child(name).send(request).join();
+    String response = serverProcess(name).send(request).join();
     assertThat(response).as("%s on %s", request, name).startsWith("ok ");
     return response.substring(3);
   }
@@ -242,7 +243,7 @@ class ServerProcessesIT {
                   peersOrJoin)
               .redirectError(ProcessBuilder.Redirect.INHERIT)
               .start();
-      processes.put(name, new Child(process));
+      processes.put(name, new ServerProcess(process));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -256,15 +257,16 @@ class ServerProcessesIT {
   }
 
   /** A server process and the requests that wait for its responses. */
-  private static final class Child {
+  private static final class ServerProcess {
     final Process process;
     final CompletableFuture<String> ready;
     private final PrintStream input;
-    private final Map<String, CompletableFuture<String>> waiting = new ConcurrentHashMap<>();
+    private final Map<String, CompletableFuture<String>> pendingResponses =
+        new ConcurrentHashMap<>();
     private int nextId;
     private boolean ended;
 
-    Child(Process process) {
+    ServerProcess(Process process) {
       this.process = process;
       input = new PrintStream(process.getOutputStream(), true, UTF_8);
       ready = send("restores");
@@ -276,7 +278,7 @@ class ServerProcessesIT {
         return CompletableFuture.completedFuture("not-applied the process has ended");
       }
       CompletableFuture<String> response = new CompletableFuture<>();
-      waiting.put(String.valueOf(++nextId), response);
+      pendingResponses.put(String.valueOf(++nextId), response);
       input.println(nextId + " " + request);
       return response;
     }
@@ -287,11 +289,14 @@ class ServerProcessesIT {
             .map(line -> line.split(" ", 2))
             .forEach(
                 parts ->
-                    Objects.requireNonNull(waiting.remove(parts[0]), parts[1]).complete(parts[1]));
+                    Objects.requireNonNull(pendingResponses.remove(parts[0]), parts[1])
+                        .complete(parts[1]));
       } finally {
         synchronized (this) {
           ended = true;
-          waiting.values().forEach(response -> response.complete("unknown the process has ended"));
+          pendingResponses
+              .values()
+              .forEach(response -> response.complete("unknown the process has ended"));
         }
       }
     }
