@@ -29,7 +29,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The hosts of one run, an operator, a continuous writer, and the invariants. */
+/**
+ * The simulated cluster on which {@link BootstrapScenarios} run. It holds the hosts, performs an
+ * operator's membership changes, proposes writes continuously, and checks the invariants. A
+ * <i>roster</i> is the replicated list of members.
+ */
 final class BootstrapCluster {
   private static final long DEADLINE_NANOS = Duration.ofMinutes(3).toNanos();
   private static final long WRITE_INTERVAL_NANOS = Duration.ofMillis(200).toNanos();

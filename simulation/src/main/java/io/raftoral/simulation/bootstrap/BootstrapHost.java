@@ -26,6 +26,8 @@ final class BootstrapHost implements DiskObserver {
   BootstrapPolicy policy;
   Roster storedRoster;
   ValueLog.BaseState base = ValueLog.BaseState.EMPTY;
+
+  /** Whether this host has learned that its cluster was bootstrapped by mistake. */
   boolean superseded;
 
   /**

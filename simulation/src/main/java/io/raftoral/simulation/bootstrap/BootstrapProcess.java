@@ -33,7 +33,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 
-/** One process: the production driver and membership code, hosted by the event queue. */
+/**
+ * A node's process on a {@link BootstrapHost}, from its start until it stops. It runs the
+ * production Raft driver and membership code on the simulator's event queue.
+ */
 final class BootstrapProcess
     implements DriverHost, NodeTimer, MembershipRefresher.Node, ClusterLocator.Environment {
 

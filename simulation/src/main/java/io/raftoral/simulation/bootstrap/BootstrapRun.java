@@ -8,7 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one seed of the {@code bootstrap} profile.
+ * The result of running one of the {@link BootstrapScenarios}, which check that nodes with empty
+ * disks do not create a second cluster.
  *
  * @param violation null if every invariant held
  */

@@ -9,7 +9,10 @@ import io.raftoral.simulation.world.SimRandom;
 import java.time.Duration;
 import java.util.List;
 
-/** Operations that could create a second cluster, with random sizes, victims and timing. */
+/**
+ * Scenarios, such as disk losses and restores, in which nodes could mistakenly bootstrap a second
+ * cluster. Cluster sizes, affected hosts and timing are random.
+ */
 record BootstrapScenarios(BootstrapCluster cluster, SimRandom random) {
 
   /** Runs one scenario. Consecutive seeds cycle through them. */
@@ -40,116 +43,116 @@ record BootstrapScenarios(BootstrapCluster cluster, SimRandom random) {
 
   /** Adds two members to a new cluster, and returns the initial members. */
   private List<BootstrapHost> grow(int size, BootstrapPolicy policy) {
-    List<BootstrapHost> initial = cluster.create(size, policy);
+    List<BootstrapHost> initialMembers = cluster.create(size, policy);
     cluster.add();
     cluster.add();
-    return initial;
+    return initialMembers;
   }
 
   /**
-   * Most initial members lose their disks while the rest restart. With {@code overloaded}, they
-   * restart before they can fetch the roster.
+   * Most initial members lose their disks while the rest restart. With {@code overloaded}, the
+   * wiped members restart again before they can fetch the roster (the member list).
    */
   private void diskLossAfterGrowth(boolean overloaded) {
-    List<BootstrapHost> initial = grow(random.pick(1, 3), BootstrapPolicy.MAJORITY);
-    List<BootstrapHost> lost = majority(initial);
-    initial.forEach(BootstrapHost::crash);
-    lost.forEach(BootstrapHost::wipe);
+    List<BootstrapHost> initialMembers = grow(random.pick(1, 3), BootstrapPolicy.MAJORITY);
+    List<BootstrapHost> wipedHosts = majority(initialMembers);
+    initialMembers.forEach(BootstrapHost::crash);
+    wipedHosts.forEach(BootstrapHost::wipe);
     cluster.dropsRequests = overloaded;
     cluster.advance(0, 3_000);
-    cluster.start(lost);
+    cluster.start(wipedHosts);
     cluster.advance(overloaded ? 10_000 : 0, 20_000);
-    lost.forEach(BootstrapHost::crash);
-    cluster.start(lost);
+    wipedHosts.forEach(BootstrapHost::crash);
+    cluster.start(wipedHosts);
     cluster.advance(3_000, 6_000);
     cluster.dropsRequests = false;
-    cluster.start(initial.subList(lost.size(), initial.size()));
+    cluster.start(initialMembers.subList(wipedHosts.size(), initialMembers.size()));
   }
 
-  /** A replaced initial member comes back empty, together with a current one. */
+  /** A removed initial member and a current one both restart with empty disks. */
   private void diskLossAfterReplacement() {
-    List<BootstrapHost> initial = cluster.create(3, BootstrapPolicy.MAJORITY);
+    List<BootstrapHost> initialMembers = cluster.create(3, BootstrapPolicy.MAJORITY);
     cluster.add();
-    cluster.remove(initial.getFirst());
-    initial.getLast().crash();
-    majority(initial).forEach(BootstrapHost::wipe);
-    cluster.start(majority(initial));
+    cluster.remove(initialMembers.getFirst());
+    initialMembers.getLast().crash();
+    majority(initialMembers).forEach(BootstrapHost::wipe);
+    cluster.start(majority(initialMembers));
     cluster.advance(3_000, 8_000);
-    initial.getLast().start();
-    cluster.await("the removed member to stop", () -> initial.getFirst().process == null);
+    initialMembers.getLast().start();
+    cluster.await("the removed member to stop", () -> initialMembers.getFirst().process == null);
   }
 
   /**
-   * Two of three disks are lost. The survivor may not campaign before the others do, but it dials
-   * them.
+   * Two of three disks are lost. The wiped nodes might campaign before the survivor does, so its
+   * connection attempts alone must keep them from bootstrapping.
    */
   private void reachableSurvivor() {
     cluster.electionTimeout = Duration.ofSeconds(10);
-    List<BootstrapHost> initial = cluster.create(3, BootstrapPolicy.MAJORITY);
-    initial.getLast().crash();
-    initial.getLast().start();
-    majority(initial).forEach(BootstrapHost::wipe);
-    cluster.start(majority(initial));
+    List<BootstrapHost> initialMembers = cluster.create(3, BootstrapPolicy.MAJORITY);
+    initialMembers.getLast().crash();
+    initialMembers.getLast().start();
+    majority(initialMembers).forEach(BootstrapHost::wipe);
+    cluster.start(majority(initialMembers));
     cluster.advance(40_000, 40_000);
     // Nothing can make progress without a restore.
-    initial.forEach(BootstrapHost::crash);
+    initialMembers.forEach(BootstrapHost::crash);
   }
 
   /** A strict policy prevents a bootstrap even if no survivor is reachable. */
   private void unreachableSurvivors(BootstrapPolicy policy) {
-    List<BootstrapHost> lost =
+    List<BootstrapHost> wipedHosts =
         majority(grow(policy == BootstrapPolicy.ALL ? 3 : random.pick(1, 3), BootstrapPolicy.ALL));
     cluster.hosts.forEach(BootstrapHost::crash);
-    for (BootstrapHost host : lost) {
+    for (BootstrapHost host : wipedHosts) {
       host.wipe();
       host.policy = policy;
     }
-    cluster.start(lost);
+    cluster.start(wipedHosts);
     cluster.advance(4_000, 10_000);
-    cluster.start(except(lost));
+    cluster.start(except(wipedHosts));
   }
 
   /**
-   * The default policy cannot prevent this bootstrap, but the second cluster must end and the first
-   * must survive.
+   * Wiped nodes bootstrap a second cluster while all survivors are down. The default policy cannot
+   * prevent that, but the second cluster must stop and the first must survive.
    */
   private void mistakenBootstrap() {
-    List<BootstrapHost> lost = majority(grow(random.pick(1, 3), BootstrapPolicy.MAJORITY));
+    List<BootstrapHost> wipedHosts = majority(grow(random.pick(1, 3), BootstrapPolicy.MAJORITY));
     cluster.hosts.forEach(BootstrapHost::crash);
-    for (BootstrapHost host : lost) {
+    for (BootstrapHost host : wipedHosts) {
       host.wipe();
       host.outsider = true;
     }
-    cluster.start(lost);
+    cluster.start(wipedHosts);
     cluster.await(
         "the second cluster",
-        () -> lost.stream().noneMatch(host -> host.running().state.values.isEmpty()));
-    cluster.start(except(lost));
+        () -> wipedHosts.stream().noneMatch(host -> host.running().state.values.isEmpty()));
+    cluster.start(except(wipedHosts));
     cluster.await(
         "the second cluster to stop",
         () ->
-            lost.stream().allMatch(host -> host.process == null)
-                && lost.stream().anyMatch(host -> host.superseded));
-    for (BootstrapHost host : lost) {
+            wipedHosts.stream().allMatch(host -> host.process == null)
+                && wipedHosts.stream().anyMatch(host -> host.superseded));
+    for (BootstrapHost host : wipedHosts) {
       host.wipe();
       host.outsider = false;
     }
-    cluster.start(lost);
+    cluster.start(wipedHosts);
   }
 
   /** The operator recreates the cluster, and a forgotten member of the old one returns. */
   private void leftoverNode() {
-    List<BootstrapHost> initial = grow(3, BootstrapPolicy.MAJORITY);
+    List<BootstrapHost> initialMembers = grow(3, BootstrapPolicy.MAJORITY);
     cluster.hosts.forEach(BootstrapHost::crash);
-    initial.forEach(BootstrapHost::wipe);
+    initialMembers.forEach(BootstrapHost::wipe);
     cluster.committed.clear();
-    cluster.start(initial);
+    cluster.start(initialMembers);
     cluster.awaitAgreement();
     cluster.hosts.getLast().outsider = true;
     cluster.hosts.getLast().start();
     cluster.advance(4_000, 8_000);
-    initial.getFirst().wipe();
-    initial.getFirst().start();
+    initialMembers.getFirst().wipe();
+    initialMembers.getFirst().start();
     cluster.advance(4_000, 8_000);
   }
 
@@ -158,27 +161,27 @@ record BootstrapScenarios(BootstrapCluster cluster, SimRandom random) {
    * moves.
    */
   private void reusedNameAndMove() {
-    List<BootstrapHost> initial = grow(3, BootstrapPolicy.MAJORITY);
-    BootstrapHost removed = initial.getFirst();
-    initial.getLast().crash();
+    List<BootstrapHost> initialMembers = grow(3, BootstrapPolicy.MAJORITY);
+    BootstrapHost removed = initialMembers.getFirst();
+    initialMembers.getLast().crash();
     cluster.remove(removed);
     cluster.add(removed.name(), random.chance(0.5) ? removed.address : cluster.newAddress());
     cluster.remove(removed);
-    BootstrapHost moved = initial.get(1);
+    BootstrapHost moved = initialMembers.get(1);
     moved.crash();
     moved.address = cluster.newAddress();
     cluster.change(
         "moving " + moved.name(),
         changes -> changes.move(moved.name(), moved.identity.nodeId(), moved.address.toString()));
-    cluster.start(List.of(moved, initial.getLast()));
+    cluster.start(List.of(moved, initialMembers.getLast()));
   }
 
   /**
    * Two members are restored from a backup, and the third returns with its newer log and roster.
    */
   private void restore() {
-    List<BootstrapHost> initial = cluster.create(3, BootstrapPolicy.MAJORITY);
-    BootstrapHost old = initial.getLast();
+    List<BootstrapHost> initialMembers = cluster.create(3, BootstrapPolicy.MAJORITY);
+    BootstrapHost old = initialMembers.getLast();
     SnapshotMetadata position = old.running().state.applied();
     ValueLog.BaseState state =
         new ValueLog.BaseState(position, List.copyOf(old.running().state.values));
@@ -190,9 +193,9 @@ record BootstrapScenarios(BootstrapCluster cluster, SimRandom random) {
     cluster.committed.retainAll(state.values());
     BackupSource backup =
         new BackupSource("backup", old.identity.origin(), position.term(), position.index());
-    majority(initial).forEach(host -> host.restore(backup, state));
+    majority(initialMembers).forEach(host -> host.restore(backup, state));
     old.outsider = true;
-    cluster.start(initial.reversed());
+    cluster.start(initialMembers.reversed());
     cluster.awaitAgreement();
     cluster.advance(2_000, 4_000);
     if (old.process == null || old.running().state.leader() != Message.NOBODY) {

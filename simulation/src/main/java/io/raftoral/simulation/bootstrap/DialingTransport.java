@@ -18,7 +18,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Models the transport's connections and redial intervals around the production handshake. */
+/**
+ * The simulated transport of a {@link BootstrapProcess}. It models connections and reconnect
+ * backoff, and runs the production handshake on each connection attempt.
+ */
 final class DialingTransport implements Transport {
   private static final long REDIAL_MS = TransportLimits.defaults().admission().reconnectMaxMs();
   private static final long MAX_UNKNOWN_NODE_PAUSE_MS = 60_000;

@@ -19,8 +19,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine with a list of numbers and a roster. It is never durable, so a restart replays
- * the whole log.
+ * The state machine of the bootstrap simulation, which holds a list of numbers and the roster (the
+ * member list). It is never durable, so a restart replays the whole log.
  */
 final class ValueLog implements StateMachine, ReplicatedMembership {
   private static final byte VALUE = 1;
@@ -35,7 +35,7 @@ final class ValueLog implements StateMachine, ReplicatedMembership {
   private Roster roster = Roster.NONE;
   private long leader = Message.NOBODY;
 
-  /** The state on which the log builds. */
+  /** The state before the first log entry: either empty or restored from a backup. */
   record BaseState(SnapshotMetadata applied, List<Long> values) {
     static final BaseState EMPTY = new BaseState(SnapshotMetadata.EMPTY, List.of());
   }

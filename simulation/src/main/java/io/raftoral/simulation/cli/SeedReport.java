@@ -8,9 +8,9 @@ import java.io.PrintStream;
 import java.time.Duration;
 import java.util.Locale;
 
-/** Prints progress, at most once per second, and the final statistics. */
+/** Prints the progress of {@code simulate}, at most once per second, and the final statistics. */
 final class SeedReport {
-  private static final long EVERY_NANOS = 1_000_000_000L;
+  private static final long PROGRESS_INTERVAL_NANOS = 1_000_000_000L;
   private static final double NANOS_PER_HOUR = 3_600e9;
 
   private final PrintStream out;
@@ -27,7 +27,7 @@ final class SeedReport {
   /** Prints a progress line if one is due. */
   void tick(RunResult.Counts counts) {
     long now = System.nanoTime();
-    if (now - printedNanos >= EVERY_NANOS) {
+    if (now - printedNanos >= PROGRESS_INTERVAL_NANOS) {
       printedNanos = now;
       printProgress(counts);
     }
@@ -49,45 +49,45 @@ final class SeedReport {
     return Math.max(1e-9, (System.nanoTime() - startNanos) / 1e9);
   }
 
-  String line(RunResult.Counts c) {
+  String line(RunResult.Counts totals) {
     return String.format(
         Locale.ROOT,
         "%d/%d seeds  %.0f s  %.0fk events/s  %.1f simulated h  %d faults  %d elections  %d operations"
             + "  %d workflows  %d failovers mid-step",
-        c.runs(),
+        totals.runs(),
         total,
         seconds(),
-        c.events() / seconds() / 1000,
-        c.simulatedNanos() / NANOS_PER_HOUR,
-        c.faults(),
-        c.elections(),
-        c.operations(),
-        c.workflows(),
-        c.cutEffects());
+        totals.events() / seconds() / 1000,
+        totals.simulatedNanos() / NANOS_PER_HOUR,
+        totals.faults(),
+        totals.elections(),
+        totals.operations(),
+        totals.workflows(),
+        totals.cutEffects());
   }
 
   /** The table of {@code --stats}. */
-  String stats(RunResult.Counts c, Marks marks) {
+  String stats(RunResult.Counts totals, Marks marks) {
     StringBuilder text = new StringBuilder();
-    double simulatedHours = c.simulatedNanos() / NANOS_PER_HOUR;
-    row(text, "seeds", c.runs());
-    row(text, "events", c.events());
-    row(text, "events/s", Math.round(c.events() / seconds()));
-    row(text, "seeds/s", String.format(Locale.ROOT, "%.1f", c.runs() / seconds()));
+    double simulatedHours = totals.simulatedNanos() / NANOS_PER_HOUR;
+    row(text, "seeds", totals.runs());
+    row(text, "events", totals.events());
+    row(text, "events/s", Math.round(totals.events() / seconds()));
+    row(text, "seeds/s", String.format(Locale.ROOT, "%.1f", totals.runs() / seconds()));
     row(text, "simulated hours", String.format(Locale.ROOT, "%.2f", simulatedHours));
-    row(text, "simulated hours per hour", Math.round(c.simulatedNanos() / 1e9 / seconds()));
-    row(text, "faults", c.faults());
-    row(text, "elections", c.elections());
-    row(text, "messages", c.messages());
-    row(text, "disk operations", c.diskOperations());
-    row(text, "entries committed", c.committed());
-    row(text, "operations answered", c.operations());
-    row(text, "operations unanswered", c.unanswered());
-    row(text, "histories undecided", c.undecided());
-    row(text, "workflows finished", c.workflows());
-    row(text, "workflow checkpoints", c.checkpoints());
-    row(text, "effects begun", c.effects());
-    row(text, "failovers mid-step (effects cut short)", c.cutEffects());
+    row(text, "simulated hours per hour", Math.round(totals.simulatedNanos() / 1e9 / seconds()));
+    row(text, "faults", totals.faults());
+    row(text, "elections", totals.elections());
+    row(text, "messages", totals.messages());
+    row(text, "disk operations", totals.diskOperations());
+    row(text, "entries committed", totals.committed());
+    row(text, "operations answered", totals.operations());
+    row(text, "operations unanswered", totals.unanswered());
+    row(text, "histories undecided", totals.undecided());
+    row(text, "workflows finished", totals.workflows());
+    row(text, "workflow checkpoints", totals.checkpoints());
+    row(text, "effects begun", totals.effects());
+    row(text, "failovers mid-step (effects cut short)", totals.cutEffects());
     row(text, "workflow threads", EngineThreads.Kind.best());
     row(text, "heap after collection, MB", heapAfterCollectionMb());
     text.append("marks:\n");

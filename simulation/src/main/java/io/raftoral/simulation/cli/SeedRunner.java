@@ -27,8 +27,9 @@ final class SeedRunner {
   private final Marks marks = new Marks();
 
   /**
-   * Guards the fields below. It is not a monitor, because the listener may run a simulation, and
-   * the JDK moves a carrier thread's monitors along with the virtual threads that it runs.
+   * Guards the fields below. {@code synchronized} is unsuitable: the listener may run a simulation,
+   * which uses the calling thread as a carrier of virtual threads, and the JDK moves a carrier's
+   * monitors along with those threads.
    */
   private final ReentrantLock lock = new ReentrantLock();
 

@@ -186,11 +186,11 @@ public final class SimulateCommand implements Callable<Integer> {
     }
   }
 
-  private int plantedBugs(String which) {
+  private int plantedBugs(String bugNames) {
     List<PlantedBug> bugs =
-        which.equals("all")
+        bugNames.equals("all")
             ? List.of(PlantedBug.values())
-            : Arrays.stream(which.split(",")).map(PlantedBug::parse).toList();
+            : Arrays.stream(bugNames.split(",")).map(PlantedBug::parse).toList();
     Duration limit = timeLimit == null ? Duration.ofDays(1) : positive(timeLimit);
     int foundBugs = 0;
     double seconds = 0;
@@ -201,14 +201,14 @@ public final class SimulateCommand implements Callable<Integer> {
       for (PlantedBug bug : bugs) {
         Duration before = worker.cpuTime();
         PlantedBug.Found found = bug.find(worker, maxSeeds, limit);
-        double taken = worker.cpuTime().minus(before).toMillis() / 1_000.0;
-        seconds += taken;
+        double cpuSeconds = worker.cpuTime().minus(before).toMillis() / 1_000.0;
+        seconds += cpuSeconds;
         foundBugs += found == null ? 0 : 1;
         console.printf(
             "%-40s %8s %8.1f  %s%n",
             bug,
             found == null ? "-" : "" + found.seeds(),
-            taken,
+            cpuSeconds,
             found == null ? "NOT FOUND" : found.invariant());
       }
     }
@@ -222,8 +222,8 @@ public final class SimulateCommand implements Callable<Integer> {
     return foundBugs == bugs.size() ? ExitCodes.OK : ExitCodes.SAFETY;
   }
 
-  private SimPlan plan(long seed, Profile drawn) {
-    SimPlan plan = PlanGenerator.generate(seed, drawn, nodes);
+  private SimPlan plan(long seed, Profile faultProfile) {
+    SimPlan plan = PlanGenerator.generate(seed, faultProfile, nodes);
     return policy == null ? plan : plan.withWorkload(plan.workload().withOwners(policy));
   }
 
@@ -257,7 +257,7 @@ public final class SimulateCommand implements Callable<Integer> {
 
   private int runMany() throws InterruptedException {
     SeedRange range = SeedRange.parse(seeds);
-    Profile drawn = parseProfile();
+    Profile faultProfile = parseProfile();
     if (nodes < 0 || nodes > SimPlan.MAX_NODES) {
       throw new IllegalArgumentException(
           "--nodes must be 1 to " + SimPlan.MAX_NODES + ", but is " + nodes);
@@ -269,7 +269,7 @@ public final class SimulateCommand implements Callable<Integer> {
       if (range.count() > 1) {
         throw new IllegalArgumentException("--log full requires a single seed: use --seeds N");
       }
-      return runOne(plan(range.first(), drawn));
+      return runOne(plan(range.first(), faultProfile));
     }
     long limit = timeLimit == null ? Long.MAX_VALUE : positive(timeLimit).toNanos();
 
@@ -278,7 +278,7 @@ public final class SimulateCommand implements Callable<Integer> {
     Thread onInterrupt = Thread.ofPlatform().unstarted(() -> awaitSummary(interrupted, summarized));
     Runtime.getRuntime().addShutdownHook(onInterrupt);
     try {
-      return run(range, drawn, limit, interrupted);
+      return run(range, faultProfile, limit, interrupted);
     } finally {
       summarized.countDown();
       if (!interrupted.get()) {
@@ -297,9 +297,9 @@ public final class SimulateCommand implements Callable<Integer> {
   }
 
   /** Replays a profile's regression plans. */
-  private int regressions(Profile drawn) {
+  private int regressions(Profile faultProfile) {
     for (Map.Entry<String, SimPlan> plan : PlanJson.regressions().entrySet()) {
-      if (plan.getValue().profile() != drawn) {
+      if (plan.getValue().profile() != faultProfile) {
         continue;
       }
       RunResult result = Simulation.run(plan.getValue());
@@ -345,7 +345,7 @@ public final class SimulateCommand implements Callable<Integer> {
           "--owners requires --profile workflow, and cannot be combined with --plan or --planted");
     }
     return Arrays.stream(OwnerPolicy.values())
-        .filter(known -> known.toString().equals(owners))
+        .filter(candidate -> candidate.toString().equals(owners))
         .findFirst()
         .orElseThrow(
             () ->
@@ -353,23 +353,23 @@ public final class SimulateCommand implements Callable<Integer> {
                     "--owners must be leader or every-node, but is " + owners));
   }
 
-  private int run(SeedRange range, Profile drawn, long limitNanos, AtomicBoolean interrupted)
+  private int run(SeedRange range, Profile faultProfile, long limitNanos, AtomicBoolean interrupted)
       throws InterruptedException {
     SeedReport progress = new SeedReport(console, range.count());
-    List<RunResult> different = new java.util.concurrent.CopyOnWriteArrayList<>();
+    List<RunResult> nondeterministicRuns = new java.util.concurrent.CopyOnWriteArrayList<>();
     SeedRunner[] runner = new SeedRunner[1];
     runner[0] =
         new SeedRunner(
-            seed -> plan(seed, drawn),
+            seed -> plan(seed, faultProfile),
             range.first(),
             range.last(),
             () ->
                 interrupted.get()
-                    || !different.isEmpty()
+                    || !nondeterministicRuns.isEmpty()
                     || progress.elapsed().toNanos() > limitNanos,
             result -> {
               if (twice && result.ok() && Simulation.run(result.plan()).hash() != result.hash()) {
-                different.add(result);
+                nondeterministicRuns.add(result);
               }
               progress.tick(runner[0].counts());
             });
@@ -378,8 +378,8 @@ public final class SimulateCommand implements Callable<Integer> {
     if (stats) {
       console.print(progress.stats(runner[0].counts(), runner[0].marks()));
     }
-    if (!different.isEmpty()) {
-      return reportNondeterminism(different.getFirst().plan());
+    if (!nondeterministicRuns.isEmpty()) {
+      return reportNondeterminism(nondeterministicRuns.getFirst().plan());
     }
     RunResult failure = runner[0].failure();
     if (failure != null) {
@@ -390,16 +390,17 @@ public final class SimulateCommand implements Callable<Integer> {
     // Regression plans run last, so that a short search spends its time on new plans.
     boolean complete = runner[0].counts().runs() == range.count();
     int regression =
-        complete && range.count() > 1 && nodes == 0 ? regressions(drawn) : ExitCodes.OK;
+        complete && range.count() > 1 && nodes == 0 ? regressions(faultProfile) : ExitCodes.OK;
     return regression != ExitCodes.OK
         ? regression
-        : summary(range, drawn, runner[0], progress.elapsed());
+        : summary(range, faultProfile, runner[0], progress.elapsed());
   }
 
-  private int summary(SeedRange range, Profile drawn, SeedRunner runner, Duration elapsed) {
+  private int summary(SeedRange range, Profile faultProfile, SeedRunner runner, Duration elapsed) {
     // A fixed cluster size or ownership mode makes some paths unreachable.
     if (nodes == 0 && policy == null) {
-      List<Mark> missing = RequiredMarks.of(drawn).missing(runner.counts().runs(), runner.marks());
+      List<Mark> missing =
+          RequiredMarks.of(faultProfile).missing(runner.counts().runs(), runner.marks());
       if (!missing.isEmpty()) {
         console.println("simulate: rare paths that no seed took: " + missing);
         return ExitCodes.LIVENESS;

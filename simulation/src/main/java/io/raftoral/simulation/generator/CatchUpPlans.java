@@ -13,7 +13,7 @@ import java.util.List;
 /**
  * Plans in which a wiped follower catches up under continuous writes. It installs its snapshot for
  * longer than the transfer timeout of one second, while the log grows by dozens of compaction
- * thresholds. In every second plan it dies meanwhile.
+ * thresholds. In every second plan, the follower crashes during the installation.
  */
 final class CatchUpPlans {
   private static final int SEED_INTERVAL = 20;

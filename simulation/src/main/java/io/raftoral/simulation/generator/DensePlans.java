@@ -24,43 +24,43 @@ final class DensePlans {
   private final Knobs knobs;
   private final int voters;
   private final int spares;
-  private final boolean engine;
+  private final boolean hasWorkflows;
   private final long timeoutMs;
   private final long fromMs;
   private final long toMs;
   private final List<Fault> faults = new ArrayList<>();
 
-  private DensePlans(SimRandom random, Knobs knobs, int voters, int spares, boolean engine) {
+  private DensePlans(SimRandom random, Knobs knobs, int voters, int spares, boolean hasWorkflows) {
     this.random = random;
     this.knobs = knobs;
     this.voters = voters;
     this.spares = spares;
-    this.engine = engine;
+    this.hasWorkflows = hasWorkflows;
     timeoutMs = knobs.electionTimeoutMs();
-    fromMs = (engine ? 4 : random.pick(0, 2, 2, 2)) * timeoutMs;
-    toMs = fromMs + (engine ? random.between(5, 12) : random.between(10, 24)) * timeoutMs;
+    fromMs = (hasWorkflows ? 4 : random.pick(0, 2, 2, 2)) * timeoutMs;
+    toMs = fromMs + (hasWorkflows ? random.between(5, 12) : random.between(10, 24)) * timeoutMs;
   }
 
   /** Returns the plan of a seed; null if the seed has another kind of plan in this profile. */
   static @Nullable SimPlan generate(long seed, Profile profile, int nodes) {
     SimRandom random = SimRandom.named(seed, "plan.dense." + profile);
     return switch (profile) {
-      case OPERATIONS -> workflows(seed, random, profile, nodes);
+      case OPERATIONS -> workflowPlan(seed, random, profile, nodes);
       case WORKFLOW ->
           seed % 3 == 2
-              ? workflows(seed, random, Profile.OPERATIONS, nodes)
-              : seed % 6 == 3 ? workflows(seed, random, profile, nodes) : null;
-      case OWNERS -> seed % 3 == 0 ? workflows(seed, random, profile, nodes) : null;
-      case QUEUES -> seed % 4 == 0 ? workflows(seed, random, Profile.OPERATIONS, nodes) : null;
+              ? workflowPlan(seed, random, Profile.OPERATIONS, nodes)
+              : seed % 6 == 3 ? workflowPlan(seed, random, profile, nodes) : null;
+      case OWNERS -> seed % 3 == 0 ? workflowPlan(seed, random, profile, nodes) : null;
+      case QUEUES -> seed % 4 == 0 ? workflowPlan(seed, random, Profile.OPERATIONS, nodes) : null;
       case SWARM, ELECTION, PARTITION, CRASH, DISK, MEMBERSHIP ->
           profile == Profile.SWARM && seed % 50 == 25
-              ? workflows(seed, random, Profile.OPERATIONS, nodes)
-              : seed % 2 == 1 ? registers(seed, random, profile, nodes) : null;
+              ? workflowPlan(seed, random, Profile.OPERATIONS, nodes)
+              : seed % 2 == 1 ? registerPlan(seed, random, profile, nodes) : null;
       default -> null;
     };
   }
 
-  private static SimPlan registers(long seed, SimRandom random, Profile profile, int nodes) {
+  private static SimPlan registerPlan(long seed, SimRandom random, Profile profile, int nodes) {
     int voters = nodes > 0 ? nodes : random.pick(3, 3, 3, 3, 3, 2, 4, 5, 5);
     Set<PlanGenerator.Kind> kinds = select(random, PlanGenerator.kinds(random, profile));
     if (profile == Profile.SWARM && random.chance(0.2)) {
@@ -70,10 +70,10 @@ final class DensePlans {
         kinds.contains(PlanGenerator.Kind.MEMBERSHIP) && voters < SimPlan.MAX_NODES
             ? random.nextInt(2)
             : 0;
-    Knobs drawn = PlanGenerator.quick(PlanGenerator.knobs(random, kinds, false));
+    Knobs randomKnobs = PlanGenerator.quick(PlanGenerator.knobs(random, kinds, false));
     Knobs knobs =
-        (random.chance(0.3) ? fast(drawn) : drawn)
-            .with(drawn.tickMs(), random.pick(4, 8, 20, 60, 1_000));
+        (random.chance(0.3) ? withFastRoundTrips(randomKnobs) : randomKnobs)
+            .with(randomKnobs.tickMs(), random.pick(4, 8, 20, 60, 1_000));
     DensePlans plan = new DensePlans(random, knobs, voters, spares, false);
     plan.addFaults(kinds);
     if (random.chance(0.75)) {
@@ -99,9 +99,9 @@ final class DensePlans {
     return plan.build(seed, profile, workload, calmMs);
   }
 
-  private static SimPlan workflows(long seed, SimRandom random, Profile profile, int nodes) {
-    Knobs drawn = fast(PlanGenerator.goodNetwork(random));
-    Knobs knobs = drawn.with(drawn.tickMs(), random.pick(12, 12, 40, 200));
+  private static SimPlan workflowPlan(long seed, SimRandom random, Profile profile, int nodes) {
+    Knobs randomKnobs = withFastRoundTrips(PlanGenerator.goodNetwork(random));
+    Knobs knobs = randomKnobs.with(randomKnobs.tickMs(), random.pick(12, 12, 40, 200));
     DensePlans plan = new DensePlans(random, knobs, nodes > 0 ? nodes : 3, 0, true);
     plan.addFaults(
         select(
@@ -130,7 +130,7 @@ final class DensePlans {
    * Makes round trips far shorter than a heartbeat interval, so that a request that waits for a
    * heartbeat is noticed.
    */
-  private static Knobs fast(Knobs knobs) {
+  private static Knobs withFastRoundTrips(Knobs knobs) {
     return new Knobs(
         knobs.tickMs(),
         knobs.electionTicks(),
@@ -155,7 +155,7 @@ final class DensePlans {
   private static Set<PlanGenerator.Kind> select(SimRandom random, Set<PlanGenerator.Kind> from) {
     List<PlanGenerator.Kind> all = List.copyOf(from);
     Set<PlanGenerator.Kind> selected = EnumSet.noneOf(PlanGenerator.Kind.class);
-    for (long left = random.between(1, 3); left > 0 && !all.isEmpty(); left--) {
+    for (long remaining = random.between(1, 3); remaining > 0 && !all.isEmpty(); remaining--) {
       selected.add(all.get(random.nextInt(all.size())));
     }
     return selected;
@@ -176,18 +176,22 @@ final class DensePlans {
   }
 
   private void addFaults(Set<PlanGenerator.Kind> kinds) {
-    // Durations derive from the election timeout. These are shorter, so that a quorum often works.
-    Knobs brief = knobs.with(Math.max(2, knobs.tickMs() / 3), knobs.snapshotEntries());
+    // Fault durations are multiples of the election timeout. Generate them from a shorter timeout,
+    // so that a quorum is often available between faults.
+    Knobs shortTimeoutKnobs = knobs.with(Math.max(2, knobs.tickMs() / 3), knobs.snapshotEntries());
     for (PlanGenerator.Kind kind : kinds) {
       repeat(
           () -> {
-            Fault fault = PlanGenerator.fault(random, kind, anyTime(), voters, spares, brief);
+            Fault fault =
+                PlanGenerator.fault(random, kind, anyTime(), voters, spares, shortTimeoutKnobs);
             faults.add(fault);
             if (fault instanceof Fault.Membership change
                 && change.passage() == Fault.Passage.JOINT_EXPLICIT) {
               faults.add(
                   new Fault.Membership(
-                      change.atMs() + timeouts(0, 4), List.of(), Fault.Passage.AUTO));
+                      change.atMs() + randomElectionTimeoutsMs(0, 4),
+                      List.of(),
+                      Fault.Passage.AUTO));
             }
           });
     }
@@ -198,7 +202,9 @@ final class DensePlans {
       repeat(this::addSnapshotCatchUp);
     }
     if (random.chance(0.2)) {
-      repeat(() -> faults.add(new Fault.Shutdown(anyTime(), anyNode(), timeouts(0, 2))));
+      repeat(
+          () ->
+              faults.add(new Fault.Shutdown(anyTime(), anyNode(), randomElectionTimeoutsMs(0, 2))));
     }
     if (random.chance(0.4)) {
       addFilters();
@@ -209,7 +215,7 @@ final class DensePlans {
     if (random.chance(0.3)) {
       faults.add(new Fault.Refusals(fromMs, toMs - fromMs, random.pick(0.05, 0.3)));
     }
-    for (int left = random.nextInt(4); left > 0; left--) {
+    for (int remaining = random.nextInt(4); remaining > 0; remaining--) {
       addTrigger();
     }
   }
@@ -219,23 +225,29 @@ final class DensePlans {
     faults.add(
         new Fault.Partition(
             atMs,
-            timeouts(1, 3),
+            randomElectionTimeoutsMs(1, 3),
             random.pick(Fault.Cut.ISOLATE, Fault.Cut.MUTE, Fault.Cut.HALVES),
             Target.LEADER,
             0));
-    if (!engine) {
-      // Separate bursts become separate entries of the conflicting tail.
+    if (!hasWorkflows) {
+      // Each burst of writes (a Rush) adds a separate entry to the partitioned leader's uncommitted
+      // log tail.
       for (int burst = random.nextInt(4); burst >= 0; burst--) {
         faults.add(new Fault.Rush(atMs + 10L * burst, Target.LEADER, random.pick(1, 3, 12)));
       }
       if (random.chance(0.3)) {
-        // The tail reaches beyond the successor's snapshot, and the node dies while it installs
-        // that.
+        // The tail reaches beyond the successor's snapshot, and the node dies while it installs the
+        // snapshot.
         faults.add(new Fault.Rush(atMs + 1, Target.LEADER, 60));
         faults.add(
             new Fault.CrashAtDisk(atMs, Target.LEADER, 1, Fault.DiskPoint.AFTER_SNAPSHOT, 1));
       } else if (random.chance(0.3)) {
-        faults.add(new Fault.DiskSlow(atMs, Target.LEADER, timeouts(2, 4), timeouts(0, 3)));
+        faults.add(
+            new Fault.DiskSlow(
+                atMs,
+                Target.LEADER,
+                randomElectionTimeoutsMs(2, 4),
+                randomElectionTimeoutsMs(0, 3)));
       }
     }
   }
@@ -244,12 +256,12 @@ final class DensePlans {
   private void addSnapshotCatchUp() {
     Target node = Target.node(1 + random.nextInt(voters));
     long atMs = anyTime();
-    long awayMs = timeouts(1, 3);
+    long offlineMs = randomElectionTimeoutsMs(1, 3);
     faults.add(
         random.chance(0.6)
-            ? new Fault.Partition(atMs, awayMs, Fault.Cut.ISOLATE, node, 0)
-            : new Fault.Crash(atMs, node, awayMs, random.chance(0.5)));
-    faults.add(new Fault.Transfer(atMs + awayMs + timeouts(0, 1), node));
+            ? new Fault.Partition(atMs, offlineMs, Fault.Cut.ISOLATE, node, 0)
+            : new Fault.Crash(atMs, node, offlineMs, random.chance(0.5)));
+    faults.add(new Fault.Transfer(atMs + offlineMs + randomElectionTimeoutsMs(0, 1), node));
   }
 
   /**
@@ -257,10 +269,10 @@ final class DensePlans {
    * tail may then overwrite a newer one, as in figure 8 of the Raft paper.
    */
   private void addCompetingTails() {
-    long beginMs = fromMs + timeouts(1, 2);
+    long beginMs = fromMs + randomElectionTimeoutsMs(1, 2);
     long atMs = beginMs;
     for (long leaders = random.between(2, 4); leaders > 0; leaders--) {
-      long downMs = timeouts(2, 3);
+      long downMs = randomElectionTimeoutsMs(2, 3);
       faults.add(new Fault.Rush(atMs + 1, Target.LEADER, random.pick(1, 3, 12)));
       faults.add(new Fault.Partition(atMs + 2, downMs, Fault.Cut.ISOLATE, Target.LEADER, 0));
       atMs += downMs;
@@ -274,7 +286,7 @@ final class DensePlans {
 
   private void addFilters() {
     Fault.Traffic traffic =
-        engine && random.chance(0.6)
+        hasWorkflows && random.chance(0.6)
             ? random.pick(Fault.Traffic.REQUESTS, Fault.Traffic.RESPONSES)
             : random.pick(Fault.Traffic.values());
     repeat(
@@ -283,7 +295,7 @@ final class DensePlans {
                 new Fault.Filter(
                     anyTime(),
                     anyNode(),
-                    timeouts(1, 4),
+                    randomElectionTimeoutsMs(1, 4),
                     traffic,
                     random.pick(0.3, 1.0),
                     random.pick(0L, timeoutMs / 2, 3 * timeoutMs))));
@@ -301,11 +313,13 @@ final class DensePlans {
             toMs - fromMs,
             random.pick(Fault.Moment.values()),
             reaction,
-            (int) random.between(1, engine ? 2 : 6)));
+            (int) random.between(1, hasWorkflows ? 2 : 6)));
   }
 
   private void repeat(Runnable action) {
-    for (long left = engine ? random.between(1, 2) : random.between(2, 5); left > 0; left--) {
+    for (long remaining = hasWorkflows ? random.between(1, 2) : random.between(2, 5);
+        remaining > 0;
+        remaining--) {
       action.run();
     }
   }
@@ -324,7 +338,7 @@ final class DensePlans {
     return PlanGenerator.target(random, voters + spares);
   }
 
-  private long timeouts(int from, int to) {
+  private long randomElectionTimeoutsMs(int from, int to) {
     return 1 + random.between(from * timeoutMs, to * timeoutMs);
   }
 }

@@ -10,7 +10,8 @@ import java.util.List;
 
 /**
  * Fault sequences that target the ownership protocol: an owner is partitioned, reconnects or hands
- * off workflows while another node is about to take them over.
+ * off workflows while another node is about to take them over. An <i>owner</i> is the node that
+ * executes a workflow's side effects. A <i>muted</i> node receives messages but cannot send any.
  */
 final class OwnerScenarios {
   private final SimRandom random;
@@ -49,8 +50,8 @@ final class OwnerScenarios {
     };
   }
 
-  /** A time from {@code from} to {@code to} tenths of an election timeout. */
-  private long tenths(int from, int to) {
+  /** Returns a random duration from {@code from} to {@code to} tenths of an election timeout. */
+  private long tenthsOfTimeout(int from, int to) {
     return random.between(from * timeoutMs / 10, to * timeoutMs / 10);
   }
 
@@ -59,15 +60,15 @@ final class OwnerScenarios {
    * being committed. It applies entries slowly, so it may still believe that it owns them.
    */
   private List<Fault> ownerReturnsDuringReassignment() {
-    long cutMs = atMs + tenths(5, 10);
-    long backMs = cutMs + tenths(9, 16);
-    long slowMs = tenths(3, 10);
+    long partitionAtMs = atMs + tenthsOfTimeout(5, 10);
+    long returnAtMs = partitionAtMs + tenthsOfTimeout(9, 16);
+    long slowMs = tenthsOfTimeout(3, 10);
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Partition(cutMs, backMs - cutMs, Cut.MUTE, affectedOwner, 0),
-        new Fault.SlowApply(backMs - 1, affectedOwner, 3 * timeoutMs, tenths(3, 10)),
-        new Fault.DiskSlow(cutMs + timeoutMs / 2, leader, 2 * timeoutMs, slowMs),
-        new Fault.DiskSlow(cutMs + timeoutMs / 2, otherFollower, 2 * timeoutMs, slowMs));
+        new Fault.Partition(partitionAtMs, returnAtMs - partitionAtMs, Cut.MUTE, affectedOwner, 0),
+        new Fault.SlowApply(returnAtMs - 1, affectedOwner, 3 * timeoutMs, tenthsOfTimeout(3, 10)),
+        new Fault.DiskSlow(partitionAtMs + timeoutMs / 2, leader, 2 * timeoutMs, slowMs),
+        new Fault.DiskSlow(partitionAtMs + timeoutMs / 2, otherFollower, 2 * timeoutMs, slowMs));
   }
 
   /**
@@ -75,13 +76,17 @@ final class OwnerScenarios {
    * and has never contacted the new one.
    */
   private List<Fault> unknownToANewLeader() {
-    long transferMs = atMs + tenths(5, 10);
+    long transferMs = atMs + tenthsOfTimeout(5, 10);
     List<Fault> faults = new ArrayList<>();
     faults.add(new Fault.Transfer(atMs, leader));
     faults.add(new Fault.Transfer(transferMs, otherFollower));
     faults.add(
         new Fault.Partition(
-            transferMs + tenths(0, 1), tenths(10, 30), Cut.ISOLATE, affectedOwner, 0));
+            transferMs + tenthsOfTimeout(0, 1),
+            tenthsOfTimeout(10, 30),
+            Cut.ISOLATE,
+            affectedOwner,
+            0));
     return faults;
   }
 
@@ -90,14 +95,19 @@ final class OwnerScenarios {
    * leadership. The owner is muted meanwhile, and then isolated.
    */
   private List<Fault> lateLeaseRenewal() {
-    long cutMs = atMs + tenths(5, 10);
-    long pauseMs = tenths(4, 7);
-    long deafMs = cutMs + pauseMs + timeoutMs / 20;
+    long partitionAtMs = atMs + tenthsOfTimeout(5, 10);
+    long pauseMs = tenthsOfTimeout(4, 7);
+    long isolationAtMs = partitionAtMs + pauseMs + timeoutMs / 20;
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Pause(cutMs - 1, otherFollower, pauseMs),
-        new Fault.Partition(cutMs, 2 * timeoutMs, Cut.MUTE, affectedOwner, 0),
-        new Fault.Partition(deafMs, cutMs + 2 * timeoutMs - deafMs, Cut.ISOLATE, affectedOwner, 0));
+        new Fault.Pause(partitionAtMs - 1, otherFollower, pauseMs),
+        new Fault.Partition(partitionAtMs, 2 * timeoutMs, Cut.MUTE, affectedOwner, 0),
+        new Fault.Partition(
+            isolationAtMs,
+            partitionAtMs + 2 * timeoutMs - isolationAtMs,
+            Cut.ISOLATE,
+            affectedOwner,
+            0));
   }
 
   /**
@@ -109,13 +119,13 @@ final class OwnerScenarios {
     // Among the nodes that detect the exit, the lowest number campaigns first.
     Target successor = Target.node(Math.min(affectedOwner.node(), otherFollower.node()));
     Target voter = Target.node(Math.max(affectedOwner.node(), otherFollower.node()));
-    long cutMs = atMs + tenths(8, 12);
-    long diedMs = cutMs + tenths(7, 9);
+    long partitionAtMs = atMs + tenthsOfTimeout(8, 12);
+    long diedMs = partitionAtMs + tenthsOfTimeout(7, 9);
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Partition(cutMs, diedMs - 1 - cutMs, Cut.DEAF, successor, 0),
+        new Fault.Partition(partitionAtMs, diedMs - 1 - partitionAtMs, Cut.DEAF, successor, 0),
         new Fault.Crash(diedMs, leader, random.between(1, 1 + timeoutMs / 20), false),
-        new Fault.Partition(diedMs + tenths(1, 3), 2 * timeoutMs, Cut.ISOLATE, voter, 0));
+        new Fault.Partition(diedMs + tenthsOfTimeout(1, 3), 2 * timeoutMs, Cut.ISOLATE, voter, 0));
   }
 
   /**
@@ -123,68 +133,78 @@ final class OwnerScenarios {
    * the log slowly.
    */
   private List<Fault> cancellationDuringHandoff() {
-    // After a quick restart, it inherits its previous process's slots and gets few handoffs.
-    boolean soon = random.chance(0.25);
-    long downMs = soon ? timeoutMs / 4 : tenths(13, 16);
-    long backMs = atMs + timeoutMs + downMs;
-    long slowMs = tenths(1, 2);
+    // After a quick restart, the node inherits its previous process's slots (partitions of the
+    // workflow IDs) and gets few handoffs.
+    boolean restartsQuickly = random.chance(0.25);
+    long downMs = restartsQuickly ? timeoutMs / 4 : tenthsOfTimeout(13, 16);
+    long returnAtMs = atMs + timeoutMs + downMs;
+    long slowMs = tenthsOfTimeout(1, 2);
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Crash(backMs - downMs, affectedOwner, downMs, false),
-        new Fault.SlowApply(backMs + 1, affectedOwner, 6 * timeoutMs, tenths(2, 3)),
-        new Fault.DiskSlow(backMs, leader, 6 * timeoutMs, slowMs),
-        new Fault.DiskSlow(backMs, otherFollower, 6 * timeoutMs, slowMs),
-        new Fault.Rush(backMs, leader, 15),
-        new Fault.Rush(backMs + (soon ? tenths(2, 20) : tenths(50, 60)), leader, 15));
+        new Fault.Crash(returnAtMs - downMs, affectedOwner, downMs, false),
+        new Fault.SlowApply(returnAtMs + 1, affectedOwner, 6 * timeoutMs, tenthsOfTimeout(2, 3)),
+        new Fault.DiskSlow(returnAtMs, leader, 6 * timeoutMs, slowMs),
+        new Fault.DiskSlow(returnAtMs, otherFollower, 6 * timeoutMs, slowMs),
+        new Fault.Rush(returnAtMs, leader, 15),
+        new Fault.Rush(
+            returnAtMs + (restartsQuickly ? tenthsOfTimeout(2, 20) : tenthsOfTimeout(50, 60)),
+            leader,
+            15));
   }
 
   /** Messages are lost, so requests may take effect without a response. */
   private List<Fault> lostResponses() {
     return List.of(
         new Fault.Links(
-            atMs, tenths(10, 40), 0.1 + random.unit() * 0.3, random.pick(0.0, 0.3), 0, 0, 1));
+            atMs,
+            tenthsOfTimeout(10, 40),
+            0.1 + random.unit() * 0.3,
+            random.pick(0.0, 0.3),
+            0,
+            0,
+            1));
   }
 
   /**
    * A node with long-running effects is cut off until about the end of its grace period, or well
-   * beyond it.
+   * beyond it. The grace period lets such effects continue after the owner lease has expired.
    */
   private List<Fault> gracePeriodRunsOut() {
     return List.of(
         new Fault.Transfer(atMs, leader),
         new Fault.Partition(
-            atMs + tenths(10, 20),
-            tenths(28, 55),
+            atMs + tenthsOfTimeout(10, 20),
+            tenthsOfTimeout(28, 55),
             random.pick(Cut.ISOLATE, Cut.ISOLATE, Cut.MUTE),
             random.pick(affectedOwner, leader),
             0));
   }
 
   /**
-   * Leadership moves while such a node is cut off: the new leader knows of its grace period only
-   * from the log.
+   * Leadership moves while a node with long-running effects is cut off: the new leader knows of its
+   * grace period only from the log.
    */
   private List<Fault> gracePeriodAcrossAnElection() {
-    long cutMs = atMs + tenths(10, 20);
+    long partitionAtMs = atMs + tenthsOfTimeout(10, 20);
     return List.of(
         new Fault.Transfer(atMs, leader),
-        new Fault.Partition(cutMs, tenths(20, 45), Cut.ISOLATE, affectedOwner, 0),
-        new Fault.Transfer(cutMs + tenths(1, 8), otherFollower));
+        new Fault.Partition(partitionAtMs, tenthsOfTimeout(20, 45), Cut.ISOLATE, affectedOwner, 0),
+        new Fault.Transfer(partitionAtMs + tenthsOfTimeout(1, 8), otherFollower));
   }
 
   /** A random process crashes, stalls or is partitioned. */
   private List<Fault> randomFault() {
-    Target any = random.pick(Target.LEADER, affectedOwner, otherFollower);
-    long lastsMs = tenths(1, 30);
+    Target target = random.pick(Target.LEADER, affectedOwner, otherFollower);
+    long durationMs = tenthsOfTimeout(1, 30);
     return List.of(
         switch (random.nextInt(5)) {
-          case 0 -> new Fault.Crash(atMs, any, lastsMs, random.chance(0.5));
-          case 1 -> new Fault.Pause(atMs, any, lastsMs);
-          case 2 -> new Fault.Suspend(atMs, any, lastsMs);
-          case 3 -> new Fault.SlowApply(atMs, any, lastsMs, tenths(1, 10));
+          case 0 -> new Fault.Crash(atMs, target, durationMs, random.chance(0.5));
+          case 1 -> new Fault.Pause(atMs, target, durationMs);
+          case 2 -> new Fault.Suspend(atMs, target, durationMs);
+          case 3 -> new Fault.SlowApply(atMs, target, durationMs, tenthsOfTimeout(1, 10));
           default ->
               new Fault.Partition(
-                  atMs, lastsMs, random.pick(Cut.values()), any, random.pick(0L, timeoutMs));
+                  atMs, durationMs, random.pick(Cut.values()), target, random.pick(0L, timeoutMs));
         });
   }
 }

@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Generates plans from seeds, including the kinds, frequency and duration of their faults.
+ * Generates simulation plans from seeds: the cluster's settings ({@link Knobs}), its workload, and
+ * the kinds, frequency and duration of its faults.
  *
  * <p>Most plans are small: a few nodes, a few seconds and one kind of fault. They find bugs
  * quickly, at a twentieth of the cost of a large plan. Every fortieth plan is large, to find bugs
@@ -31,23 +32,29 @@ public final class PlanGenerator {
 
   private static final long LARGE_EVERY = 40;
 
-  /** A workflow plan costs ten times as much as one with registers, and has profiles of its own. */
+  /**
+   * The fraction of {@code swarm} plans that run workflows instead of simple registers. It is low,
+   * because workflow plans cost ten times as much and have their own profiles.
+   */
   private static final double SWARM_WORKFLOW_CHANCE = 0.12;
 
   /** The maximum compaction threshold of a small plan, in entries. */
   private static final int MAX_SMALL_LOG = 200;
 
-  /** Enough for all nodes to be replaced, and for workflows to begin on the new release. */
+  /**
+   * The minimum fault phase of upgrade and deployment plans: long enough for all nodes to be
+   * replaced, and for workflows to begin on the new release.
+   */
   private static final long UPGRADE_MS = 15_000;
 
   /** The time until all nodes have announced support for ownership and received their slots. */
-  private static final long OWNERS_MS = 1_000;
+  private static final long OWNERSHIP_SETUP_MS = 1_000;
 
   /**
    * The longest outage of a node with queued side effects. An unconfirmed permit is kept for two
    * seconds.
    */
-  private static final long SILENT_MS = 4_500;
+  private static final long MAX_OUTAGE_MS = 4_500;
 
   private static final long MAX_OWNERS_JITTER_MICROS = 1_000;
 
@@ -85,7 +92,7 @@ public final class PlanGenerator {
   /**
    * The plan of a seed.
    *
-   * @param nodes how many nodes vote, 0 to draw that too
+   * @param nodes the number of voters, or 0 to derive it from the seed
    */
   public static SimPlan generate(long seed, Profile profile, int nodes) {
     if (profile == Profile.BOOTSTRAP) {
@@ -165,7 +172,7 @@ public final class PlanGenerator {
       faults.addAll(Scenarios.draw(random, atMs, voters + spares, knobs));
     } else {
       Kind kind = kinds.iterator().next();
-      for (int more = (int) random.between(1, 3); more > 0; more--) {
+      for (int remaining = (int) random.between(1, 3); remaining > 0; remaining--) {
         faults.add(fault(random, kind, atMs, voters, spares, knobs));
         atMs += random.between(0, 3 * knobs.electionTimeoutMs());
       }
@@ -198,8 +205,8 @@ public final class PlanGenerator {
     Workload workload =
         workload(random).withWorkflows((int) random.between(2, 3L * voters)).withQuestions(1);
     List<Fault> faults = new ArrayList<>();
-    long endMs = OWNERS_MS + SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs();
-    for (int more = seed % 10 == 0 ? 3 : 1; more > 0; more--) {
+    long endMs = OWNERSHIP_SETUP_MS + SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs();
+    for (int remaining = seed % 10 == 0 ? 3 : 1; remaining > 0; remaining--) {
       faults.addAll(
           OwnerScenarios.draw(
               random, endMs + random.between(0, 2 * knobs.electionTimeoutMs()), voters, knobs));
@@ -227,11 +234,11 @@ public final class PlanGenerator {
             .withOwners(random.chance(0.9) ? OwnerPolicy.EVERY_NODE : OwnerPolicy.LEADER)
             .withQuestions(1);
     long atMs =
-        OWNERS_MS
+        OWNERSHIP_SETUP_MS
             + SETTLING_ELECTION_TIMEOUTS * knobs.electionTimeoutMs()
             + random.between(0, 1_000);
     Target target = Target.node(random.nextInt(voters) + 1);
-    long silentMs = random.between(SILENT_MS / 2, SILENT_MS);
+    long silentMs = random.between(MAX_OUTAGE_MS / 2, MAX_OUTAGE_MS);
     Fault fault =
         switch (random.nextInt(5)) {
           case 0 -> new Fault.Crash(atMs, target, silentMs, random.chance(0.5));
@@ -252,11 +259,11 @@ public final class PlanGenerator {
         knobs,
         workload,
         List.of(fault),
-        atMs + SILENT_MS,
+        atMs + MAX_OUTAGE_MS,
         HEAL_MS);
   }
 
-  /** With leases, without loss, and with little jitter. */
+  /** Returns random settings with leader leases, no message loss and little jitter. */
   static Knobs goodNetwork(SimRandom random) {
     Knobs drawn = quick(knobs(random, Set.of(), true));
     return new Knobs(
@@ -287,14 +294,14 @@ public final class PlanGenerator {
     boolean needsSpares = kinds.contains(Kind.MEMBERSHIP) || kinds.contains(Kind.WIPE);
     int spares = needsSpares ? random.nextInt(Math.min(3, SimPlan.MAX_NODES - voters + 1)) : 0;
     int workflows = workflows(SimRandom.named(seed, "plan.workflows"), profile);
-    SimRandom scheduleModel = SimRandom.named(seed, "plan.schedules");
+    SimRandom scheduleRandom = SimRandom.named(seed, "plan.schedules");
     int schedules =
-        workflows > 0 && scheduleModel.chance(0.4) ? (int) scheduleModel.between(1, 2) : 0;
+        workflows > 0 && scheduleRandom.chance(0.4) ? (int) scheduleRandom.between(1, 2) : 0;
     Knobs knobs = knobs(random, kinds, workflows > 0);
-    SimRandom tidiness = SimRandom.named(seed, "plan.retention");
+    SimRandom retentionRandom = SimRandom.named(seed, "plan.retention");
     long retentionMs =
-        workflows > 0 && profile != Profile.DEPLOY && tidiness.chance(0.4)
-            ? tidiness.pick(1_000L, 3_000L, 8_000L)
+        workflows > 0 && profile != Profile.DEPLOY && retentionRandom.chance(0.4)
+            ? retentionRandom.pick(1_000L, 3_000L, 8_000L)
             : 0;
     Workload workload =
         workload(random)
@@ -368,7 +375,7 @@ public final class PlanGenerator {
     return kinds;
   }
 
-  /** How many workflows are started; none where registers are replicated. */
+  /** Returns the number of workflows to start, or 0 if the plan replicates registers instead. */
   private static int workflows(SimRandom random, Profile profile) {
     return switch (profile) {
       case WORKFLOW, UPGRADE -> (int) random.between(4, 30);
@@ -388,7 +395,7 @@ public final class PlanGenerator {
     };
   }
 
-  /** Draws the knobs. Workflow plans need a leader lease to run side effects. */
+  /** Returns random cluster settings. Workflow plans need a leader lease to run side effects. */
   static Knobs knobs(SimRandom random, Set<Kind> kinds, boolean needsLease) {
     boolean lease = random.chance(0.4) || needsLease;
     // A lease needs a timeout of many ticks, or its safety margins would consume it.
@@ -440,22 +447,29 @@ public final class PlanGenerator {
     if (kinds.isEmpty()) {
       return faults;
     }
-    List<Kind> known = List.copyOf(kinds);
+    List<Kind> kindList = List.copyOf(kinds);
     long meanGapMs = random.between(500, 6_000);
     long atMs = random.between(0, 3_000);
-    double scenarios = random.pick(0.0, 0.1, 0.3);
+    double scenarioChance = random.pick(0.0, 0.1, 0.3);
     while (atMs < FAULT_MS && faults.size() < MAX_FAULTS) {
-      Kind kind = known.get(random.nextInt(known.size()));
+      Kind kind = kindList.get(random.nextInt(kindList.size()));
       faults.add(fault(random, kind, atMs, voters, spares, knobs));
-      if (random.chance(scenarios)) {
+      if (random.chance(scenarioChance)) {
         faults.addAll(
             Scenarios.draw(random, atMs + random.between(0, 1_000), voters + spares, knobs));
       }
       // Many bugs need two faults within one election.
       if (random.chance(0.25)) {
-        long soon = atMs + random.between(0, random.chance(0.5) ? 20 : knobs.electionTimeoutMs());
+        long secondFaultAtMs =
+            atMs + random.between(0, random.chance(0.5) ? 20 : knobs.electionTimeoutMs());
         faults.add(
-            fault(random, known.get(random.nextInt(known.size())), soon, voters, spares, knobs));
+            fault(
+                random,
+                kindList.get(random.nextInt(kindList.size())),
+                secondFaultAtMs,
+                voters,
+                spares,
+                knobs));
       }
       if (faults.getLast() instanceof Fault.Membership change
           && change.passage() == Fault.Passage.JOINT_EXPLICIT) {

@@ -37,7 +37,7 @@ public final class PlanShrinker {
    * @param failedAtMs the time of the violation; later faults are irrelevant
    */
   public SimPlan shrink(SimPlan plan, long failedAtMs) {
-    SimPlan best = accept(plan, cut(plan, failedAtMs));
+    SimPlan best = accept(plan, truncateAtFailure(plan, failedAtMs));
     SimPlan before;
     do {
       before = best;
@@ -49,7 +49,7 @@ public final class PlanShrinker {
     return best;
   }
 
-  private static SimPlan cut(SimPlan plan, long failedAtMs) {
+  private static SimPlan truncateAtFailure(SimPlan plan, long failedAtMs) {
     if (failedAtMs >= plan.faultMs()) {
       return plan;
     }

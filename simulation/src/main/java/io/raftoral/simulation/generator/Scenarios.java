@@ -9,7 +9,8 @@ import java.util.List;
 
 /**
  * Short fault sequences that reach the hard cases of consensus. Independent random faults would
- * rarely occur in these orders within a few election timeouts.
+ * rarely occur in these orders within a few election timeouts. A {@link Fault.Rush} is a burst of
+ * client writes, and a <i>muted</i> node receives messages but cannot send any.
  */
 final class Scenarios {
   private Scenarios() {}
@@ -45,7 +46,7 @@ final class Scenarios {
     };
   }
 
-  private static long timeouts(SimRandom random, Knobs knobs, int from, int to) {
+  private static long randomElectionTimeoutsMs(SimRandom random, Knobs knobs, int from, int to) {
     return random.between(from * knobs.electionTimeoutMs(), to * knobs.electionTimeoutMs());
   }
 
@@ -54,7 +55,8 @@ final class Scenarios {
     Fault.Cut cut =
         random.pick(Fault.Cut.ISOLATE, Fault.Cut.MUTE, Fault.Cut.ISOLATE, Fault.Cut.HALVES);
     return List.of(
-        new Fault.Partition(atMs, timeouts(random, knobs, 2, 6), cut, Target.LEADER, 0),
+        new Fault.Partition(
+            atMs, randomElectionTimeoutsMs(random, knobs, 2, 6), cut, Target.LEADER, 0),
         new Fault.Rush(atMs + random.between(0, 3), Target.LEADER, random.pick(1, 3, 10, 60)));
   }
 
@@ -62,7 +64,7 @@ final class Scenarios {
   private static List<Fault> successiveLeaderFailures(SimRandom random, long atMs, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
     long at = atMs;
-    for (int more = (int) random.between(2, 5); more > 0; more--) {
+    for (int remaining = (int) random.between(2, 5); remaining > 0; remaining--) {
       if (random.chance(0.5)) {
         faults.addAll(partitionedLeader(random, at, knobs));
       } else {
@@ -71,10 +73,10 @@ final class Scenarios {
             new Fault.Crash(
                 at + random.between(0, 4),
                 Target.LEADER,
-                timeouts(random, knobs, 0, 4),
+                randomElectionTimeoutsMs(random, knobs, 0, 4),
                 random.chance(0.5)));
       }
-      at += timeouts(random, knobs, 1, 4);
+      at += randomElectionTimeoutsMs(random, knobs, 1, 4);
     }
     return faults;
   }
@@ -84,12 +86,12 @@ final class Scenarios {
     List<Fault> faults = new ArrayList<>();
     Target offline =
         random.chance(0.5) ? Target.SHORTEST_LOG : Target.node(random.nextInt(nodes) + 1);
-    long offlineMs = timeouts(random, knobs, 2, 10);
+    long offlineMs = randomElectionTimeoutsMs(random, knobs, 2, 10);
     faults.add(
         random.chance(0.5)
             ? new Fault.Partition(atMs, offlineMs, Fault.Cut.ISOLATE, offline, 0)
             : new Fault.Crash(atMs, offline, offlineMs, random.chance(0.5)));
-    for (int more = (int) random.between(1, 4); more > 0; more--) {
+    for (int remaining = (int) random.between(1, 4); remaining > 0; remaining--) {
       faults.add(
           new Fault.Rush(
               atMs + random.between(1, offlineMs), Target.LEADER, random.pick(30, 100, 200)));
@@ -97,15 +99,29 @@ final class Scenarios {
     if (random.chance(0.3)) {
       // Duplicate snapshots, and stale ones that arrive after newer ones.
       faults.add(
-          new Fault.Links(atMs + offlineMs, timeouts(random, knobs, 1, 6), 0.1, 0.5, 0.3, 0.2, 1));
+          new Fault.Links(
+              atMs + offlineMs,
+              randomElectionTimeoutsMs(random, knobs, 1, 6),
+              0.1,
+              0.5,
+              0.3,
+              0.2,
+              1));
     }
     if (random.chance(0.5)) {
-      long back = atMs + offlineMs + random.between(0, 100);
+      long crashAtMs = atMs + offlineMs + random.between(0, 100);
       faults.add(
           random.chance(0.5)
               ? new Fault.Crash(
-                  back, Target.LEADER, timeouts(random, knobs, 0, 4), random.chance(0.5))
-              : new Fault.Crash(back, offline, timeouts(random, knobs, 0, 2), random.chance(0.5)));
+                  crashAtMs,
+                  Target.LEADER,
+                  randomElectionTimeoutsMs(random, knobs, 0, 4),
+                  random.chance(0.5))
+              : new Fault.Crash(
+                  crashAtMs,
+                  offline,
+                  randomElectionTimeoutsMs(random, knobs, 0, 2),
+                  random.chance(0.5)));
     }
     return faults;
   }
@@ -114,17 +130,19 @@ final class Scenarios {
   private static List<Fault> returningNodeLeads(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target offline = Target.node(random.nextInt(nodes) + 1);
-    long offlineMs = timeouts(random, knobs, 4, 12);
+    long offlineMs = randomElectionTimeoutsMs(random, knobs, 4, 12);
     List<Fault> faults = new ArrayList<>();
     faults.add(new Fault.Partition(atMs, offlineMs, Fault.Cut.ISOLATE, offline, 0));
     faults.add(new Fault.Rush(atMs + random.between(offlineMs / 2, offlineMs), Target.LEADER, 200));
     if (random.chance(0.3)) {
       // Side effects are interrupted, and the next leader must determine their outcomes.
       long lostMs = atMs + random.between(offlineMs / 2, offlineMs);
-      faults.add(new Fault.Crash(lostMs, Target.LEADER, timeouts(random, knobs, 0, 4), false));
+      faults.add(
+          new Fault.Crash(
+              lostMs, Target.LEADER, randomElectionTimeoutsMs(random, knobs, 0, 4), false));
     }
     long at = atMs + offlineMs;
-    for (int more = 4; more > 0; more--) {
+    for (int remaining = 4; remaining > 0; remaining--) {
       at += random.between(20, 20 + knobs.electionTimeoutMs() / 2);
       faults.add(new Fault.Transfer(at, offline));
     }
@@ -133,12 +151,19 @@ final class Scenarios {
 
   /** The appends that overwrite a deposed leader's entries are duplicated and reordered. */
   private static List<Fault> duplicatedOverwrites(SimRandom random, long atMs, Knobs knobs) {
-    long offlineMs = timeouts(random, knobs, 2, 5);
+    long offlineMs = randomElectionTimeoutsMs(random, knobs, 2, 5);
     return List.of(
         new Fault.Partition(
             atMs, offlineMs, random.pick(Fault.Cut.ISOLATE, Fault.Cut.HALVES), Target.LEADER, 0),
         new Fault.Rush(atMs + 1, Target.LEADER, random.pick(3, 10, 30)),
-        new Fault.Links(atMs + offlineMs - 1, timeouts(random, knobs, 2, 6), 0, 0.7, 0.3, 0.1, 1));
+        new Fault.Links(
+            atMs + offlineMs - 1,
+            randomElectionTimeoutsMs(random, knobs, 2, 6),
+            0,
+            0.7,
+            0.3,
+            0.1,
+            1));
   }
 
   /** An isolated leader appends a membership change that is never replicated. */
@@ -147,7 +172,11 @@ final class Scenarios {
         new Fault.MemberChange(random.pick(Fault.Change.values()), random.nextInt(nodes) + 1);
     return List.of(
         new Fault.Partition(
-            atMs, timeouts(random, knobs, 2, 6), Fault.Cut.ISOLATE, Target.LEADER, 0),
+            atMs,
+            randomElectionTimeoutsMs(random, knobs, 2, 6),
+            Fault.Cut.ISOLATE,
+            Target.LEADER,
+            0),
         new Fault.Membership(
             atMs + random.between(1, 5),
             List.of(change),
@@ -156,7 +185,7 @@ final class Scenarios {
 
   /** A leader pauses until it is replaced, and receives a read when it resumes. */
   private static List<Fault> readOnPausedLeader(SimRandom random, long atMs, Knobs knobs) {
-    long pauseMs = timeouts(random, knobs, 2, 5);
+    long pauseMs = randomElectionTimeoutsMs(random, knobs, 2, 5);
     return List.of(
         new Fault.Pause(atMs, Target.LEADER, pauseMs),
         new Fault.Rush(atMs + 1, Target.LEADER, 1),
@@ -168,7 +197,9 @@ final class Scenarios {
     return List.of(
         new Fault.Rush(atMs, Target.LEADER, random.pick(3, 10, 30)),
         new Fault.Suspend(
-            atMs + random.between(1, 100), Target.LEADER, timeouts(random, knobs, 2, 5)));
+            atMs + random.between(1, 100),
+            Target.LEADER,
+            randomElectionTimeoutsMs(random, knobs, 2, 5)));
   }
 
   /**
@@ -177,19 +208,20 @@ final class Scenarios {
    */
   private static List<Fault> voterRestartsWithinLease(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
-    Target promised = Target.node(random.nextInt(nodes) + 1);
+    Target leaseVoter = Target.node(random.nextInt(nodes) + 1);
     List<Fault> faults = new ArrayList<>();
     faults.add(
-        new Fault.Partition(atMs, timeouts(random, knobs, 6, 10), Fault.Cut.BRIDGE, promised, 0));
-    long at = atMs + timeouts(random, knobs, 1, 2);
-    for (int more = 4; more > 0; more--) {
+        new Fault.Partition(
+            atMs, randomElectionTimeoutsMs(random, knobs, 6, 10), Fault.Cut.BRIDGE, leaseVoter, 0));
+    long at = atMs + randomElectionTimeoutsMs(random, knobs, 1, 2);
+    for (int remaining = 4; remaining > 0; remaining--) {
       faults.add(
           new Fault.Crash(
               at,
-              promised,
+              leaseVoter,
               random.between(1, 1 + knobs.electionTimeoutMs() / 8),
               random.chance(0.5)));
-      at += timeouts(random, knobs, 1, 2);
+      at += randomElectionTimeoutsMs(random, knobs, 1, 2);
     }
     return faults;
   }
@@ -202,36 +234,48 @@ final class Scenarios {
       SimRandom random, long atMs, int nodes, Knobs knobs) {
     long timeoutMs = knobs.electionTimeoutMs();
     int first = random.nextInt(nodes);
-    Target replaced = Target.node(first + 1);
+    Target oldLeader = Target.node(first + 1);
     Target lost = Target.node((first + 1) % nodes + 1);
     Target successor = Target.node((first + 2) % nodes + 1);
-    long cutMs = atMs + timeouts(random, knobs, 1, 2);
-    long backMs = cutMs + timeoutMs + random.between(timeoutMs / 5, timeoutMs);
+    long partitionAtMs = atMs + randomElectionTimeoutsMs(random, knobs, 1, 2);
+    long returnAtMs = partitionAtMs + timeoutMs + random.between(timeoutMs / 5, timeoutMs);
     return List.of(
-        new Fault.Transfer(atMs, replaced),
-        new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.ISOLATE, replaced, 0),
-        new Fault.Rush(
-            backMs - random.between(1, 1 + timeoutMs / 5), Target.LEADER, random.pick(1, 3, 10)),
+        new Fault.Transfer(atMs, oldLeader),
         new Fault.Partition(
-            backMs - 1, timeouts(random, knobs, 1, 6), Fault.Cut.ISOLATE, successor, 0),
-        new Fault.NewDisk(backMs - 1, lost, random.between(1, 1 + timeoutMs / 8)));
+            partitionAtMs, returnAtMs - partitionAtMs, Fault.Cut.ISOLATE, oldLeader, 0),
+        new Fault.Rush(
+            returnAtMs - random.between(1, 1 + timeoutMs / 5),
+            Target.LEADER,
+            random.pick(1, 3, 10)),
+        new Fault.Partition(
+            returnAtMs - 1,
+            randomElectionTimeoutsMs(random, knobs, 1, 6),
+            Fault.Cut.ISOLATE,
+            successor,
+            0),
+        new Fault.NewDisk(returnAtMs - 1, lost, random.between(1, 1 + timeoutMs / 8)));
   }
 
   /**
-   * An isolated leader builds a long tail, and later receives a snapshot whose index lies within
-   * that tail. It crashes between installing the snapshot and updating its log.
+   * An isolated leader appends a long uncommitted log tail, and later receives a snapshot whose
+   * index lies within that tail. It crashes between installing the snapshot and updating its log.
    */
   private static List<Fault> staleTail(SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target node = Target.node(random.nextInt(nodes) + 1);
-    long cutMs = atMs + timeouts(random, knobs, 1, 2);
-    long backMs = cutMs + timeouts(random, knobs, 3, 8);
+    long partitionAtMs = atMs + randomElectionTimeoutsMs(random, knobs, 1, 2);
+    long returnAtMs = partitionAtMs + randomElectionTimeoutsMs(random, knobs, 3, 8);
     return List.of(
         new Fault.Transfer(atMs, node),
-        new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.ISOLATE, node, 0),
-        new Fault.Rush(cutMs + 1, node, random.pick(200, 400)),
-        new Fault.Rush(backMs - random.between(1, knobs.electionTimeoutMs()), Target.LEADER, 100),
+        new Fault.Partition(partitionAtMs, returnAtMs - partitionAtMs, Fault.Cut.ISOLATE, node, 0),
+        new Fault.Rush(partitionAtMs + 1, node, random.pick(200, 400)),
+        new Fault.Rush(
+            returnAtMs - random.between(1, knobs.electionTimeoutMs()), Target.LEADER, 100),
         new Fault.CrashAtDisk(
-            backMs, node, timeouts(random, knobs, 0, 2), Fault.DiskPoint.AFTER_SNAPSHOT, 1));
+            returnAtMs,
+            node,
+            randomElectionTimeoutsMs(random, knobs, 0, 2),
+            Fault.DiskPoint.AFTER_SNAPSHOT,
+            1));
   }
 
   /**
@@ -246,22 +290,23 @@ final class Scenarios {
     Target offline = Target.node((first + 1) % nodes + 1);
     Target otherFollower = Target.node((first + 2) % nodes + 1);
     long timeoutMs = knobs.electionTimeoutMs();
-    long cutMs = atMs + timeouts(random, knobs, 1, 2);
-    long backMs = cutMs + random.between(3 * timeoutMs / 2, 5 * timeoutMs / 2);
+    long partitionAtMs = atMs + randomElectionTimeoutsMs(random, knobs, 1, 2);
+    long returnAtMs = partitionAtMs + random.between(3 * timeoutMs / 2, 5 * timeoutMs / 2);
     List<Fault> faults = new ArrayList<>();
     faults.add(new Fault.Transfer(atMs, leader));
-    faults.add(new Fault.Rush(cutMs - timeoutMs / 2, leader, 100));
-    faults.add(new Fault.Partition(cutMs, backMs - cutMs, Fault.Cut.MUTE, offline, 0));
+    faults.add(new Fault.Rush(partitionAtMs - timeoutMs / 2, leader, 100));
+    faults.add(
+        new Fault.Partition(partitionAtMs, returnAtMs - partitionAtMs, Fault.Cut.MUTE, offline, 0));
     if (random.chance(0.3)) {
-      faults.add(new Fault.Transfer(cutMs + 1, otherFollower));
+      faults.add(new Fault.Transfer(partitionAtMs + 1, otherFollower));
       return faults;
     }
     faults.add(
         new Fault.SlowApply(
-            backMs - 1, offline, 5 * timeoutMs, random.between(timeoutMs / 4, timeoutMs)));
+            returnAtMs - 1, offline, 5 * timeoutMs, random.between(timeoutMs / 4, timeoutMs)));
     long slowMs = random.between(timeoutMs / 4, timeoutMs);
-    faults.add(new Fault.DiskSlow(cutMs + timeoutMs, leader, 2 * timeoutMs, slowMs));
-    faults.add(new Fault.DiskSlow(cutMs + timeoutMs, otherFollower, 2 * timeoutMs, slowMs));
+    faults.add(new Fault.DiskSlow(partitionAtMs + timeoutMs, leader, 2 * timeoutMs, slowMs));
+    faults.add(new Fault.DiskSlow(partitionAtMs + timeoutMs, otherFollower, 2 * timeoutMs, slowMs));
     return faults;
   }
 
@@ -270,20 +315,23 @@ final class Scenarios {
    * unreachable.
    */
   private static List<Fault> majorityDiskLoss(SimRandom random, long atMs, int nodes, Knobs knobs) {
-    Target spared = Target.node(random.nextInt(nodes) + 1);
-    long offlineMs = timeouts(random, knobs, 1, 8);
+    Target survivor = Target.node(random.nextInt(nodes) + 1);
+    long offlineMs = randomElectionTimeoutsMs(random, knobs, 1, 8);
     int lost = nodes == 2 ? 1 : (int) random.between(nodes / 2 + 1, nodes);
     Fault unreachable =
         switch (random.nextInt(4)) {
-          case 0 -> new Fault.Partition(atMs, offlineMs, Fault.Cut.ISOLATE, spared, 0);
-          case 1 -> new Fault.Crash(atMs, spared, offlineMs, random.chance(0.5));
-          case 2 -> new Fault.Partition(atMs, offlineMs, Fault.Cut.MUTE, spared, 0);
+          case 0 -> new Fault.Partition(atMs, offlineMs, Fault.Cut.ISOLATE, survivor, 0);
+          case 1 -> new Fault.Crash(atMs, survivor, offlineMs, random.chance(0.5));
+          case 2 -> new Fault.Partition(atMs, offlineMs, Fault.Cut.MUTE, survivor, 0);
           default -> new Fault.Links(atMs, offlineMs, 0.3, 0, 0.3, 0, 10);
         };
     return List.of(
         unreachable,
         new Fault.NewDisks(
-            atMs + random.between(0, 20), spared, lost, timeouts(random, knobs, 0, 2)));
+            atMs + random.between(0, 20),
+            survivor,
+            lost,
+            randomElectionTimeoutsMs(random, knobs, 0, 2)));
   }
 
   /** Hundreds of commands are pending on an isolated leader. */
@@ -291,9 +339,13 @@ final class Scenarios {
     List<Fault> faults = new ArrayList<>();
     faults.add(
         new Fault.Partition(
-            atMs, timeouts(random, knobs, 2, 5), Fault.Cut.ISOLATE, Target.LEADER, 0));
-    for (int more = 1; more <= 6; more++) {
-      faults.add(new Fault.Rush(atMs + 3L * more, Target.LEADER, 100));
+            atMs,
+            randomElectionTimeoutsMs(random, knobs, 2, 5),
+            Fault.Cut.ISOLATE,
+            Target.LEADER,
+            0));
+    for (int remaining = 1; remaining <= 6; remaining++) {
+      faults.add(new Fault.Rush(atMs + 3L * remaining, Target.LEADER, 100));
     }
     return faults;
   }
@@ -305,14 +357,14 @@ final class Scenarios {
   private static List<Fault> leadsAfterSnapshot(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target offline = Target.node(random.nextInt(nodes) + 1);
-    long offlineMs = timeouts(random, knobs, 1, 3);
-    long backMs = atMs + offlineMs;
+    long offlineMs = randomElectionTimeoutsMs(random, knobs, 1, 3);
+    long returnAtMs = atMs + offlineMs;
     List<Fault> faults = new ArrayList<>();
     faults.add(new Fault.Rush(atMs, Target.LEADER, 30));
     faults.add(new Fault.Partition(atMs + 50, offlineMs - 50, Fault.Cut.ISOLATE, offline, 0));
-    faults.add(new Fault.Rush(backMs - random.between(0, 100), Target.LEADER, 200));
-    long at = backMs;
-    for (int more = 6; more > 0; more--) {
+    faults.add(new Fault.Rush(returnAtMs - random.between(0, 100), Target.LEADER, 200));
+    long at = returnAtMs;
+    for (int remaining = 6; remaining > 0; remaining--) {
       at += random.between(20, 20 + knobs.electionTimeoutMs() / 4);
       faults.add(new Fault.Transfer(at, offline));
     }
@@ -322,13 +374,15 @@ final class Scenarios {
   /** Leadership moves back and forth faster than a slow state machine learns of it. */
   private static List<Fault> rapidTransfers(SimRandom random, long atMs, int nodes, Knobs knobs) {
     List<Fault> faults = new ArrayList<>();
-    long lastsMs = timeouts(random, knobs, 1, 4);
+    long durationMs = randomElectionTimeoutsMs(random, knobs, 1, 4);
     int node = random.nextInt(nodes) + 1;
     faults.add(
-        new Fault.SlowApply(atMs, Target.node(node), lastsMs, timeouts(random, knobs, 0, 1)));
+        new Fault.SlowApply(
+            atMs, Target.node(node), durationMs, randomElectionTimeoutsMs(random, knobs, 0, 1)));
     long at = atMs;
-    for (int more = (int) random.between(2, 6); more > 0; more--) {
-      faults.add(new Fault.Transfer(at, more % 2 == 0 ? Target.node(node) : Target.LONGEST_LOG));
+    for (int remaining = (int) random.between(2, 6); remaining > 0; remaining--) {
+      faults.add(
+          new Fault.Transfer(at, remaining % 2 == 0 ? Target.node(node) : Target.LONGEST_LOG));
       at += random.between(5, 1 + knobs.electionTimeoutMs() / 2);
     }
     return faults;
@@ -338,14 +392,17 @@ final class Scenarios {
   private static List<Fault> reelectionDuringApplyStall(
       SimRandom random, long atMs, int nodes, Knobs knobs) {
     Target node = Target.node(random.nextInt(nodes) + 1);
-    long offlineMs = atMs + timeouts(random, knobs, 1, 3);
-    long backMs = offlineMs + random.between(10, 20 + knobs.electionTimeoutMs() / 2);
+    long offlineMs = atMs + randomElectionTimeoutsMs(random, knobs, 1, 3);
+    long returnAtMs = offlineMs + random.between(10, 20 + knobs.electionTimeoutMs() / 2);
     return List.of(
         new Fault.Transfer(atMs, node),
         new Fault.SlowApply(
-            offlineMs - 1, node, timeouts(random, knobs, 1, 4), timeouts(random, knobs, 1, 3)),
+            offlineMs - 1,
+            node,
+            randomElectionTimeoutsMs(random, knobs, 1, 4),
+            randomElectionTimeoutsMs(random, knobs, 1, 3)),
         new Fault.Transfer(offlineMs, Target.LONGEST_LOG),
-        new Fault.Transfer(backMs, node));
+        new Fault.Transfer(returnAtMs, node));
   }
 
   /**
@@ -360,8 +417,8 @@ final class Scenarios {
             new Fault.SlowApply(
                 atMs,
                 Target.node(node),
-                timeouts(random, knobs, 3, 8),
-                timeouts(random, knobs, 0, 3)));
+                randomElectionTimeoutsMs(random, knobs, 3, 8),
+                randomElectionTimeoutsMs(random, knobs, 0, 3)));
       }
     }
     Fault.MemberChange change =
@@ -377,7 +434,7 @@ final class Scenarios {
           new Fault.Crash(
               atMs + 1 + random.between(1, 40),
               Target.LEADER,
-              timeouts(random, knobs, 1, 5),
+              randomElectionTimeoutsMs(random, knobs, 1, 5),
               random.chance(0.5)));
     }
     return faults;
@@ -389,11 +446,11 @@ final class Scenarios {
     return List.of(
         new Fault.Rush(atMs, Target.LEADER, random.pick(1, 10, 60)),
         random.chance(0.5)
-            ? new Fault.PowerCut(later, timeouts(random, knobs, 0, 2))
+            ? new Fault.PowerCut(later, randomElectionTimeoutsMs(random, knobs, 0, 2))
             : new Fault.CrashAtDisk(
                 atMs,
                 random.chance(0.7) ? Target.LEADER : Target.LONGEST_LOG,
-                timeouts(random, knobs, 0, 2),
+                randomElectionTimeoutsMs(random, knobs, 0, 2),
                 random.pick(Fault.DiskPoint.values()),
                 (int) random.between(1, 4)));
   }

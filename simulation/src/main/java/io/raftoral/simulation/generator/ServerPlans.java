@@ -11,35 +11,35 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Derives the plans of the {@code server} profile from those of the swarm, so that it inherits
- * every kind of fault.
+ * Generates the plans of the {@code server} profile, which tests the standalone Raft server. They
+ * are derived from {@code swarm} plans, so that they include every kind of fault.
  */
 final class ServerPlans {
   private ServerPlans() {}
 
   static SimPlan from(SimPlan swarm) {
     SimRandom random = SimRandom.named(swarm.seed(), "plan.server");
-    Knobs drawn = swarm.knobs();
+    Knobs swarmKnobs = swarm.knobs();
     // Like a production server: pre-vote, quorum checks, no lease reads and one group.
     Knobs knobs =
         new Knobs(
-            drawn.tickMs(),
-            drawn.electionTicks(),
-            drawn.heartbeatTicks(),
+            swarmKnobs.tickMs(),
+            swarmKnobs.electionTicks(),
+            swarmKnobs.heartbeatTicks(),
             true,
             true,
-            drawn.leaderLease(),
+            swarmKnobs.leaderLease(),
             false,
-            drawn.latencyMicros(),
-            drawn.jitterMicros(),
-            drawn.loss(),
-            drawn.ordered(),
-            drawn.writeMicros(),
-            drawn.syncMicros(),
-            drawn.snapshotEntries(),
-            drawn.maxInFlightMessages(),
-            drawn.maxBytesPerMessage(),
-            drawn.applyMicros(),
+            swarmKnobs.latencyMicros(),
+            swarmKnobs.jitterMicros(),
+            swarmKnobs.loss(),
+            swarmKnobs.ordered(),
+            swarmKnobs.writeMicros(),
+            swarmKnobs.syncMicros(),
+            swarmKnobs.snapshotEntries(),
+            swarmKnobs.maxInFlightMessages(),
+            swarmKnobs.maxBytesPerMessage(),
+            swarmKnobs.applyMicros(),
             1);
     Workload clients = swarm.workload();
     Workload workload =
@@ -55,18 +55,18 @@ final class ServerPlans {
             .withQuestions(1);
     List<Fault> faults = new ArrayList<>(swarm.faults());
     int spares = swarm.spares();
-    List<PlanGenerator.Kind> extra = new ArrayList<>();
+    List<PlanGenerator.Kind> extraFaultKinds = new ArrayList<>();
     if (random.chance(0.3)) {
       spares = Math.max(spares, Math.min(2, SimPlan.MAX_NODES - swarm.nodes()));
-      extra.addAll(Collections.nCopies(3, PlanGenerator.Kind.MEMBERSHIP));
+      extraFaultKinds.addAll(Collections.nCopies(3, PlanGenerator.Kind.MEMBERSHIP));
     }
     for (PlanGenerator.Kind kind :
         List.of(PlanGenerator.Kind.NEW_DISK, PlanGenerator.Kind.CLOCK_JUMP)) {
       if (random.chance(0.3)) {
-        extra.add(kind);
+        extraFaultKinds.add(kind);
       }
     }
-    for (PlanGenerator.Kind kind : extra) {
+    for (PlanGenerator.Kind kind : extraFaultKinds) {
       faults.add(
           PlanGenerator.fault(
               random,

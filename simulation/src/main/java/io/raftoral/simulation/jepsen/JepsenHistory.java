@@ -36,7 +36,7 @@ public final class JepsenHistory {
   /** More events than this are refused: the search would not end. */
   public static final int MAX_EVENTS = 5_000_000;
 
-  /** Event 12 of the file is written as 12 ms. */
+  /** The synthetic time between events, chosen so that reports show event N at N ms. */
   private static final long EVENT_NANOS = 1_000_000;
 
   private static final Pattern LOG_LINE =
@@ -76,56 +76,68 @@ public final class JepsenHistory {
                 .filter(event -> event.kind() == Kind.WRITE)
                 .allMatch(event -> isPair(second(event.value())));
     List<Operation<Call, String>> operations = new ArrayList<>();
-    Map<Integer, Integer> open = new LinkedHashMap<>();
+    Map<Integer, Integer> openCalls = new LinkedHashMap<>();
     for (int time = 0; time < events.size(); time++) {
       Event event = events.get(time);
-      Integer called =
+      Integer invocationIndex =
           event.type().equals(":invoke")
-              ? open.put(event.process(), time)
-              : open.remove(event.process());
+              ? openCalls.put(event.process(), time)
+              : openCalls.remove(event.process());
       if (event.type().equals(":invoke")) {
-        if (called != null) {
+        if (invocationIndex != null) {
           throw new IllegalArgumentException(
-              "process " + event.process() + " calls again while its call " + called + " is open");
+              "process "
+                  + event.process()
+                  + " calls again while its call "
+                  + invocationIndex
+                  + " is open");
         }
         continue;
       }
-      if (called == null) {
+      if (invocationIndex == null) {
         throw new IllegalArgumentException(
             "process " + event.process() + " answers a call that it has not made, event " + time);
       }
-      Event call = events.get(called);
+      Event call = events.get(invocationIndex);
       if (event.type().equals(":info")) {
-        addPending(operations, call, called, keyed, versioned);
+        addPending(operations, call, invocationIndex, keyed, versioned);
       } else if (event.type().equals(":ok") || event.differs()) {
         String output = event.differs() ? CasRegister.DIFFERS : CasRegister.DONE;
         if (call.kind() == Kind.READ) {
-          output = edn(plain(event.value(), keyed, versioned));
+          output = edn(unwrapValue(event.value(), keyed, versioned));
         }
         operations.add(
             new Operation<>(
                 call.process(),
                 call(call, keyed, versioned),
                 output,
-                called * EVENT_NANOS,
+                invocationIndex * EVENT_NANOS,
                 time * EVENT_NANOS));
       }
     }
-    open.values()
-        .forEach(called -> addPending(operations, events.get(called), called, keyed, versioned));
+    openCalls
+        .values()
+        .forEach(
+            invocationIndex ->
+                addPending(
+                    operations, events.get(invocationIndex), invocationIndex, keyed, versioned));
     return operations;
   }
 
   private static void addPending(
       List<Operation<Call, String>> operations,
       Event call,
-      int called,
+      int invocationIndex,
       boolean keyed,
       boolean versioned) {
     if (call.kind() != Kind.READ) {
       operations.add(
           new Operation<>(
-              call.process(), call(call, keyed, versioned), null, called * EVENT_NANOS, 0));
+              call.process(),
+              call(call, keyed, versioned),
+              null,
+              invocationIndex * EVENT_NANOS,
+              0));
     }
   }
 
@@ -202,7 +214,7 @@ public final class JepsenHistory {
   private static Call call(Event event, boolean keyed, boolean versioned) {
     String key =
         keyed ? String.valueOf(((List<?>) Objects.requireNonNull(event.value())).getFirst()) : "";
-    Object value = plain(event.value(), keyed, versioned);
+    Object value = unwrapValue(event.value(), keyed, versioned);
     return switch (event.kind()) {
       case READ -> new Call(key, Kind.READ, "", "");
       case WRITE -> new Call(key, Kind.WRITE, "", edn(value));
@@ -217,7 +229,8 @@ public final class JepsenHistory {
   }
 
   /** A value without key and version. */
-  private static @Nullable Object plain(@Nullable Object value, boolean keyed, boolean versioned) {
+  private static @Nullable Object unwrapValue(
+      @Nullable Object value, boolean keyed, boolean versioned) {
     Object inner = keyed ? second(value) : value;
     return versioned && isPair(inner) ? second(inner) : inner;
   }

@@ -4,7 +4,10 @@ import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
 
-/** The patches of planted task bugs that apply only under a condition. */
+/**
+ * Conditional bytecode patches for the {@link PlantedBug}s in worker tasks. <i>Adoption</i> means
+ * that a run's new owner takes over a task that a worker is already executing.
+ */
 final class AdoptionPatches {
   private static final String ATTEMPT = "io.raftoral.workflow.engine.operation.AttemptRunner";
   private static final String COUNTS =
@@ -14,8 +17,9 @@ final class AdoptionPatches {
   private AdoptionPatches() {}
 
   /**
-   * Ignores the intent after an adopted execution was lost for this reason. The counts are set once
-   * a body has run.
+   * Makes the new owner offer an at-most-once task again, ignoring its recorded intent, after the
+   * adopted execution was lost for this reason. The patches test the {@code counts} field, because
+   * it is set only once a task body has run.
    */
   static Patch[] offersAgainAfter(String reason) {
     MethodTypeDesc contains =

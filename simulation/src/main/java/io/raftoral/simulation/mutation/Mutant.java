@@ -3,7 +3,7 @@ package io.raftoral.simulation.mutation;
 import java.util.List;
 
 /**
- * One small change of one method.
+ * One small bytecode change to one method, for mutation testing.
  *
  * @param className binary name of the class
  * @param method name and descriptor of the method

@@ -47,24 +47,24 @@ public final class MutantReport {
     Map<String, Integer> detectedBy = new TreeMap<>();
     int survivors = 0;
     int tested = 0;
-    long began = System.nanoTime();
+    long startNanos = System.nanoTime();
     try (WorkerJvm worker = new WorkerJvm(profile)) {
       for (Mutant mutant : mutants) {
-        if (System.nanoTime() - began > limit.toNanos()) {
+        if (System.nanoTime() - startNanos > limit.toNanos()) {
           break;
         }
-        String found = worker.search(profile, first, last, mutant.encoded(), timeout);
-        if (SearchProcess.REFUSED.equals(found)) {
+        String response = worker.search(profile, first, last, mutant.encoded(), timeout);
+        if (SearchProcess.REFUSED.equals(response)) {
           continue;
         }
         tested++;
-        if (found == null) {
+        if (response == null) {
           detectedBy.merge("NEVER_ENDS", 1, Integer::sum);
-        } else if (found.equals(SearchProcess.UNNOTICED)) {
+        } else if (response.equals(SearchProcess.UNNOTICED)) {
           survivors++;
           out.println("not noticed  " + mutant);
         } else {
-          detectedBy.merge(found.substring(found.indexOf(' ') + 1), 1, Integer::sum);
+          detectedBy.merge(response.substring(response.indexOf(' ') + 1), 1, Integer::sum);
         }
         if (tested % PROGRESS_INTERVAL == 0) {
           out.printf(
@@ -72,7 +72,7 @@ public final class MutantReport {
               tested,
               mutants.size(),
               survivors,
-              Duration.ofNanos(System.nanoTime() - began).toSeconds());
+              Duration.ofNanos(System.nanoTime() - startNanos).toSeconds());
         }
       }
     }
@@ -84,10 +84,10 @@ public final class MutantReport {
   private static List<Mutant> sampleOf(List<Mutant> all, int sample, long sampleSeed) {
     SimRandom random = SimRandom.named(sampleSeed, "mutants");
     List<Mutant> rest = new ArrayList<>(all);
-    List<Mutant> drawn = new ArrayList<>();
-    while (drawn.size() < sample && !rest.isEmpty()) {
-      drawn.add(rest.remove(random.nextInt(rest.size())));
+    List<Mutant> selection = new ArrayList<>();
+    while (selection.size() < sample && !rest.isEmpty()) {
+      selection.add(rest.remove(random.nextInt(rest.size())));
     }
-    return drawn;
+    return selection;
   }
 }

@@ -44,8 +44,8 @@ final class Mutations {
     List<Mutant> mutants = new ArrayList<>();
     for (MethodModel method : model.methods()) {
       String signature = method.methodName().stringValue() + method.methodType().stringValue();
-      boolean written = method.code().isPresent() && !isSynthetic(method);
-      if (written) {
+      boolean hasSourceCode = method.code().isPresent() && !isSynthetic(method);
+      if (hasSourceCode) {
         collect(name, signature, method, method.code().orElseThrow(), mutants);
       }
     }
@@ -76,12 +76,12 @@ final class Mutations {
         lines.add(line);
       }
     }
-    boolean constructs = method.methodName().equalsString("<init>");
+    boolean isConstructor = method.methodName().equalsString("<init>");
     boolean branches = instructions.stream().anyMatch(BranchInstruction.class::isInstance);
     for (int i = 0; i < instructions.size(); i++) {
       Instruction next = i + 1 < instructions.size() ? instructions.get(i + 1) : null;
       for (Change change :
-          changes(instructions.get(i), next, constructs, !branches && returnsBoolean(method))) {
+          changes(instructions.get(i), next, isConstructor, !branches && returnsBoolean(method))) {
         mutants.add(
             new Mutant(
                 className, signature, i, change, lines.get(i), subject(instructions.get(i))));
@@ -96,26 +96,26 @@ final class Mutations {
   private static List<Change> changes(
       Instruction instruction,
       @Nullable Instruction next,
-      boolean constructs,
+      boolean isConstructor,
       boolean returnsBoolean) {
     return switch (instruction) {
       case BranchInstruction branch when operands(branch.opcode()) > 0 -> {
         List<Change> changes = new ArrayList<>(List.of(Change.NEVER_JUMPS));
         // Removing a check that throws has no effect without a second bug.
-        if (!(next instanceof NewObjectInstruction made && isThrown(made))) {
+        if (!(next instanceof NewObjectInstruction allocation && createsThrowable(allocation))) {
           changes.add(Change.ALWAYS_JUMPS);
         }
-        if (moved(branch.opcode()) != null) {
+        if (withMovedBoundary(branch.opcode()) != null) {
           changes.add(Change.MOVES_BOUNDARY);
         }
         yield changes;
       }
-      case OperatorInstruction operator when swapped(operator.opcode()) != null ->
+      case OperatorInstruction operator when withSwappedSign(operator.opcode()) != null ->
           List.of(Change.SWAPS_SIGN);
-      case InvokeInstruction call when isBound(call) -> List.of(Change.SWAPS_BOUND);
-      case InvokeInstruction call when isResultUnused(call, next) && !constructs ->
+      case InvokeInstruction call when isMinOrMax(call) -> List.of(Change.SWAPS_BOUND);
+      case InvokeInstruction call when isResultUnused(call, next) && !isConstructor ->
           List.of(Change.SKIPS_CALL);
-      case FieldInstruction field when field.opcode() == Opcode.PUTFIELD && !constructs ->
+      case FieldInstruction field when field.opcode() == Opcode.PUTFIELD && !isConstructor ->
           List.of(Change.SKIPS_ASSIGNMENT);
       case ReturnInstruction _ when returnsBoolean ->
           List.of(Change.ANSWERS_TRUE, Change.ANSWERS_FALSE);
@@ -123,8 +123,8 @@ final class Mutations {
     };
   }
 
-  private static boolean isThrown(NewObjectInstruction made) {
-    String name = made.className().asInternalName();
+  private static boolean createsThrowable(NewObjectInstruction allocation) {
+    String name = allocation.className().asInternalName();
     return name.endsWith("Exception") || name.endsWith("Error") || name.endsWith("Violation");
   }
 
@@ -143,7 +143,7 @@ final class Mutations {
     return dropped || call.typeSymbol().returnType().equals(ConstantDescs.CD_void);
   }
 
-  private static boolean isBound(InvokeInstruction call) {
+  private static boolean isMinOrMax(InvokeInstruction call) {
     return call.owner().asInternalName().equals("java/lang/Math")
         && (call.name().equalsString("min") || call.name().equalsString("max"));
   }
@@ -173,10 +173,10 @@ final class Mutations {
                     .equals(mutant.method()),
             java.lang.classfile.CodeTransform.ofStateful(
                 () -> {
-                  int[] seen = {0};
+                  int[] instructionIndex = {0};
                   return (builder, element) -> {
                     if (element instanceof Instruction instruction
-                        && seen[0]++ == mutant.instruction()) {
+                        && instructionIndex[0]++ == mutant.instruction()) {
                       change(builder, instruction, mutant.change());
                       applied[0] = true;
                     } else {
@@ -194,7 +194,9 @@ final class Mutations {
   private static void change(CodeBuilder code, Instruction instruction, Change change) {
     switch (instruction) {
       case BranchInstruction branch when change == Change.MOVES_BOUNDARY ->
-          code.branch(java.util.Objects.requireNonNull(moved(branch.opcode())), branch.target());
+          code.branch(
+              java.util.Objects.requireNonNull(withMovedBoundary(branch.opcode())),
+              branch.target());
       case BranchInstruction branch -> {
         for (int i = operands(branch.opcode()); i > 0; i--) {
           code.pop();
@@ -205,7 +207,8 @@ final class Mutations {
       }
       case OperatorInstruction operator ->
           code.with(
-              OperatorInstruction.of(java.util.Objects.requireNonNull(swapped(operator.opcode()))));
+              OperatorInstruction.of(
+                  java.util.Objects.requireNonNull(withSwappedSign(operator.opcode()))));
       case InvokeInstruction call when change == Change.SWAPS_BOUND ->
           code.invokestatic(
               call.owner().asSymbol(),
@@ -259,7 +262,7 @@ final class Mutations {
     };
   }
 
-  private static @Nullable Opcode moved(Opcode opcode) {
+  private static @Nullable Opcode withMovedBoundary(Opcode opcode) {
     return switch (opcode) {
       case IFLT -> Opcode.IFLE;
       case IFLE -> Opcode.IFLT;
@@ -273,7 +276,7 @@ final class Mutations {
     };
   }
 
-  private static @Nullable Opcode swapped(Opcode opcode) {
+  private static @Nullable Opcode withSwappedSign(Opcode opcode) {
     return switch (opcode) {
       case IADD -> Opcode.ISUB;
       case ISUB -> Opcode.IADD;

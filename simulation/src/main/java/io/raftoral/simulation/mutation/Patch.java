@@ -24,7 +24,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 
-/** A bytecode change to one method. A patch that changes nothing is outdated, and fails. */
+/**
+ * A bytecode change to one method. Patches inject {@link PlantedBug}s. Applying a patch fails if it
+ * no longer matches any code.
+ */
 sealed interface Patch {
   /** The ordinal that selects every matching instruction. */
   int ALL = -1;
@@ -189,7 +192,7 @@ sealed interface Patch {
               changes,
               InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
-              (builder, call) -> answer(builder, call, p.value()));
+              (builder, call) -> replaceCallWithConstant(builder, call, p.value()));
       case CallAnswersIfSet p ->
           replacing(
               p.method(),
@@ -203,7 +206,7 @@ sealed interface Patch {
                       .getfield(ClassDesc.of(p.className()), p.field(), ClassDesc.of(p.type()))
                       .ifThenElse(
                           Opcode.IFNONNULL,
-                          set -> answer(set, call, p.value()),
+                          set -> replaceCallWithConstant(set, call, p.value()),
                           unset -> unset.with(call)));
       case OneCallAnswers p ->
           replacing(
@@ -212,7 +215,7 @@ sealed interface Patch {
               changes,
               InvokeInstruction.class,
               call -> call.name().equalsString(p.callee()),
-              (builder, call) -> answer(builder, call, p.value()));
+              (builder, call) -> replaceCallWithConstant(builder, call, p.value()));
       case CallGivesFirst p ->
           replacing(
               p.method(),
@@ -317,22 +320,23 @@ sealed interface Patch {
   /**
    * Replaces matching instructions.
    *
-   * @param ordinal the zero-based index among the {@code wanted} instructions, or {@link #ALL}
+   * @param ordinal the zero-based index among the instructions that {@code matcher} accepts, or
+   *     {@link #ALL}
    */
   private static <I extends Instruction> ClassTransform replacing(
       String method,
       int ordinal,
       AtomicInteger changes,
       Class<I> kind,
-      Predicate<I> wanted,
+      Predicate<I> matcher,
       BiConsumer<CodeBuilder, I> instead) {
-    AtomicInteger seen = new AtomicInteger();
+    AtomicInteger matchCount = new AtomicInteger();
     return ClassTransform.transformingMethodBodies(
         model -> model.methodName().equalsString(method),
         (builder, element) -> {
           if (kind.isInstance(element)
-              && wanted.test(kind.cast(element))
-              && (seen.getAndIncrement() == ordinal || ordinal == ALL)) {
+              && matcher.test(kind.cast(element))
+              && (matchCount.getAndIncrement() == ordinal || ordinal == ALL)) {
             changes.incrementAndGet();
             instead.accept(builder, kind.cast(element));
           } else {
@@ -377,7 +381,8 @@ sealed interface Patch {
   }
 
   /** Pops the receiver and arguments, and pushes the constant. */
-  private static void answer(CodeBuilder code, InvokeInstruction call, long value) {
+  private static void replaceCallWithConstant(
+      CodeBuilder code, InvokeInstruction call, long value) {
     MethodTypeDesc type = call.typeSymbol();
     for (int i = type.parameterCount() - 1; i >= 0; i--) {
       if (TypeKind.from(type.parameterType(i)).slotSize() == 2) {

@@ -20,10 +20,18 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Known bugs that the simulator must detect. Each disables one rule of the production code. */
+/**
+ * Known bugs that the simulator must detect. Each disables one rule of the production code with
+ * bytecode {@link Patch}es.
+ *
+ * <p>In the names and descriptions, a <i>place</i> is a queue permit, a <i>line</i> is a per-key
+ * queue, and a <i>turn</i> in a queue is a queue position. An owner's <i>permit</i> is its owner
+ * lease, and a <i>founding</i> is a cluster bootstrap. See the glossary in {@code
+ * docs/architecture.md}.
+ */
 public enum PlantedBug {
-  // The journal's rules are redundant. Where disabling one is harmless, the bug also disables its
-  // backup.
+  // The journal's rules are redundant. Where disabling one is harmless, the bug also disables the
+  // rule that would mask it.
   NO_FENCE(
       "an outcome is accepted in an entry of another term than it was computed in",
       new Returns(Names.APPLIER, "fence", 1),
@@ -899,8 +907,8 @@ public enum PlantedBug {
     private Names() {}
   }
 
-  private static final Duration PATIENCE = Duration.ofHours(3);
-  private static final long SEEDS_AT_ONCE = 20;
+  private static final Duration SEARCH_TIMEOUT = Duration.ofHours(3);
+  private static final long SEEDS_PER_REQUEST = 20;
 
   private final String what;
 
@@ -947,7 +955,7 @@ public enum PlantedBug {
    * finds it.
    */
   public @Nullable Found find(WorkerJvm worker, long maxSeeds) {
-    return find(worker, maxSeeds, PATIENCE);
+    return find(worker, maxSeeds, SEARCH_TIMEOUT);
   }
 
   /** Searches for the bug, and gives up after about {@code limit} of CPU time. */
@@ -955,21 +963,22 @@ public enum PlantedBug {
     Duration end = worker.cpuTime().plus(limit);
     for (long first = 1;
         first <= maxSeeds && worker.cpuTime().compareTo(end) < 0;
-        first += SEEDS_AT_ONCE) {
-      String answer =
+        first += SEEDS_PER_REQUEST) {
+      String response =
           worker.search(
               profile(),
               first,
-              Math.min(maxSeeds, first + SEEDS_AT_ONCE - 1),
+              Math.min(maxSeeds, first + SEEDS_PER_REQUEST - 1),
               toString(),
-              PATIENCE);
-      if (answer == null || answer.equals(SearchProcess.REFUSED)) {
+              SEARCH_TIMEOUT);
+      if (response == null || response.equals(SearchProcess.REFUSED)) {
         throw new IllegalStateException(
             "the search for bug " + this + " did not end; does its patch still apply?");
       }
-      int space = answer.indexOf(' ');
+      int space = response.indexOf(' ');
       if (space > 0) {
-        return new Found(Long.parseLong(answer.substring(0, space)), answer.substring(space + 1));
+        return new Found(
+            Long.parseLong(response.substring(0, space)), response.substring(space + 1));
       }
     }
     return null;

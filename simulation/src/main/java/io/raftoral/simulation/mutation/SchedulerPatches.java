@@ -5,7 +5,10 @@ import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
 
-/** The planted bugs of the cooperative scheduler that need new code. */
+/**
+ * Patches for those {@link PlantedBug}s of the cooperative scheduler that insert new bytecode. That
+ * scheduler runs one branch of a workflow at a time; the running branch has the <i>turn</i>.
+ */
 final class SchedulerPatches {
   private static final String ENGINE = "io.raftoral.workflow.engine.";
   private static final ClassDesc BRANCH = ClassDesc.of(ENGINE + "replica.Branch");
@@ -43,7 +46,10 @@ final class SchedulerPatches {
                     other -> other.pop2().iconst_0()));
   }
 
-  /** Builds the key from the position that the outcome would take when the body starts. */
+  /**
+   * Builds a side effect's idempotency key from the journal position that the outcome would take
+   * when the body starts.
+   */
   static Patch keyUsesOutcomePosition() {
     String attempt = ENGINE + "operation.EffectAttempt";
     return new Patch.Rewrites(

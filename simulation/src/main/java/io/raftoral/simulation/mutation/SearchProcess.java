@@ -39,8 +39,8 @@ public final class SearchProcess {
   private SearchProcess() {}
 
   /** Called by the JVM before {@code main}. */
-  public static void premain(String arguments, Instrumentation given) {
-    instrumentation = given;
+  public static void premain(String arguments, Instrumentation agentInstrumentation) {
+    instrumentation = agentInstrumentation;
   }
 
   /** Serves one request per input line. The arguments are the profiles to warm up. */
@@ -57,11 +57,11 @@ public final class SearchProcess {
     BufferedReader requests =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String request = requests.readLine(); request != null; request = requests.readLine()) {
-      responses.println(answer(request.split("\t", 4)));
+      responses.println(handleRequest(request.split("\t", 4)));
     }
   }
 
-  private static String answer(String[] request) {
+  private static String handleRequest(String[] request) {
     Map<String, UnaryOperator<byte[]>> changes = changes(request[3]);
     try {
       changes.forEach(
@@ -96,10 +96,10 @@ public final class SearchProcess {
   }
 
   private static void redefine(String className, byte[] bytes) {
-    Instrumentation redefines =
+    Instrumentation agent =
         Objects.requireNonNull(instrumentation, "this JVM was started without its agent");
     try {
-      redefines.redefineClasses(new ClassDefinition(Class.forName(className), bytes));
+      agent.redefineClasses(new ClassDefinition(Class.forName(className), bytes));
     } catch (ClassNotFoundException | UnmodifiableClassException | LinkageError e) {
       throw new IllegalArgumentException(
           "class " + className + " cannot be changed in this way: " + e, e);
@@ -108,7 +108,7 @@ public final class SearchProcess {
 
   /** Returns the first failing seed and the invariant that it violates. */
   private static String search(Profile profile, long first, long last) {
-    // A single engine has no replica to diverge from.
+    // Always use three nodes for workflows, because a single node has no replica to diverge from.
     int nodes = profile == Profile.WORKFLOW ? 3 : 0;
     for (long seed = first; seed <= last; seed++) {
       try {

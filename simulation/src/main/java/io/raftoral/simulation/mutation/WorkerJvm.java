@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WorkerJvm implements AutoCloseable {
   /** Far more than the start of a JVM and its first seeds take. */
-  private static final Duration READY_WITHIN = Duration.ofMinutes(5);
+  private static final Duration STARTUP_TIMEOUT = Duration.ofMinutes(5);
 
   private final List<Profile> profiles;
   private final Path agent;
@@ -66,16 +66,14 @@ public final class WorkerJvm implements AutoCloseable {
    */
   @Nullable String search(Profile profile, long first, long last, String change, Duration timeout) {
     try {
-      Running asked = running == null ? launch() : running;
-      running = asked;
-      asked
-          .requests()
-          .println(String.join("\t", profile.toString(), "" + first, "" + last, change));
-      String answer = answer(asked, timeout);
-      if (answer == null) {
-        end();
+      Running jvm = running == null ? launch() : running;
+      running = jvm;
+      jvm.requests().println(String.join("\t", profile.toString(), "" + first, "" + last, change));
+      String response = readResponse(jvm, timeout);
+      if (response == null) {
+        kill();
       }
-      return answer;
+      return response;
     } catch (IOException e) {
       throw new UncheckedIOException("cannot start another JVM: " + e.getMessage(), e);
     }
@@ -83,15 +81,15 @@ public final class WorkerJvm implements AutoCloseable {
 
   /** Returns the CPU time of the current JVM, or zero if none is running. */
   public Duration cpuTime() {
-    Running present = running;
-    return present == null
+    Running currentJvm = running;
+    return currentJvm == null
         ? Duration.ZERO
-        : present.process().info().totalCpuDuration().orElse(Duration.ZERO);
+        : currentJvm.process().info().totalCpuDuration().orElse(Duration.ZERO);
   }
 
   /** Starts the JVM eagerly, so that the first search is not charged for the startup. */
   public void start() {
-    search(profiles.getFirst(), 1, 0, "", READY_WITHIN);
+    search(profiles.getFirst(), 1, 0, "", STARTUP_TIMEOUT);
   }
 
   private Running launch() throws IOException {
@@ -113,7 +111,7 @@ public final class WorkerJvm implements AutoCloseable {
             new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true),
             new BufferedReader(
                 new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8)));
-    if (!SearchProcess.READY.equals(answer(started, READY_WITHIN))) {
+    if (!SearchProcess.READY.equals(readResponse(started, STARTUP_TIMEOUT))) {
       process.destroyForcibly();
       throw new IOException("the worker JVM did not become ready; does the unmodified code fail?");
     }
@@ -121,12 +119,12 @@ public final class WorkerJvm implements AutoCloseable {
   }
 
   /** Returns the next line, or null on a timeout or at the end of the stream. */
-  private static @Nullable String answer(Running asked, Duration within) {
+  private static @Nullable String readResponse(Running jvm, Duration within) {
     CompletableFuture<@Nullable String> line =
         CompletableFuture.supplyAsync(
             () -> {
               try {
-                return asked.responses().readLine();
+                return jvm.responses().readLine();
               } catch (IOException e) {
                 return null;
               }
@@ -141,17 +139,17 @@ public final class WorkerJvm implements AutoCloseable {
     }
   }
 
-  private void end() {
-    Running ended = running;
-    if (ended != null) {
-      ended.process().destroyForcibly();
+  private void kill() {
+    Running jvmToKill = running;
+    if (jvmToKill != null) {
+      jvmToKill.process().destroyForcibly();
       running = null;
     }
   }
 
   @Override
   public void close() {
-    end();
+    kill();
     try {
       Files.deleteIfExists(agent);
     } catch (IOException e) {

@@ -88,18 +88,19 @@ public final class FailureReport {
     PlanShrinker shrinker =
         new PlanShrinker(
             plan -> {
-              Violation again = Simulation.run(plan).violation();
-              return again != null && again.invariant() == invariant;
+              Violation rerun = Simulation.run(plan).violation();
+              return rerun != null && rerun.invariant() == invariant;
             },
             budgetRuns);
     // These failures are detected only at the end, so any earlier fault may matter.
-    boolean late =
+    boolean detectedAtEnd =
         invariant.kind() == Invariant.Kind.LIVENESS || invariant == Invariant.I8_LINEARIZABLE;
     SimPlan small =
         shrinker.shrink(
-            failed.plan(), late ? failed.plan().faultMs() : violation.atNanos() / 1_000_000);
-    RunResult again = Simulation.run(small, Trace.full());
-    if (again.violation() == null) {
+            failed.plan(),
+            detectedAtEnd ? failed.plan().faultMs() : violation.atNanos() / 1_000_000);
+    RunResult rerun = Simulation.run(small, Trace.full());
+    if (rerun.violation() == null) {
       throw new IllegalStateException(
           "plan of seed " + small.seed() + " failed once and passes now: not deterministic");
     }
@@ -114,13 +115,13 @@ public final class FailureReport {
           page,
           HtmlTimeline.render(
               "seed " + small.seed(),
-              again.violation() + "\nreplay   ./raftoral simulate --plan " + planFile,
-              last(again, PAGE_LINES),
+              rerun.violation() + "\nreplay   ./raftoral simulate --plan " + planFile,
+              last(rerun, PAGE_LINES),
               small.allNodes()));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write " + page + ": " + e.getMessage(), e);
     }
-    return new Shrunk(failed, again, planFile, page);
+    return new Shrunk(failed, rerun, planFile, page);
   }
 
   private static List<TraceLine> last(RunResult run, int count) {
@@ -134,22 +135,23 @@ public final class FailureReport {
     List<Long> first = new ArrayList<>();
     RunResult one = Simulation.run(plan, Trace.full(), world -> first.add(world.hash()));
     int[] event = {0};
-    int[] different = {-1};
+    int[] firstDifferentEvent = {-1};
     RunResult two =
         Simulation.run(
             plan,
             Trace.full(),
             world -> {
               int i = event[0]++;
-              if (different[0] < 0 && (i >= first.size() || first.get(i) != world.hash())) {
-                different[0] = i;
+              if (firstDifferentEvent[0] < 0
+                  && (i >= first.size() || first.get(i) != world.hash())) {
+                firstDifferentEvent[0] = i;
               }
             });
-    if (different[0] < 0) {
+    if (firstDifferentEvent[0] < 0) {
       return "the difference disappears when both runs are traced";
     }
     return "first different event is number "
-        + different[0]
+        + firstDifferentEvent[0]
         + "; around it\n"
         + difference(one.trace(), two.trace());
   }

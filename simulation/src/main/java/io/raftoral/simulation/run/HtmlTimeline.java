@@ -14,14 +14,14 @@ import java.util.Map;
  * are arrows, and faults are horizontal bars.
  */
 public final class HtmlTimeline {
-  private static final int ROW = 18;
+  private static final int ROW_HEIGHT = 18;
   private static final int TOP = 40;
   private static final int LEFT = 110;
-  private static final int COLUMN = 340;
-  private static final int LISTED = 60;
+  private static final int COLUMN_WIDTH = 340;
+  private static final int MAX_LISTED_EVENTS = 60;
 
   /** The pixels shown above a link's target. */
-  private static final int SCROLL_MARGIN = 20 * ROW;
+  private static final int SCROLL_MARGIN = 20 * ROW_HEIGHT;
 
   private final int nodes;
   private final StringBuilder lines = new StringBuilder();
@@ -32,9 +32,9 @@ public final class HtmlTimeline {
    */
   private final StringBuilder anchors = new StringBuilder();
 
-  private final IdentityHashMap<Object, Integer> sentAt = new IdentityHashMap<>();
+  private final IdentityHashMap<Object, Integer> sendY = new IdentityHashMap<>();
   private final List<String> notableEvents = new ArrayList<>();
-  private final Map<Integer, Integer> leadsFrom = new HashMap<>();
+  private final Map<Integer, Integer> leadershipStartY = new HashMap<>();
 
   private HtmlTimeline(int nodes) {
     this.nodes = nodes;
@@ -48,16 +48,16 @@ public final class HtmlTimeline {
   private String page(String title, String violation, List<TraceLine> trace) {
     int row = 0;
     for (TraceLine line : trace) {
-      int y = TOP + ROW * row++;
+      int y = TOP + ROW_HEIGHT * row++;
       row(line, y);
       leadership(line, y);
-      remember(line, y);
+      addIfNotable(line, y);
     }
     for (int node = 1; node <= nodes; node++) {
-      endLeadership(node, TOP + ROW * row);
+      endLeadership(node, TOP + ROW_HEIGHT * row);
     }
-    int height = TOP + ROW * (row + 1);
-    int width = LEFT + COLUMN * nodes;
+    int height = TOP + ROW_HEIGHT * (row + 1);
+    int width = LEFT + COLUMN_WIDTH * nodes;
     StringBuilder page = new StringBuilder();
     page.append("<!doctype html><html lang=\"en\"><head><meta charset=\"utf-8\"><title>")
         .append(escape(title));
@@ -111,12 +111,13 @@ public final class HtmlTimeline {
   private String events() {
     StringBuilder list = new StringBuilder();
     List<String> shown =
-        notableEvents.subList(Math.max(0, notableEvents.size() - LISTED), notableEvents.size());
+        notableEvents.subList(
+            Math.max(0, notableEvents.size() - MAX_LISTED_EVENTS), notableEvents.size());
     shown.forEach(list::append);
     return list.toString();
   }
 
-  private void remember(TraceLine line, int y) {
+  private void addIfNotable(TraceLine line, int y) {
     if (line.kind() == TraceLine.Kind.ROLE && !leads(line)) {
       return;
     }
@@ -146,7 +147,7 @@ public final class HtmlTimeline {
     if (role || line.kind() == TraceLine.Kind.PROCESS) {
       endLeadership(line.node(), y);
       if (role && leads(line)) {
-        leadsFrom.put(line.node(), y);
+        leadershipStartY.put(line.node(), y);
       }
     }
   }
@@ -156,7 +157,7 @@ public final class HtmlTimeline {
   }
 
   private void endLeadership(int node, int y) {
-    Integer from = leadsFrom.remove(node);
+    Integer from = leadershipStartY.remove(node);
     if (from != null) {
       arrows
           .append("<rect x=\"")
@@ -170,7 +171,7 @@ public final class HtmlTimeline {
   }
 
   private static int x(int node) {
-    return LEFT + COLUMN * (node - 1);
+    return LEFT + COLUMN_WIDTH * (node - 1);
   }
 
   private void row(TraceLine line, int y) {
@@ -181,12 +182,12 @@ public final class HtmlTimeline {
     switch (line.kind()) {
       case SEND -> {
         if (subject != null) {
-          sentAt.put(subject, y);
+          sendY.put(subject, y);
         }
         text(x + 6, y, "m", "→ " + line.peer() + " " + text);
       }
       case RECEIVE -> {
-        Integer from = subject == null ? null : sentAt.get(subject);
+        Integer from = subject == null ? null : sendY.get(subject);
         if (from != null) {
           arrow(x(line.peer()), from - 4, x(line.node()), y - 4);
         }
@@ -217,7 +218,7 @@ public final class HtmlTimeline {
         .append("\" y=\"")
         .append(y - 13)
         .append("\" width=\"")
-        .append(COLUMN * nodes)
+        .append(COLUMN_WIDTH * nodes)
         .append("\" height=\"16\" fill=\"")
         .append(colour)
         .append("\"/>");

@@ -8,9 +8,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of one run.
+ * The result of one simulation run.
  *
- * @param hash over everything that happened: equal for equal runs
+ * @param hash a hash of all events, which is equal for identical runs
  * @param violation null if every invariant held
  * @param trace the retained trace lines
  */
@@ -25,11 +25,11 @@ public record RunResult(
   /**
    * Statistics of one or more runs.
    *
-   * @param workflows that have ended
-   * @param checkpoints positions of all journals
-   * @param effects that have begun
-   * @param cutEffects that were interrupted by a crash, a lost lease or a transfer: failovers in
-   *     the middle of a step
+   * @param workflows the number of finished workflows
+   * @param checkpoints the total number of journal entries
+   * @param effects the number of started side effects
+   * @param cutEffects the number of side effects that were interrupted by a crash, a lost lease or
+   *     a transfer: failovers in the middle of a step
    * @param undecided histories that the linearizability checker could not decide
    */
   public record Counts(

@@ -55,7 +55,10 @@ public final class Simulation {
   private long undecided;
   private long nextSampleNanos;
 
-  /** Whether the run is waiting for convergence after a second bootstrap. */
+  /**
+   * Whether the run is waiting for convergence after a second bootstrap, in which nodes that lost
+   * their disks have formed a new Raft group.
+   */
   private boolean awaitsNewGroup;
 
   private Simulation(
@@ -287,8 +290,8 @@ public final class Simulation {
   }
 
   /**
-   * Whether to skip the final check of Raft. Plans with registers cover it at a fraction of the
-   * cost, so only some small workflow plans do.
+   * Whether to skip the {@link LivenessCheck}. Plans with registers cover it at a fraction of the
+   * cost, so only some of the small workflow plans run it.
    */
   private boolean skipsLivenessCheck() {
     return plan.workload().workflows() > 0

@@ -28,12 +28,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks what nodes do with recorded executions, against the records in the most advanced state of
- * any node.
+ * Checks task adoption, in which a run's new owner takes over a task that a worker is still
+ * executing. A long-running execution is <i>recorded</i> in the replicated state for this purpose.
+ * Each node's behaviour is compared with the newest records that any node has applied.
  */
 final class AdoptionCheck {
-  /** How late a timeout may be. A restarted timeout is late by a second at least. */
-  private static final long LATE_MS = 800;
+  /**
+   * How late a timeout may fire. A timeout that adoption wrongly restarts is at least a second
+   * late.
+   */
+  private static final long TIMEOUT_TOLERANCE_MS = 800;
 
   private final World world;
   private final WorkflowCluster cluster;
@@ -50,10 +54,13 @@ final class AdoptionCheck {
   /** The process that has sent the input of each at-most-once attempt. */
   private final Map<String, TaskBoard> senders = new HashMap<>();
 
-  /** The execution to whose record a process has offered each permit. */
+  /**
+   * For each queue permit that a process has proposed to move into an execution record, the ID of
+   * that execution.
+   */
   private final Map<ProcessPermit, String> offeredPermits = new HashMap<>();
 
-  private final Map<ProcessPermit, Long> passes = new HashMap<>();
+  private final Map<ProcessPermit, Long> reuseCounts = new HashMap<>();
   private final Map<Body, BodyDeadline> deadlines = new HashMap<>();
   private final Map<Integer, WorkflowEngine> engines = new HashMap<>();
 
@@ -61,7 +68,9 @@ final class AdoptionCheck {
 
   private record Body(int node, EffectRun effect) {}
 
-  /** The start is in world time, and the deadline on the node's monotonic clock. */
+  /**
+   * When a task body started, in simulated time, and its deadline on the node's monotonic clock.
+   */
   private record BodyDeadline(long startNanos, long dueMs) {}
 
   AdoptionCheck(WorkloadContext shared, boolean leasesHold) {
@@ -92,25 +101,26 @@ final class AdoptionCheck {
 
   void onCommand(WorkflowProto.Command command) {
     if (command.hasRecordExecution()) {
-      WorkflowProto.RecordExecution proposed = command.getRecordExecution();
+      WorkflowProto.RecordExecution proposal = command.getRecordExecution();
       offeredPermits.put(
-          new ProcessPermit(Holder.decode(proposed.getHolder()), proposed.getRecord().getPermit()),
-          proposed.getRecord().getId());
+          new ProcessPermit(Holder.decode(proposal.getHolder()), proposal.getRecord().getPermit()),
+          proposal.getRecord().getId());
     } else if (command.hasPassPlace()) {
       WorkflowProto.PassPlace pass = command.getPassPlace();
       ProcessPermit permit = new ProcessPermit(Holder.decode(pass.getHolder()), pass.getNumber());
       String id = offeredPermits.get(permit);
-      // A late report may still name the task itself, or an earlier effect.
+      // The command reports that a permit was reused. A delayed report may still name the task
+      // itself, or an earlier effect.
       require(
           id == null
               || pass.getEffect().equals(LongTaskProgram.Kind.LIMITED.name())
-              || pass.getPasses() <= passes.getOrDefault(permit, 0L)
+              || pass.getPasses() <= reuseCounts.getOrDefault(permit, 0L)
               || records.containsKey(id)
               || !runs.containsKey(id),
           0,
           "a permit to belong to one process or one record",
           "the permit of " + id + " was reused");
-      passes.merge(permit, pass.getPasses(), Math::max);
+      reuseCounts.merge(permit, pass.getPasses(), Math::max);
     }
   }
 
@@ -188,7 +198,7 @@ final class AdoptionCheck {
     WorkflowEngine engine = engines.get(node);
     if (returned && deadline != null && !cluster.pausedSince(node, deadline.startNanos())) {
       require(
-          nowMs <= deadline.dueMs() + LATE_MS,
+          nowMs <= deadline.dueMs() + TIMEOUT_TOLERANCE_MS,
           node,
           "an adopted task to keep its timeout",
           effect + " ended " + (nowMs - deadline.dueMs()) + " ms late");

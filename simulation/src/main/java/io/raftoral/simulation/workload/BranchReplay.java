@@ -14,9 +14,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reference interpreter. It executes one branch of a {@link Program} sequentially, without an
- * engine, and takes every outcome from the journal. A mismatch between the two means that the run
- * was wrong.
+ * The reference interpreter against which {@link ProgramCheck} validates finished runs. It executes
+ * one branch of a {@link Program} sequentially, without an engine, and takes every outcome from the
+ * journal. A mismatch between program and journal means that the engine executed the run
+ * incorrectly.
  */
 final class BranchReplay {
   private final JournalCursor cursor;
@@ -63,10 +64,12 @@ final class BranchReplay {
         case 'T' -> cursor.sleep(Program.LONG_SLEEP);
         case 'k' -> {}
         case 'l', 'x' -> cursor.see(outcome(effect(cursor.seen())));
-        case 'm' -> cursor.see(once(branch -> outcome(branch.effectOnce(cursor.seen()))));
-        case 'r', 'h' -> cursor.see(retried(cursor.seen(), false));
+        case 'm' ->
+            cursor.see(replayAtMostOnce(branch -> outcome(branch.effectOnce(cursor.seen()))));
+        case 'r', 'h' -> cursor.see(replayWithRetries(cursor.seen(), false));
         case 'e' -> cursor.see(withTotalTimeout(cursor.seen()));
-        case 'R', 'V' -> cursor.see(once(branch -> branch.retried(cursor.seen(), true)));
+        case 'R', 'V' ->
+            cursor.see(replayAtMostOnce(branch -> branch.replayWithRetries(cursor.seen(), true)));
         case 's' -> {
           long deadlineMs = cursor.timer(Program.WAIT_TIMEOUT);
           HistoryEntry event = cursor.await("signal", "timer-fired");
@@ -78,14 +81,15 @@ final class BranchReplay {
           cursor.see(found == null ? Program.NOTHING : found.value());
         }
         case 'w' -> {
-          long enough = cursor.updates() + 1;
+          long targetUpdateCount = cursor.updates() + 1;
           long deadlineMs = cursor.timer(Program.WAIT_TIMEOUT);
-          HistoryEntry event = cursor.await(enough, "timer-fired");
+          HistoryEntry event = cursor.await(targetUpdateCount, "timer-fired");
           cursor.see(event == null || !cursor.fired(event, deadlineMs));
         }
         case 'W' -> {
-          HistoryEntry nothing = cursor.await(cursor.updates() + 1);
-          require(nothing == null, "it waited for an update, and " + nothing + " came");
+          HistoryEntry unexpectedEntry = cursor.await(cursor.updates() + 1);
+          require(
+              unexpectedEntry == null, "it waited for an update, and " + unexpectedEntry + " came");
         }
         case 'q' -> cursor.see(!cursor.take("version").value().equals("0"));
         case 'v' -> cursor.see(cursor.take("version").value());
@@ -100,13 +104,14 @@ final class BranchReplay {
     return cursor.seen();
   }
 
-  private String effect(long shown) {
-    return effect(shown, true);
+  private String effect(long inputHash) {
+    return effect(inputHash, true);
   }
 
-  private String effect(long shown, boolean cancellable) {
-    EffectLedger.Place place = cursor.startEffect(shown);
-    // The output commit does not cover handlers that run during the effect.
+  private String effect(long inputHash, boolean cancellable) {
+    EffectLedger.Place place = cursor.startEffect(inputHash);
+    // An effect starts only after all earlier entries are committed. That does not apply to the
+    // entries of handlers that run during the effect.
     cursor.commits();
     while (true) {
       cursor.continueEffect(place);
@@ -123,8 +128,8 @@ final class BranchReplay {
   }
 
   /** Replays an at-most-once effect. Once it has started, its outcome precedes a cancellation. */
-  private String effectOnce(long shown) {
-    EffectLedger.Place place = cursor.startEffect(shown);
+  private String effectOnce(long inputHash) {
+    EffectLedger.Place place = cursor.startEffect(inputHash);
     while (cursor.isShared() && !List.of("cancel", "effect").contains(cursor.next().kind())) {
       if (cursor.next().kind().equals("intent")) {
         cursor.take("intent");
@@ -139,16 +144,16 @@ final class BranchReplay {
     return cursor.take("effect").value();
   }
 
-  private String retried(long shown, boolean once) {
+  private String replayWithRetries(long inputHash, boolean once) {
     for (int attempt = 1; ; attempt++) {
-      String value = once ? effectOnce(shown) : effect(shown);
-      boolean again =
+      String value = once ? effectOnce(inputHash) : effect(inputHash);
+      boolean shouldRetry =
           outcome(value).equals(Program.FAILED)
               && attempt < Program.ATTEMPTS
               && (!once
                   || value.startsWith(ConnectException.class.getName())
                   || value.startsWith(Program.RULED_OUT));
-      if (!again) {
+      if (!shouldRetry) {
         return outcome(value);
       }
       cursor.sleep(Program.RETRY.backoffAfter(attempt));
@@ -156,10 +161,10 @@ final class BranchReplay {
   }
 
   /** Replays an effect with a total timeout across its attempts. */
-  private String withTotalTimeout(long shown) {
+  private String withTotalTimeout(long inputHash) {
     long deadlineMs = cursor.timeAt(cursor.now()) + Program.TOTAL_TIMEOUT.toMillis();
     for (int attempt = 1; ; attempt++) {
-      String value = outcome(effect(shown));
+      String value = outcome(effect(inputHash));
       if (!value.equals(Program.FAILED) || attempt == Program.ATTEMPTS) {
         return value;
       }
@@ -174,7 +179,7 @@ final class BranchReplay {
   /**
    * Replays an at-most-once effect, which has its own branch if updates may be handled meanwhile.
    */
-  private String once(Function<BranchReplay, String> effect) {
+  private String replayAtMostOnce(Function<BranchReplay, String> effect) {
     if (!cursor.handles() || cursor.isShared()) {
       return effect.apply(this);
     }
@@ -191,10 +196,10 @@ final class BranchReplay {
         thrown = cancelled;
       }
       child.end("branch-end");
-    } catch (JournalCursor.Stopped cut) {
-      thrown = cut;
+    } catch (JournalCursor.Stopped stopped) {
+      thrown = stopped;
     }
-    boolean failed = !joined().equals("all");
+    boolean failed = !replayJoin().equals("all");
     if (thrown != null) {
       throw thrown;
     }
@@ -204,10 +209,10 @@ final class BranchReplay {
   }
 
   /**
-   * Returns what decided the join. If one branch did, the others are awaited while updates are
-   * handled.
+   * Reads a join, and returns {@code "all"} or the branch whose end completed it. In the latter
+   * case, a second join entry may follow, for awaiting the remaining branches.
    */
-  private String joined() {
+  private String replayJoin() {
     String decidedBy = cursor.awaitUncancellable("join").value();
     if (!cursor.isShared() && cursor.handles() && !decidedBy.equals("all")) {
       cursor.awaitUncancellable("join");
@@ -223,23 +228,23 @@ final class BranchReplay {
     Program.Block block = Program.Block.at(program, open);
     String first = block.parts().getFirst();
     switch (program.charAt(open)) {
-      case '(' -> forked("fork-all", block);
-      case '<' -> forked("fork-race", block);
-      case '{' -> forked("fork-any", block);
+      case '(' -> replayFork("fork-all", block);
+      case '<' -> replayFork("fork-race", block);
+      case '{' -> replayFork("fork-any", block);
       case '[' -> saga(first);
       case '+' -> {
-        started(first);
+        replayChildStart(first);
         String value = awaitChild();
         cursor.see(
             value.chars().allMatch(c -> c == '-' || Character.isDigit(c)) ? value : Program.FAILED);
       }
-      case '*' -> cursor.see(started(first));
+      case '*' -> cursor.see(replayChildStart(first));
       default -> throw new IllegalStateException("no such operation: " + program.charAt(open));
     }
     return block.end();
   }
 
-  private String started(String program) {
+  private String replayChildStart(String program) {
     cursor.cancellable();
     HistoryEntry start = cursor.take("child-start");
     require(
@@ -272,22 +277,23 @@ final class BranchReplay {
   /** How a branch ended: by returning {@code value}, or by throwing. */
   private record Ended(long value, @Nullable RuntimeException thrown) {}
 
-  private void forked(String kind, Program.Block block) {
+  private void replayFork(String kind, Program.Block block) {
     cursor.cancellable();
     HistoryEntry fork = cursor.take(kind);
     List<Ended> ends = new ArrayList<>();
     for (String part : block.parts()) {
       ends.add(branch(cursor.branch(fork, ends.size()), part));
     }
-    String decidedBy = joined();
-    boolean together = decidedBy.equals("all");
-    int decisive = together ? 0 : Integer.parseInt(decidedBy.substring("branch ".length()));
-    Ended end = ends.get(decisive);
+    String decidedBy = replayJoin();
+    boolean awaitedAllBranches = decidedBy.equals("all");
+    int decidingBranch =
+        awaitedAllBranches ? 0 : Integer.parseInt(decidedBy.substring("branch ".length()));
+    Ended end = ends.get(decidingBranch);
     require(
         !(end.thrown() instanceof JournalCursor.Stopped),
-        "branch " + decisive + " decided the join before it ended");
+        "branch " + decidingBranch + " decided the join before it ended");
     boolean failed = end.thrown() != null;
-    if (kind.equals("fork-all") && together) {
+    if (kind.equals("fork-all") && awaitedAllBranches) {
       for (Ended each : ends) {
         require(
             each.thrown() == null, "the join reports that all branches succeeded, but one failed");
@@ -295,13 +301,13 @@ final class BranchReplay {
       }
       return;
     }
-    boolean fits =
+    boolean isValidJoin =
         switch (kind) {
           case "fork-all" -> failed;
-          case "fork-any" -> failed == together;
-          default -> !together;
+          case "fork-any" -> failed == awaitedAllBranches;
+          default -> !awaitedAllBranches;
         };
-    require(fits, "branch " + decisive + " cannot have decided the join of " + kind);
+    require(isValidJoin, "branch " + decidingBranch + " cannot have decided the join of " + kind);
     if (end.thrown() != null) {
       throw end.thrown();
     }
@@ -315,8 +321,8 @@ final class BranchReplay {
       value = new BranchReplay(child).run(program);
     } catch (Program.Declined | JournalCursor.Cancelled ended) {
       thrown = ended;
-    } catch (JournalCursor.Stopped cut) {
-      return new Ended(0, cut);
+    } catch (JournalCursor.Stopped stopped) {
+      return new Ended(0, stopped);
     }
     if (child.isAtEnd()) {
       return new Ended(0, new JournalCursor.Stopped("cut short"));

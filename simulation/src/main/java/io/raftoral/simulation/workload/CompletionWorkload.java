@@ -23,9 +23,10 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workflow that opens completions with one name, and an external system that responds early, late
- * and repeatedly. Each response is its own token, so the workflow fails if it receives the response
- * to another completion. The last wait has no timeout, so a lost response keeps the workflow open.
+ * Tests {@link Completion}s. A workflow opens several with the same name, and an external system
+ * responds early, late and repeatedly. Each response contains its completion's token, so the
+ * workflow fails if it receives the response to another completion. The last wait has no timeout,
+ * so a lost response keeps the workflow open.
  */
 final class CompletionWorkload {
   /** The prefix of this workflow's input. The number of continuations follows. */

@@ -7,8 +7,9 @@ import io.raftoral.workflow.WorkflowType;
 import java.util.List;
 
 /**
- * The two builds that {@link DeploymentWorkload} switches between. The new one adds a marked step
- * to orders, a second version of orders, and the type of the child that parents start.
+ * The two builds that {@link DeploymentWorkload} switches between. The new build adds a fee step
+ * behind a version marker (the <i>marked step</i>) to the order workflow, a second version of that
+ * workflow, and the child type that the parent workflow starts.
  */
 final class DeployedPrograms {
   static final String ORDER = "order";
@@ -64,7 +65,7 @@ final class DeployedPrograms {
     }
   }
 
-  /** The steps before the marker: {@code c} for a side effect. */
+  /** Runs the part before the marker: a side effect, if {@code steps} contains {@code c}. */
   private static void begin(WorkflowContext context, String steps, Observer observer) {
     if (steps.contains("c")) {
       call(context, "charge", observer);
@@ -72,8 +73,8 @@ final class DeployedPrograms {
   }
 
   /**
-   * The steps after the marker: {@code s} for a side effect, then a wait that records nothing until
-   * it ends.
+   * Runs the part after the marker: the fee if enabled, a side effect if {@code steps} contains
+   * {@code s}, and a wait that records nothing until it ends.
    */
   private static String finish(
       WorkflowContext context, String steps, Observer observer, boolean fee) {

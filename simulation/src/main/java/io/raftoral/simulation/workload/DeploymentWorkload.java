@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rolls a new build of {@link DeployedPrograms} out and back at random, node by node, while their
  * runs are open. Once the cluster is healed, it rolls forward. Which builds the members have
- * announced is read from the log, independently of the engine. The invariants are:
+ * announced is read from the log, independently of the engine. The <i>marked step</i> is the fee
+ * that the new build adds behind a version marker. The invariants are:
  *
  * <ul>
  *   <li>A run that continued without the marked step never executes it.
@@ -64,12 +65,12 @@ final class DeploymentWorkload {
   private final SimRandom random;
 
   /** The nodes whose next process has the new build. */
-  private final Set<Integer> deployed = new TreeSet<>();
+  private final Set<Integer> nodesWithNewBuild = new TreeSet<>();
 
   /** By node, whether its last announcement in the log has the new build. */
-  private final Map<Long, Boolean> announced = new TreeMap<>();
+  private final Map<Long, Boolean> announcedNewBuild = new TreeMap<>();
 
-  private final Set<Long> removed = new TreeSet<>();
+  private final Set<Long> removedMembers = new TreeSet<>();
   private final Map<String, Run> runs = new TreeMap<>();
   private final NavigableMap<Long, Phase> phaseByIndex = new TreeMap<>(Map.of(0L, Phase.OLD));
   private Phase phase = Phase.OLD;
@@ -105,7 +106,7 @@ final class DeploymentWorkload {
 
   private List<Integer> nodesToRestart() {
     return IntStream.rangeClosed(1, cluster.nodes())
-        .filter(node -> deployed.contains(node) != rollingForward)
+        .filter(node -> nodesWithNewBuild.contains(node) != rollingForward)
         .boxed()
         .toList();
   }
@@ -114,21 +115,23 @@ final class DeploymentWorkload {
     if (healed) {
       return;
     }
-    if (nodesToRestart().isEmpty() || !deployed.isEmpty() && random.chance(REVERSAL_CHANCE)) {
+    if (nodesToRestart().isEmpty()
+        || !nodesWithNewBuild.isEmpty() && random.chance(REVERSAL_CHANCE)) {
       rollingForward = !rollingForward;
     }
-    List<Integer> left = nodesToRestart();
-    if (!left.isEmpty()) {
-      restart(left.get(random.nextInt(left.size())));
+    List<Integer> remainingNodes = nodesToRestart();
+    if (!remainingNodes.isEmpty()) {
+      restart(remainingNodes.get(random.nextInt(remainingNodes.size())));
     }
-    after(random.exponential(STEP_NANOS) + (left.size() == 1 ? HOLD_NANOS : 0), this::step);
+    after(
+        random.exponential(STEP_NANOS) + (remainingNodes.size() == 1 ? HOLD_NANOS : 0), this::step);
   }
 
   private void restart(int node) {
     if (rollingForward) {
-      deployed.add(node);
+      nodesWithNewBuild.add(node);
     } else {
-      deployed.remove(node);
+      nodesWithNewBuild.remove(node);
     }
     cluster.traceWorkflow(node, rollingForward ? "gets the new build" : "is rolled back");
     cluster.restartNode(node, random.between(1, 500));
@@ -146,7 +149,7 @@ final class DeploymentWorkload {
   /** The types of a process that starts now. */
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     return DeployedPrograms.build(
-        deployed.contains(node),
+        nodesWithNewBuild.contains(node),
         new DeployedPrograms.Observer() {
           @Override
           public void call(String workflowId, String effect) throws InterruptedException {
@@ -171,15 +174,15 @@ final class DeploymentWorkload {
 
   /** The fingerprint of the code of a process that starts now. */
   int fingerprint(int node) {
-    return deployed.contains(node) ? 2 : 1;
+    return nodesWithNewBuild.contains(node) ? 2 : 1;
   }
 
   /** Reads a configuration that is applied for the first time. */
   void read(Committed.Configuration entry) {
-    removed.addAll(announced.keySet());
-    entry.confState().voters().forEach(removed::remove);
-    entry.confState().votersOutgoing().forEach(removed::remove);
-    entry.confState().learners().forEach(removed::remove);
+    removedMembers.addAll(announcedNewBuild.keySet());
+    entry.confState().voters().forEach(removedMembers::remove);
+    entry.confState().votersOutgoing().forEach(removedMembers::remove);
+    entry.confState().learners().forEach(removedMembers::remove);
     updatePhase(entry.index());
   }
 
@@ -187,7 +190,7 @@ final class DeploymentWorkload {
   void read(long index, WorkflowProto.Command command) {
     hasNewestFormat |= command.getRaise().getFormat() == Format.NEWEST;
     if (command.hasAnnounce()) {
-      announced.put(
+      announcedNewBuild.put(
           command.getAnnounce().getNode(),
           command.getAnnounce().getTypesList().stream()
               .anyMatch(
@@ -198,9 +201,9 @@ final class DeploymentWorkload {
 
   private void updatePhase(long index) {
     List<Boolean> builds =
-        announced.keySet().stream()
-            .filter(node -> !removed.contains(node))
-            .map(announced::get)
+        announcedNewBuild.keySet().stream()
+            .filter(node -> !removedMembers.contains(node))
+            .map(announcedNewBuild::get)
             .toList();
     phase = !builds.contains(true) ? Phase.OLD : builds.contains(false) ? Phase.MIXED : Phase.NEW;
     phaseByIndex.put(index, phase);
@@ -230,11 +233,11 @@ final class DeploymentWorkload {
   /** A lost member with the old build delays the rollout until an operator removes it. */
   private boolean isRolloutStuck() {
     return phase == Phase.MIXED
-        && announced.entrySet().stream()
+        && announcedNewBuild.entrySet().stream()
             .anyMatch(
                 member ->
                     !member.getValue()
-                        && !removed.contains(member.getKey())
+                        && !removedMembers.contains(member.getKey())
                         && cluster.isRetired(member.getKey().intValue()));
   }
 

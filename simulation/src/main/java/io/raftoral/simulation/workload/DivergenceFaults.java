@@ -26,9 +26,9 @@ final class DivergenceFaults {
   private final WorkflowCluster cluster;
   private final ReferenceState reference;
   private final BooleanSupplier trigger;
-  private final Set<String> injected = new HashSet<>();
+  private final Set<String> injectedWorkflowIds = new HashSet<>();
   private final Map<String, Long> blockedSinceMs = new TreeMap<>();
-  private final Set<List<Object>> detected = new LinkedHashSet<>();
+  private final Set<List<Object>> unreportedDivergences = new LinkedHashSet<>();
   private final List<Request.Diverged> reports = new ArrayList<>();
 
   DivergenceFaults(
@@ -50,30 +50,35 @@ final class DivergenceFaults {
         || reference.reader().variable(run.info, OperatedWorkflow.STEP) == null) {
       return false;
     }
-    injected.add(workflowId);
+    injectedWorkflowIds.add(workflowId);
     return true;
   }
 
   /** Records a blocked replica. Returns whether an injected divergence explains it. */
   boolean onBlocked(String workflowId, RunProblem problem) {
-    if (problem.kind() != RunProblem.Kind.DIVERGED || !injected.contains(workflowId)) {
+    if (problem.kind() != RunProblem.Kind.DIVERGED || !injectedWorkflowIds.contains(workflowId)) {
       return false;
     }
     blockedSinceMs.put(workflowId, cluster.nowMs());
-    detected.add(List.of(workflowId, problem));
+    unreportedDivergences.add(List.of(workflowId, problem));
     return true;
   }
 
   /** Rebuilds blocked replicas, and returns the new reports for the leader. */
   List<Request.Diverged> poll(WorkflowEngine engine) {
     engine.setDivergenceReporter(reports::add);
-    List<Request.Diverged> fresh = List.copyOf(reports);
+    List<Request.Diverged> newReports = List.copyOf(reports);
     reports.clear();
-    fresh.forEach(
-        report -> detected.remove(List.of(report.workflowId(), report.divergence().problem())));
-    if (!detected.isEmpty()) {
+    newReports.forEach(
+        report ->
+            unreportedDivergences.remove(
+                List.of(report.workflowId(), report.divergence().problem())));
+    if (!unreportedDivergences.isEmpty()) {
       cluster.violated(
-          Invariant.COMMANDS, node, "every divergence to be reported", detected.toString());
+          Invariant.COMMANDS,
+          node,
+          "every divergence to be reported",
+          unreportedDivergences.toString());
     }
     new TreeMap<>(blockedSinceMs)
         .forEach(
@@ -83,6 +88,6 @@ final class DivergenceFaults {
                 var _ = engine.views().resolveBlocked(id, true);
               }
             });
-    return fresh;
+    return newReports;
   }
 }

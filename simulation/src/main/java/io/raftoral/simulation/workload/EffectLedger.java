@@ -24,7 +24,7 @@ import java.util.TreeMap;
  */
 final class EffectLedger {
   /**
-   * A position of a run.
+   * A position in a run's journal.
    *
    * @param branch its label, empty for the main one
    */
@@ -33,8 +33,9 @@ final class EffectLedger {
   /**
    * One execution of a side effect.
    *
-   * @param known the last position of its branch that any node had applied at its start; 0 if
-   *     leases cannot be trusted
+   * @param shown the effect's input: a hash of all values that its workflow had observed @param
+   *     known the last position of its branch that any node had applied at its start; 0 if leases
+   *     cannot be trusted
    */
   record Call(
       EffectContext context,
@@ -69,13 +70,13 @@ final class EffectLedger {
    * How long a resumed process may take to notice that its lease is over, and to interrupt its
    * effects.
    */
-  private static final long RESUMED_NANOS = 200_000_000;
+  private static final long RESUME_TOLERANCE_NANOS = 200_000_000;
 
   /** The maximum time from an effect's getting its fencing token until it calls the service. */
   private static final long TOKEN_NANOS = 100_000_000;
 
   /** How long a thread that was interrupted may take to notice. */
-  private static final long NOTICE_NANOS = 1_000_000;
+  private static final long INTERRUPT_LATENCY_NANOS = 1_000_000;
 
   /**
    * A workflow's calls to the service.
@@ -107,19 +108,21 @@ final class EffectLedger {
   /** When calls returned or were interrupted. */
   private final Map<Call, Long> endedNanos = new HashMap<>();
 
-  private final Set<String> atMostOnce = new HashSet<>();
+  private final Set<String> atMostOnceKeys = new HashSet<>();
   private final Map<String, Seen> byWorkflow = new HashMap<>();
 
-  /** The keys of effects that the service rejects, because a verification has ruled them out. */
+  /**
+   * The keys of effects that the service rejects, because {@link #verifyOutcome} has reported that
+   * they did not happen.
+   */
   private final Set<String> ruledOut = new HashSet<>();
 
-  /**
-   * The reported progress of multi-step effects, by operation key. {@code found} has the progress
-   * that later attempts read.
-   */
-  private final Map<String, Long> reported = new HashMap<>();
+  /** The highest progress that each multi-step effect has reported, by operation key. */
+  private final Map<String, Long> reportedProgress = new HashMap<>();
 
-  private final Map<String, Long> found = new HashMap<>();
+  /** The highest progress from which an attempt has resumed, by operation key. */
+  private final Map<String, Long> resumedProgress = new HashMap<>();
+
   private final Set<Long> values = new HashSet<>();
 
   /** What at-most-once effects have returned, by their keys. */
@@ -133,7 +136,7 @@ final class EffectLedger {
   /** Effects that have begun, by their operation keys. */
   private final Map<String, Call> operations = new HashMap<>();
 
-  private final Set<Long> handedOver = new HashSet<>();
+  private final Set<Long> transferredTerms = new HashSet<>();
   private final OwnerHistory owners;
 
   /** By node and time: the applied version of the owner table. */
@@ -143,14 +146,14 @@ final class EffectLedger {
   private final Map<String, Long> newestTokens = new HashMap<>();
 
   /** The newest run of workflows that a client knows to be terminated. */
-  private final Map<String, Long> terminated = new HashMap<>();
+  private final Map<String, Long> terminatedRuns = new HashMap<>();
 
   /** Checks the concurrency of the effects of queued workflows. */
   private final ServiceLoad service;
 
   private long newestValue;
   private long calls;
-  private long cut;
+  private long interruptedCalls;
 
   /**
    * Creates an empty ledger.
@@ -205,7 +208,7 @@ final class EffectLedger {
 
   /** Returns the number of effects that were interrupted by a crash or a loss of ownership. */
   long cut() {
-    return cut;
+    return interruptedCalls;
   }
 
   /** Returns a workflow's calls to the service. */
@@ -226,10 +229,10 @@ final class EffectLedger {
     long last = journals.lastPosition(run, place.branch());
     Call call = new Call(effect, node, run, place, shown, world.nowNanos(), leasesHold ? last : 0);
     calls++;
-    boolean named =
+    boolean contextIsCorrect =
         effect.node().equals("n" + node)
             && effect.operationKey().equals(effect.idempotencyKey()) == (effect.attempt() == 1);
-    if (!named) {
+    if (!contextIsCorrect) {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
@@ -268,7 +271,7 @@ final class EffectLedger {
               + version.getValue(),
           "" + call);
     }
-    if (once && !atMostOnce.add(effect.idempotencyKey())) {
+    if (once && !atMostOnceKeys.add(effect.idempotencyKey())) {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
@@ -282,7 +285,7 @@ final class EffectLedger {
           "everything before an effect to be committed when it begins (output commit)",
           "committed up to position " + last + ", and this begins: " + call);
     }
-    if (owner == 0 && handedOver.contains(effect.fencingToken())) {
+    if (owner == 0 && transferredTerms.contains(effect.fencingToken())) {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
@@ -291,7 +294,7 @@ final class EffectLedger {
     }
     if (leasesHold) {
       checkExclusion(call);
-      if (run <= terminated.getOrDefault(effect.workflowId(), 0L)) {
+      if (run <= terminatedRuns.getOrDefault(effect.workflowId(), 0L)) {
         cluster.violated(
             Invariant.I9_JOURNAL,
             node,
@@ -309,7 +312,7 @@ final class EffectLedger {
   }
 
   /**
-   * Whether it overlaps with an effect of another branch of its run that has the same token:
+   * Whether the call overlaps with an effect of another branch of its run that has the same token:
    * overlapping effects share one.
    */
   private boolean sharesToken(Call call) {
@@ -343,8 +346,9 @@ final class EffectLedger {
     String prefix = key.substring(0, key.lastIndexOf("/" + run + "/"));
     String known = prefixes.putIfAbsent(run, prefix);
     // Two prefixes are valid, because runs of the first format have no cluster ID.
-    boolean another = clusters.add(prefix.substring(0, prefix.indexOf('/'))) && clusters.size() > 2;
-    if (known != null && !known.equals(prefix) || another) {
+    boolean clusterIdChanged =
+        clusters.add(prefix.substring(0, prefix.indexOf('/'))) && clusters.size() > 2;
+    if (known != null && !known.equals(prefix) || clusterIdChanged) {
       cluster.violated(
           Invariant.I9_JOURNAL,
           node,
@@ -366,7 +370,7 @@ final class EffectLedger {
           "" + call);
     }
     for (Call other : running) {
-      long sinceNanos = Math.max(other.beganNanos(), world.nowNanos() - RESUMED_NANOS);
+      long sinceNanos = Math.max(other.beganNanos(), world.nowNanos() - RESUME_TOLERANCE_NANOS);
       boolean related = !owners.inForce() || workflow.equals(other.context().workflowId());
       if (related
           && other.node() != call.node()
@@ -385,17 +389,17 @@ final class EffectLedger {
     if (owners.inForce()) {
       return;
     }
-    handedOver.add(term);
+    transferredTerms.add(term);
     List<Call> interrupted = running.stream().filter(call -> call.node() == node).toList();
     if (!interrupted.isEmpty()) {
       world.after(
-          NOTICE_NANOS,
+          INTERRUPT_LATENCY_NANOS,
           World.NOBODY,
           EventKind.CLIENT,
           () -> {
             for (Call call : interrupted) {
               if (running.contains(call)
-                  && !cluster.pausedSince(node, world.nowNanos() - NOTICE_NANOS)) {
+                  && !cluster.pausedSince(node, world.nowNanos() - INTERRUPT_LATENCY_NANOS)) {
                 cluster.violated(
                     Invariant.I9_JOURNAL,
                     node,
@@ -409,13 +413,13 @@ final class EffectLedger {
 
   /** Records the progress of a multi-step effect. */
   void reports(EffectContext effect, long steps) {
-    reported.merge(effect.operationKey(), steps, Math::max);
+    reportedProgress.merge(effect.operationKey(), steps, Math::max);
   }
 
   /** Checks and returns the progress from which an attempt resumes. */
   long checkResumedProgress(EffectContext effect, int node, long steps) {
-    long known = reported.getOrDefault(effect.operationKey(), 0L);
-    long before = leasesHold ? found.getOrDefault(effect.operationKey(), 0L) : 0;
+    long known = reportedProgress.getOrDefault(effect.operationKey(), 0L);
+    long before = leasesHold ? resumedProgress.getOrDefault(effect.operationKey(), 0L) : 0;
     if (steps > known || steps < before) {
       cluster.violated(
           Invariant.I9_JOURNAL,
@@ -426,7 +430,7 @@ final class EffectLedger {
               + known,
           "it finds " + steps);
     }
-    found.merge(effect.operationKey(), steps, Math::max);
+    resumedProgress.merge(effect.operationKey(), steps, Math::max);
     return steps;
   }
 
@@ -443,7 +447,7 @@ final class EffectLedger {
 
   /** A client was told that a run is terminated. */
   void terminated(String workflowId, long run) {
-    terminated.merge(workflowId, run, Math::max);
+    terminatedRuns.merge(workflowId, run, Math::max);
   }
 
   void end(Call call) {
@@ -483,7 +487,7 @@ final class EffectLedger {
     if (random.chance(0.2)) {
       return Verified.unknown();
     }
-    boolean begun = !atMostOnce.add(effect.idempotencyKey());
+    boolean begun = !atMostOnceKeys.add(effect.idempotencyKey());
     if (begun && random.chance(0.5)) {
       return Verified.happened(happened(effect));
     }
@@ -494,7 +498,7 @@ final class EffectLedger {
   /** An effect's execution was interrupted. */
   void interrupted(Call call) {
     timedOut(call);
-    cut++;
+    interruptedCalls++;
   }
 
   /** Records that an effect has timed out. */
@@ -521,7 +525,7 @@ final class EffectLedger {
         .filter(call -> call.node() == node)
         .forEach(call -> service.onDisconnect(call, world.nowNanos()));
     running.removeIf(call -> call.node() == node);
-    cut += before - running.size();
+    interruptedCalls += before - running.size();
   }
 
   private static Place place(String text) {

@@ -63,8 +63,8 @@ final class EffectsInQueue {
   /** Requests by holder and number. Those of suspended runs belong to {@link Holder#NOBODY}. */
   private final Map<Holder, TreeMap<Long, ModeledRequest>> permitRequests = new HashMap<>();
 
-  private final Set<Long> asleep = new HashSet<>();
-  private long asked;
+  private final Set<Long> suspendedRuns = new HashSet<>();
+  private long requestCount;
 
   /**
    * Creates the check for the queue that limits side effects.
@@ -96,24 +96,29 @@ final class EffectsInQueue {
     request(command, events, now.groupMs());
     for (Applied event : events) {
       switch (event) {
-        case Applied.HolderHeartbeat seen ->
-            process(seen.holder()).onHeartbeat(new Moment(seen.lastHeartbeatMs(), now.appliedMs()));
-        case Applied.PermitDecision answer -> answered(answer, now);
+        case Applied.HolderHeartbeat heartbeat ->
+            process(heartbeat.holder())
+                .onHeartbeat(new Moment(heartbeat.lastHeartbeatMs(), now.appliedMs()));
+        case Applied.PermitDecision answer -> onDecision(answer, now);
         case Applied.PermitReuseChanged changed
             when changed.queue().equals(QueuedWork.EFFECT_QUEUE) ->
             model.allowReuse(changed.reuse());
-        case Applied.FellAsleep rested when command.hasRest() ->
-            sleeps(rested.info(), command.getRest());
-        case Applied.Woken woken -> asleep.remove(woken.info().run());
-        case Applied.Ended ended -> giveUp(turn -> turn.run == ended.info().run());
+        case Applied.FellAsleep suspension when command.hasRest() ->
+            onSuspended(suspension.info(), command.getRest());
+        case Applied.Woken woken -> suspendedRuns.remove(woken.info().run());
+        case Applied.Ended ended ->
+            releaseParkedRequests(candidate -> candidate.run == ended.info().run());
         case Applied.Advanced step when observesCancellation(step) ->
-            giveUp(turn -> turn.run == step.info().run());
+            releaseParkedRequests(candidate -> candidate.run == step.info().run());
         default -> {}
       }
     }
   }
 
-  /** Decodes a permit command. Only this method depends on the encoding. */
+  /**
+   * Decodes a permit command. The protobuf schema calls a permit a <i>place</i>, and its reuse by
+   * another side effect a <i>pass</i>.
+   */
   private void request(WorkflowProto.Command command, List<Applied> events, long nowMs) {
     if (command.hasAskPlace()) {
       WorkflowProto.AskPlace ask = command.getAskPlace();
@@ -121,7 +126,9 @@ final class EffectsInQueue {
       onReleased(holder, ask.getReturnedList());
       ModeledRequest permitRequest =
           new ModeledRequest(
-              ask.getEffect() + "#" + ++asked, QueueCodec.decode(ask.getEntry()), ask.getEffect());
+              ask.getEffect() + "#" + ++requestCount,
+              QueueCodec.decode(ask.getEntry()),
+              ask.getEffect());
       onRequested(holder, ask.getNumber(), ask.getRun().getRun(), permitRequest, events);
     } else if (command.hasReturnPlace()) {
       onReleased(
@@ -129,8 +136,8 @@ final class EffectsInQueue {
           command.getReturnPlace().getNumbersList());
     } else if (command.hasPassPlace()) {
       WorkflowProto.PassPlace pass = command.getPassPlace();
-      passed(
-          of(Holder.decode(pass.getHolder())).get(pass.getNumber()),
+      onPermitReused(
+          requestsOf(Holder.decode(pass.getHolder())).get(pass.getNumber()),
           pass.getEffect(),
           pass.getPasses());
     } else if (command.hasLosePlaces()) {
@@ -143,30 +150,30 @@ final class EffectsInQueue {
 
   private void onRequested(
       Holder holder, long number, long run, ModeledRequest permitRequest, List<Applied> events) {
-    if (of(holder).containsKey(number)) {
+    if (requestsOf(holder).containsKey(number)) {
       return;
     }
-    ModeledRequest kept = claim(run, permitRequest);
-    if (kept == null
+    ModeledRequest parkedRequest = claim(run, permitRequest);
+    if (parkedRequest == null
         && events.stream()
             .anyMatch(
                 event ->
-                    event instanceof Applied.PermitDecision place
-                        && !place.granted()
-                        && place.number() == number)) {
+                    event instanceof Applied.PermitDecision decision
+                        && !decision.granted()
+                        && decision.number() == number)) {
       model.refuses(permitRequest.id);
       return;
     }
-    if (kept == null) {
+    if (parkedRequest == null) {
       model.enqueue(permitRequest.id, permitRequest.entry);
     }
-    of(holder).put(number, kept == null ? permitRequest : kept);
+    requestsOf(holder).put(number, parkedRequest == null ? permitRequest : parkedRequest);
     process(holder).onRequested(number);
   }
 
   private void onReleased(Holder holder, List<Long> numbers) {
     for (long number : numbers) {
-      ModeledRequest permitRequest = of(holder).remove(number);
+      ModeledRequest permitRequest = requestsOf(holder).remove(number);
       if (permitRequest != null) {
         process(holder).onReleased(number);
         model.removeRequest(permitRequest.id);
@@ -174,7 +181,7 @@ final class EffectsInQueue {
     }
   }
 
-  private void passed(@Nullable ModeledRequest permitRequest, String effect, long passes) {
+  private void onPermitReused(@Nullable ModeledRequest permitRequest, String effect, long passes) {
     if (permitRequest != null && permitRequest.grantedMs == NOT_GRANTED) {
       permitRequest.effect = effect;
     } else if (permitRequest != null && passes > permitRequest.passes) {
@@ -185,18 +192,19 @@ final class EffectsInQueue {
 
   private void onRevoked(Holder holder, List<Applied> events, long nowMs) {
     if (holder.equals(Holder.NOBODY)) {
-      giveUp(turn -> turn.grantedMs <= nowMs - CLAIMED_WITHIN_MS);
+      releaseParkedRequests(candidate -> candidate.grantedMs <= nowMs - CLAIMED_WITHIN_MS);
     }
     for (Applied event : events) {
-      if (event instanceof Applied.PermitsRevoked lost && lost.holder().equals(holder)) {
-        process(holder).onRevoked(lost.numbers(), nowMs, keptForMs());
-        onReleased(holder, lost.numbers());
+      if (event instanceof Applied.PermitsRevoked revocation
+          && revocation.holder().equals(holder)) {
+        process(holder).onRevoked(revocation.numbers(), nowMs, keptForMs());
+        onReleased(holder, revocation.numbers());
       }
     }
   }
 
-  private void answered(Applied.PermitDecision answer, Moment now) {
-    ModeledRequest permitRequest = of(answer.holder()).get(answer.number());
+  private void onDecision(Applied.PermitDecision answer, Moment now) {
+    ModeledRequest permitRequest = requestsOf(answer.holder()).get(answer.number());
     if (permitRequest == null) {
       if (answer.granted()) {
         report.violated(
@@ -217,7 +225,7 @@ final class EffectsInQueue {
     permitRequest.grantedMs = now.groupMs();
     if (!answer.holder().equals(Holder.NOBODY)) {
       process(answer.holder()).onGranted(answer.number(), now);
-    } else if (asleep.contains(permitRequest.run)) {
+    } else if (suspendedRuns.contains(permitRequest.run)) {
       report.violated(
           Invariant.QUEUES,
           0,
@@ -226,13 +234,13 @@ final class EffectsInQueue {
     }
   }
 
-  private void sleeps(RunInfo run, WorkflowProto.Rest rest) {
-    asleep.add(run.run());
-    giveUp(turn -> turn.run == run.run());
+  private void onSuspended(RunInfo run, WorkflowProto.Rest rest) {
+    suspendedRuns.add(run.run());
+    releaseParkedRequests(candidate -> candidate.run == run.run());
     Holder holder = Holder.decode(rest.getHolder());
     List<Long> positions = rest.getPlacesCount() == 0 ? List.of() : storedRequestsOf.apply(run);
     for (int i = 0; i < rest.getPlacesCount(); i++) {
-      ModeledRequest permitRequest = of(holder).remove(rest.getPlaces(i));
+      ModeledRequest permitRequest = requestsOf(holder).remove(rest.getPlaces(i));
       if (permitRequest == null
           || permitRequest.grantedMs != NOT_GRANTED
           || i >= positions.size()) {
@@ -245,7 +253,7 @@ final class EffectsInQueue {
       }
       process(holder).onReleased(rest.getPlaces(i));
       permitRequest.run = run.run();
-      of(Holder.NOBODY).put(positions.get(i), permitRequest);
+      requestsOf(Holder.NOBODY).put(positions.get(i), permitRequest);
     }
   }
 
@@ -260,28 +268,28 @@ final class EffectsInQueue {
    */
   private @Nullable ModeledRequest claim(long run, ModeledRequest permitRequest) {
     List<Long> matching =
-        kept(
-            turn ->
-                turn.run == run
-                    && turn.entry.equals(permitRequest.entry)
-                    && turn.effect.equals(permitRequest.effect));
-    return matching.isEmpty() || asleep.contains(run)
+        parkedRequestNumbers(
+            candidate ->
+                candidate.run == run
+                    && candidate.entry.equals(permitRequest.entry)
+                    && candidate.effect.equals(permitRequest.effect));
+    return matching.isEmpty() || suspendedRuns.contains(run)
         ? null
-        : of(Holder.NOBODY).remove(matching.getFirst());
+        : requestsOf(Holder.NOBODY).remove(matching.getFirst());
   }
 
-  private void giveUp(Predicate<ModeledRequest> which) {
-    onReleased(Holder.NOBODY, kept(which));
+  private void releaseParkedRequests(Predicate<ModeledRequest> filter) {
+    onReleased(Holder.NOBODY, parkedRequestNumbers(filter));
   }
 
-  private List<Long> kept(Predicate<ModeledRequest> which) {
-    return of(Holder.NOBODY).entrySet().stream()
-        .filter(turn -> which.test(turn.getValue()))
+  private List<Long> parkedRequestNumbers(Predicate<ModeledRequest> filter) {
+    return requestsOf(Holder.NOBODY).entrySet().stream()
+        .filter(candidate -> filter.test(candidate.getValue()))
         .map(Map.Entry::getKey)
         .toList();
   }
 
-  private Map<Long, ModeledRequest> of(Holder holder) {
+  private Map<Long, ModeledRequest> requestsOf(Holder holder) {
     return permitRequests.computeIfAbsent(holder, _ -> new TreeMap<>());
   }
 

@@ -24,17 +24,17 @@ final class EngineAudit {
   private static final int PAGE_SIZE = 7;
 
   private final WorkflowCluster cluster;
-  private final Map<String, RunStatus> ends;
+  private final Map<String, RunStatus> finalStatuses;
   private final Map<Long, String> digests = new HashMap<>();
 
   /**
-   * An audit.
+   * Creates an audit that compares nodes with the clients' results.
    *
-   * @param ends how workflows ended, by id, as clients were told
+   * @param finalStatuses how workflows ended, by id, as clients were told
    */
-  EngineAudit(WorkflowCluster cluster, Map<String, RunStatus> ends) {
+  EngineAudit(WorkflowCluster cluster, Map<String, RunStatus> finalStatuses) {
     this.cluster = cluster;
-    this.ends = ends;
+    this.finalStatuses = finalStatuses;
   }
 
   void look(int node, WorkflowEngine engine) {
@@ -47,9 +47,10 @@ final class EngineAudit {
     expect(node, "runs that cannot go on", 0, status.blockedRuns() + status.stuckRuns());
     expect(node, "effects in flight", 0, status.openRuns() == 0 ? status.effectsInFlight() : 0);
     expect(node, "memory of runs", 0, status.openRuns() == 0 ? status.memory().usedBytes() : 0);
-    Map<String, RunStatus> last = new TreeMap<>();
-    runs.forEach(run -> last.put(run.workflowId(), run.status()));
-    ends.forEach((id, end) -> expect(node, "the end of " + id, end, last.get(id)));
+    Map<String, RunStatus> latestStatuses = new TreeMap<>();
+    runs.forEach(run -> latestStatuses.put(run.workflowId(), run.status()));
+    finalStatuses.forEach(
+        (id, end) -> expect(node, "the end of " + id, end, latestStatuses.get(id)));
     List<RunSummary> failed = list(engine, RunStatus.FAILED);
     expect(
         node,
@@ -57,11 +58,11 @@ final class EngineAudit {
         runs.stream().filter(run -> run.status() == RunStatus.FAILED).toList(),
         failed);
     StateImage.Digest digest = engine.stateDigest();
-    String known = digests.putIfAbsent(digest.index(), digest.toString());
+    String earlierDigest = digests.putIfAbsent(digest.index(), digest.toString());
     expect(
         node,
         "the digest at " + digest.index(),
-        known == null ? digest.toString() : known,
+        earlierDigest == null ? digest.toString() : earlierDigest,
         digest.toString());
   }
 

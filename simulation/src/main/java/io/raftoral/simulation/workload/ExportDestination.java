@@ -17,8 +17,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A slow and unreliable destination for finished runs. It checks that runs first arrive in order,
- * never change, and are not deleted before they have arrived.
+ * A slow and unreliable destination for the export of finished runs. It checks that runs first
+ * arrive in order, never change, and are not deleted before they have arrived.
  */
 final class ExportDestination {
   static final String NAME = "archive";
@@ -30,7 +30,7 @@ final class ExportDestination {
   private final TreeMap<ExportPosition, String> stored = new TreeMap<>();
 
   /** The runs that an operator has skipped, or that expired while the exporter was detached. */
-  private final Set<Long> waived = new HashSet<>();
+  private final Set<Long> exemptRuns = new HashSet<>();
 
   private boolean attached = true;
   private double failureChance;
@@ -46,12 +46,15 @@ final class ExportDestination {
           switch (change.kind()) {
             case ATTACH -> onAttached(reference);
             case DETACH -> attached = false;
-            case SKIP -> waived.add(change.run());
+            case SKIP -> exemptRuns.add(change.run());
           }
         });
   }
 
-  /** An expired run may still be stored for the sake of its parent or children. */
+  /**
+   * Exempts from export the runs that expired while the exporter was detached, but are still stored
+   * because their parent or children need them.
+   */
   private void onAttached(ReferenceState reference) {
     StateReader state = reference.reader();
     ExpiryKeys keys = state.keys.expiryKeys();
@@ -60,7 +63,7 @@ final class ExportDestination {
         long number = run.info.run();
         state.forEach(
             new KeyLayout.Range(keys.retained(number), keys.retained(number + 1)),
-            (_, _) -> waived.add(number));
+            (_, _) -> exemptRuns.add(number));
       }
     }
     attached = true;
@@ -68,10 +71,10 @@ final class ExportDestination {
 
   private void onDeleted(RunRules.Run run) {
     if (!attached) {
-      waived.add(run.info.run());
+      exemptRuns.add(run.info.run());
     }
     require(
-        waived.contains(run.info.run())
+        exemptRuns.contains(run.info.run())
             || stored.containsKey(new ExportPosition(run.head.endedMs(), run.info.run())),
         "a run to be exported before it is deleted",
         run);
@@ -96,7 +99,7 @@ final class ExportDestination {
     String before = stored.put(position, content);
     if (before == null) {
       require(
-          position.equals(stored.lastKey()) || waived.contains(run.run()),
+          position.equals(stored.lastKey()) || exemptRuns.contains(run.run()),
           "runs to be exported in order",
           content);
     } else {

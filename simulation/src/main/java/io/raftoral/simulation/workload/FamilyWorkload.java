@@ -27,9 +27,9 @@ import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A parent that signals and cancels its children, and is then cancelled itself. Two clients start
- * it concurrently, each with an update. The parent fails if it sees a wrong order or a duplicate,
- * and stays open if a message is lost.
+ * Tests parent and child workflows. A parent signals and cancels its children, and is then
+ * cancelled itself. Two clients start it concurrently, each with an update. The parent fails if it
+ * sees a wrong order or a duplicate, and stays open if a message is lost.
  */
 final class FamilyWorkload {
   /** The prefix of these workflows' input. Their role follows. */
@@ -153,8 +153,8 @@ final class FamilyWorkload {
   }
 
   /**
-   * Returns what is still open, or null. Some clusters never reach the format, so the workload does
-   * not start after this call.
+   * Describes the unfinished work, or returns null. If the workload has not started yet, this call
+   * disables it, because some clusters never reach the state format that it needs.
    */
   @Nullable String waitsFor() {
     finished |= !started;

@@ -38,14 +38,14 @@ final class FinishedRunLedger {
   private final Map<Long, Long> endedMs = new HashMap<>();
   private final Map<Long, Boolean> removed = new HashMap<>();
   private final Map<Long, String> ids = new HashMap<>();
-  private final Map<String, Long> begun = new HashMap<>();
+  private final Map<String, Long> newestRunById = new HashMap<>();
   private final TreeMap<String, List<Ending>> endings = new TreeMap<>();
-  private final Set<Long> continuing = new HashSet<>();
-  private final List<Long> fresh = new ArrayList<>();
+  private final Set<Long> successorRuns = new HashSet<>();
+  private final List<Long> newlyEndedRuns = new ArrayList<>();
   private long clockMs;
-  private long applied;
+  private long appliedIndex;
 
-  /** Creates an empty archive. A retention of 0 keeps finished runs forever. */
+  /** Creates an empty ledger. A retention of 0 keeps finished runs forever. */
   FinishedRunLedger(Report report, long retentionMs) {
     this.report = report;
     this.retentionMs = retentionMs;
@@ -59,7 +59,7 @@ final class FinishedRunLedger {
   /** A node is about to apply entries. */
   void applying(List<Committed> entries) {
     for (Committed entry : entries) {
-      if (entry.index() > applied && entry instanceof Committed.Commands commands) {
+      if (entry.index() > appliedIndex && entry instanceof Committed.Commands commands) {
         for (byte[] command : commands.commands()) {
           clockMs = Math.max(clockMs, RandomWorkflows.command(command).getTimeMs());
         }
@@ -72,7 +72,7 @@ final class FinishedRunLedger {
     if (key.isId()) {
       if (value != null) {
         ids.put(run(value), key.workflowId());
-        begun.merge(key.workflowId(), run(value), Math::max);
+        newestRunById.merge(key.workflowId(), run(value), Math::max);
       } else if (before != null
           && endedMs.getOrDefault(run(before), Long.MAX_VALUE) > clockMs - retentionMs) {
         reportEarlyDeletion(node, "the id " + key.workflowId() + " of run " + run(before));
@@ -81,7 +81,7 @@ final class FinishedRunLedger {
       if (value != null) {
         RunHead head = RecordCodec.head(value);
         if (head.status().ended() && endedMs.putIfAbsent(key.run(), head.endedMs()) == null) {
-          fresh.add(key.run());
+          newlyEndedRuns.add(key.run());
         }
       } else if (removed.putIfAbsent(key.run(), true) == null
           && endedMs.getOrDefault(key.run(), Long.MAX_VALUE) > clockMs - retentionMs) {
@@ -103,21 +103,21 @@ final class FinishedRunLedger {
         "removed at " + clockMs + ": " + what);
   }
 
-  /** Archives the runs that these entries have ended, if no other node has applied them yet. */
+  /** Records the runs that these entries have ended, if no other node has applied them yet. */
   void applied(List<Committed> entries, WorkflowEngine engine) {
-    applied = Math.max(applied, entries.getLast().index());
-    for (long run : fresh) {
+    appliedIndex = Math.max(appliedIndex, entries.getLast().index());
+    for (long run : newlyEndedRuns) {
       String id = Objects.requireNonNull(ids.get(run));
       Finished finished = finished(engine, id);
       RunEnd end = engine.waits().awaitEnd(id).getNow(null);
       if (end != null && end.run() == run) {
         endings.computeIfAbsent(id, any -> new ArrayList<>()).add(new Ending(end, finished));
         if (Objects.requireNonNull(engine.views().describe(id)).previous() != 0) {
-          continuing.add(run);
+          successorRuns.add(run);
         }
       }
     }
-    fresh.clear();
+    newlyEndedRuns.clear();
   }
 
   /** Reads the newest run of an ID, which must exist on this node. */
@@ -135,20 +135,20 @@ final class FinishedRunLedger {
 
   /** Returns the latest end of a workflow with this ID, or null. */
   @Nullable Ending newest(String id) {
-    List<Ending> known = endings.get(id);
-    return known == null ? null : known.getLast();
+    List<Ending> endingsOfId = endings.get(id);
+    return endingsOfId == null ? null : endingsOfId.getLast();
   }
 
   /** The newest run of an id that has begun on any node, 0 if none has. */
   long newestBegun(String id) {
-    return begun.getOrDefault(id, 0L);
+    return newestRunById.getOrDefault(id, 0L);
   }
 
   /**
    * Whether a finished run was created by a start request, and not by a restart or continue-as-new.
    */
   boolean wasStarted(String id, long run) {
-    return !continuing.contains(run)
+    return !successorRuns.contains(run)
         && endings.getOrDefault(id, List.of()).stream()
             .anyMatch(ending -> ending.end().run() == run);
   }

@@ -55,15 +55,18 @@ final class FormatFields {
 
   /** Returns a field of the message that this format does not allow, or null. */
   static @Nullable String tooEarly(int format, Message message) {
-    return format > BY_FORMAT.size() ? null : strange(BY_FORMAT.get(format - 1), message);
+    return format > BY_FORMAT.size()
+        ? null
+        : findDisallowedField(BY_FORMAT.get(format - 1), message);
   }
 
-  private static @Nullable String strange(Map<String, Set<Integer>> known, Message message) {
+  private static @Nullable String findDisallowedField(
+      Map<String, Set<Integer>> allowedFields, Message message) {
     String fullName = message.getDescriptorForType().getFullName();
     String name = fullName.substring(fullName.lastIndexOf(".v1.") + ".v1.".length());
     for (Map.Entry<FieldDescriptor, Object> set : message.getAllFields().entrySet()) {
       FieldDescriptor field = set.getKey();
-      if (!known.getOrDefault(name, Set.of()).contains(field.getNumber())) {
+      if (!allowedFields.getOrDefault(name, Set.of()).contains(field.getNumber())) {
         return name + "." + field.getName();
       }
       for (Object value : set.getValue() instanceof List<?> all ? all : List.of(set.getValue())) {
@@ -73,7 +76,7 @@ final class FormatFields {
                 : value instanceof ByteString bytes && field.getName().equals("outcomes")
                     ? parse(WorkflowProto.Outcome.getDefaultInstance(), bytes)
                     : null;
-        String found = inner == null ? null : strange(known, inner);
+        String found = inner == null ? null : findDisallowedField(allowedFields, inner);
         if (found != null) {
           return found;
         }
@@ -87,16 +90,19 @@ final class FormatFields {
     if (key.isId() && format < Format.THIRD && value.length != Long.BYTES) {
       return "more than the number of a run";
     }
-    Message kind = format > BY_FORMAT.size() ? null : key.message();
-    return kind == null ? null : tooEarly(format, parse(kind, ByteString.copyFrom(value)));
+    Message prototype = format > BY_FORMAT.size() ? null : key.message();
+    return prototype == null
+        ? null
+        : tooEarly(format, parse(prototype, ByteString.copyFrom(value)));
   }
 
-  private static Message parse(Message kind, ByteString bytes) {
+  private static Message parse(Message prototype, ByteString bytes) {
     try {
-      return kind.getParserForType().parseFrom(bytes);
+      return prototype.getParserForType().parseFrom(bytes);
     } catch (InvalidProtocolBufferException malformed) {
       throw new IllegalStateException(
-          "no " + kind.getDescriptorForType().getName() + ": " + malformed.getMessage(), malformed);
+          "no " + prototype.getDescriptorForType().getName() + ": " + malformed.getMessage(),
+          malformed);
     }
   }
 }

@@ -9,7 +9,7 @@ import io.raftoral.simulation.workload.ProgramCheck.Origin;
  */
 final class IdGenerations {
   private int number = 1;
-  private long lastBefore;
+  private long lastRunOfPreviousGeneration;
   private Origin origin = Origin.NONE;
 
   /** Returns the current generation's number, from 1. */
@@ -24,17 +24,17 @@ final class IdGenerations {
 
   /** Whether a run belongs to an earlier generation, or was restarted. */
   boolean isPast(long run) {
-    return run <= Math.max(lastBefore, origin.run());
+    return run <= Math.max(lastRunOfPreviousGeneration, origin.run());
   }
 
   /** Starts a new generation, because the ID was reused. */
   void next(long last) {
     number++;
-    lastBefore = last;
+    lastRunOfPreviousGeneration = last;
     origin = Origin.NONE;
   }
 
-  /** A run is to be restarted from a position. */
+  /** Records that the client will request a restart of this run from a journal position. */
   void restart(long run, long position) {
     origin = new Origin(run, position);
   }

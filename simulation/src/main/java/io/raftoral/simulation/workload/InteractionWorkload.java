@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * be linearizable. A signal writes the register, an update swaps its value, and a query reads it.
  */
 final class InteractionWorkload {
-  /** Starts the input of this workflow, followed by the register's value. */
+  /** The prefix of this workflow's input. The register's value follows. */
   static final String PROGRAM = "register=";
 
   private static final String ID = "register";
@@ -98,8 +98,9 @@ final class InteractionWorkload {
   /**
    * Starts the workflow and then its clients.
    *
-   * @param readIndex the highest index that any node has applied. It stands in for the read
-   *     barrier, which the register profiles check, and lets deposed owners answer too
+   * @param readIndex the highest index that any node has applied. Queries wait for it instead of
+   *     using Raft's read barrier, which other profiles check. This lets former owners answer
+   *     queries too
    */
   InteractionWorkload(WorkloadContext shared, IntSupplier version, LongSupplier readIndex) {
     world = shared.world();
@@ -177,8 +178,8 @@ final class InteractionWorkload {
             + " of its clients await a response";
   }
 
-  private void call(int client, int left) {
-    if (left == 0 || healed) {
+  private void call(int client, int remainingCalls) {
+    if (remainingCalls == 0 || healed) {
       if (--activeClients == 0) {
         finish();
       }
@@ -193,7 +194,8 @@ final class InteractionWorkload {
           history.add(new Model.Operation<>(client, call, output, calledNanos, world.nowNanos()));
           // Clients resume together, so that messages queue up in the inbox.
           long pauseNanos = random.chance(0.2) ? BURST_NANOS - world.nowNanos() % BURST_NANOS : 1;
-          world.after(pauseNanos, World.NOBODY, EventKind.CLIENT, () -> call(client, left - 1));
+          world.after(
+              pauseNanos, World.NOBODY, EventKind.CLIENT, () -> call(client, remainingCalls - 1));
         });
   }
 

@@ -17,8 +17,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the journal part of I9: journals are equal on all nodes, have no gaps, are never
- * overwritten, and have only valid authors.
+ * Checks the storage rules of {@link Invariant#I9_JOURNAL}: journals are equal on all nodes, have
+ * no gaps, are never overwritten, and have only valid authors. An outcome's <i>author</i> is the
+ * workflow thread that proposed it.
  *
  * <p>The Fence and Chain rules of decision 0006 are reimplemented here. Fence: an outcome is
  * committed in the term in which it was computed or, with an owner table, under its run's current
@@ -41,7 +42,7 @@ final class JournalChecks {
   private final LogOrder order;
   private final OwnerHistory owners;
   private final Map<StateKey, Long> records = new HashMap<>();
-  private final Map<Branch, Long> lastOf = new HashMap<>();
+  private final Map<Branch, Long> lastPositions = new HashMap<>();
   private final Map<Place, WorkflowProto.By> authors = new HashMap<>();
 
   /** All proposed outcomes, including rejected ones. */
@@ -70,7 +71,8 @@ final class JournalChecks {
 
   /** The last position of a run's branch, 0 if there is none. */
   long lastPosition(long run, String branch) {
-    return lastOf.getOrDefault(new Branch(run, cooperativeRuns.contains(run) ? "" : branch), 0L);
+    return lastPositions.getOrDefault(
+        new Branch(run, cooperativeRuns.contains(run) ? "" : branch), 0L);
   }
 
   /** The runs whose branches share one journal. */
@@ -109,9 +111,9 @@ final class JournalChecks {
           "position " + last + " of run " + run + " is written again");
     }
     long hash = SimRandom.hash(last, value);
-    Long known = records.putIfAbsent(key, hash);
-    if (known != null) {
-      if (known != hash) {
+    Long earlierHash = records.putIfAbsent(key, hash);
+    if (earlierHash != null) {
+      if (earlierHash != hash) {
         report.violated(
             Invariant.I9_JOURNAL,
             node,
@@ -120,11 +122,12 @@ final class JournalChecks {
       }
       return;
     }
-    WorkflowProto.JournalRecord written = parse(value);
-    authors.put(new Place(run, ByteString.copyFrom(key.path()), last), written.getBy());
-    long first = last - written.getOutcomeCount() + 1;
+    WorkflowProto.JournalRecord journalRecord = parse(value);
+    authors.put(new Place(run, ByteString.copyFrom(key.path()), last), journalRecord.getBy());
+    long first = last - journalRecord.getOutcomeCount() + 1;
     positions += last - first + 1;
-    long previous = Objects.requireNonNullElse(lastOf.put(new Branch(run, key.label()), last), 0L);
+    long previous =
+        Objects.requireNonNullElse(lastPositions.put(new Branch(run, key.label()), last), 0L);
     if (previous != first - 1) {
       report.violated(
           Invariant.I9_JOURNAL,

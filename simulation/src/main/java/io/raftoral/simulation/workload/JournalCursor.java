@@ -10,8 +10,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one branch's journal in step with the reference interpreter, including its waits, handlers
- * and cancellation. An unexpected entry means that the run was wrong.
+ * Reads one branch's journal in step with the reference interpreter ({@link BranchReplay}),
+ * including its waits, handlers and cancellation. An unexpected entry means that the run was wrong.
  */
 final class JournalCursor {
   /** The branch has observed a cancellation. */
@@ -41,7 +41,7 @@ final class JournalCursor {
 
   private final Journals journals;
   private final String label;
-  private long seen;
+  private long observedHash;
   private long latestMs;
   private long updates;
 
@@ -50,16 +50,13 @@ final class JournalCursor {
   private long lastNote;
   private long lastUpdate;
 
-  /**
-   * The last position that was applied when the latest outcome was computed, as far as that is
-   * certain.
-   */
-  private long applied;
+  /** The highest position that was certainly applied when the latest outcome was computed. */
+  private long appliedPosition;
 
-  JournalCursor(Journals journals, String label, long seen, long latestMs) {
+  JournalCursor(Journals journals, String label, long observedHash, long latestMs) {
     this.journals = journals;
     this.label = label;
-    this.seen = seen;
+    this.observedHash = observedHash;
     this.latestMs = latestMs;
   }
 
@@ -95,10 +92,10 @@ final class JournalCursor {
   /** Returns a reader at the start of a branch of {@code fork}. */
   JournalCursor branch(HistoryEntry fork, int number) {
     return new JournalCursor(
-        journals, label + fork.position() + "." + number + ".", seen, latestMs);
+        journals, label + fork.position() + "." + number + ".", observedHash, latestMs);
   }
 
-  /** Whether the run is cooperative. */
+  /** Whether all branches share one journal, as they do with the cooperative scheduler. */
   boolean isShared() {
     return journals.isShared();
   }
@@ -114,7 +111,7 @@ final class JournalCursor {
 
   /** Returns the hash of all values observed so far. */
   long seen() {
-    return seen;
+    return observedHash;
   }
 
   /** Returns the number of accepted updates. */
@@ -147,45 +144,46 @@ final class JournalCursor {
     return end;
   }
 
+  /** Replays a cancellation point: throws {@link Cancelled} if the next entry is a cancellation. */
   void cancellable() {
     if (next().kind().equals("cancel")) {
       journals.pass(label);
       throw new Cancelled();
     }
-    journals.assumeNotArrived(label, applied, WorkflowRequests.END);
+    journals.assumeNotArrived(label, appliedPosition, WorkflowRequests.END);
   }
 
   /** Marks all earlier positions as applied, which a wait or an effect requires. */
   void commits() {
-    applied = length();
+    appliedPosition = length();
   }
 
   /** Records that the branch continues without running a handler. */
   void nothingToHandle() {
     if (handles()) {
-      journals.assumeNotArrived(label, applied, WorkflowRequests.updateId(lastUpdate + 1));
-      journals.assumeNotArrived(label, applied, WorkflowRequests.noteId(lastNote + 1));
+      journals.assumeNotArrived(label, appliedPosition, WorkflowRequests.updateId(lastUpdate + 1));
+      journals.assumeNotArrived(label, appliedPosition, WorkflowRequests.noteId(lastNote + 1));
     }
   }
 
   /** Records that the branch waits or polls for a signal, and receives none. */
   void noSignal() {
     if (label.isEmpty()) {
-      journals.assumeNotArrived(label, applied, WorkflowRequests.signalId(lastSignal + 1));
+      journals.assumeNotArrived(label, appliedPosition, WorkflowRequests.signalId(lastSignal + 1));
     }
   }
 
-  HistoryEntry await(String... ends) {
-    return Objects.requireNonNull(await(Long.MAX_VALUE, ends));
+  HistoryEntry await(String... endKinds) {
+    return Objects.requireNonNull(await(Long.MAX_VALUE, endKinds));
   }
 
   /**
-   * Replays a wait, handling messages until an entry of a kind in {@code ends}. Returns null if the
-   * update count reaches {@code enough} first.
+   * Replays a wait, handling messages until an entry of a kind in {@code endKinds}. Returns null if
+   * the update count reaches {@code targetUpdateCount} first.
    */
-  @Nullable HistoryEntry await(long enough, String... ends) {
-    List<String> awaited = List.of(ends);
-    while (updates < enough) {
+  @Nullable HistoryEntry await(long targetUpdateCount, String... endKinds) {
+    List<String> awaited = List.of(endKinds);
+    while (updates < targetUpdateCount) {
       if (!awaited.contains("child-end")) {
         // A child's end may be recorded while earlier outcomes are still in flight.
         commits();
@@ -193,7 +191,7 @@ final class JournalCursor {
       cancellable();
       String kind = next().kind();
       if (isReceived(next())) {
-        return received();
+        return takeSignal();
       }
       if (awaited.contains(kind) && !kind.equals("signal")) {
         nothingToHandle();
@@ -222,7 +220,7 @@ final class JournalCursor {
   /** Replays a poll, and returns the signal or null. */
   @Nullable HistoryEntry poll() {
     if (isReceived(next())) {
-      return received();
+      return takeSignal();
     }
     noSignal();
     take("no-signal");
@@ -234,12 +232,13 @@ final class JournalCursor {
     return entry.kind().equals("signal") && entry.name().equals(Program.SIGNAL);
   }
 
-  private HistoryEntry received() {
+  private HistoryEntry takeSignal() {
     HistoryEntry signal = take("signal");
     lastSignal = Long.parseLong(signal.value());
     return signal;
   }
 
+  /** Replays the handler of the signal or update in the next entry. */
   void handled() {
     if (next().kind().equals("signal")) {
       HistoryEntry note = take("signal");
@@ -247,11 +246,11 @@ final class JournalCursor {
       see(note.value());
       assigned(take("assign"));
     } else {
-      updated();
+      replayUpdate();
     }
   }
 
-  void updated() {
+  void replayUpdate() {
     HistoryEntry update = take("update");
     lastUpdate = Long.parseLong(update.value());
     if (Program.refuses(lastUpdate)) {
@@ -267,7 +266,8 @@ final class JournalCursor {
     assigned(take("assign"));
     HistoryEntry answer = take("answer");
     require(
-        answer.value().equals("" + seen), "an update returned " + answer.value() + ", not " + seen);
+        answer.value().equals("" + observedHash),
+        "an update returned " + answer.value() + ", not " + observedHash);
     journals.answered(Long.parseLong(update.value()), answer.value());
   }
 
@@ -276,12 +276,18 @@ final class JournalCursor {
     return label.isEmpty();
   }
 
+  /** Checks that the entry assigns the current hash. */
   void assigned(HistoryEntry assigned) {
     require(
-        assigned.value().equals("" + seen),
-        "position " + label + assigned.position() + " assigns a wrong hash; expected " + seen);
+        assigned.value().equals("" + observedHash),
+        "position "
+            + label
+            + assigned.position()
+            + " assigns a wrong hash; expected "
+            + observedHash);
   }
 
+  /** Reads the next entry, and checks that it assigns this value. */
   void assigned(String value) {
     HistoryEntry assigned = take("assign");
     require(
@@ -289,8 +295,9 @@ final class JournalCursor {
         "position " + label + assigned.position() + " does not assign " + value);
   }
 
+  /** Folds an observed value into the hash. */
   void see(Object value) {
-    seen = Program.see(seen, "" + value);
+    observedHash = Program.see(observedHash, "" + value);
   }
 
   long timeAt(HistoryEntry entry) {
@@ -321,12 +328,12 @@ final class JournalCursor {
   }
 
   /** Returns whether the entry is a fired timer, and checks that it is not early. */
-  boolean fired(HistoryEntry came, long deadlineMs) {
-    if (!came.kind().equals("timer-fired")) {
+  boolean fired(HistoryEntry event, long deadlineMs) {
+    if (!event.kind().equals("timer-fired")) {
       return false;
     }
-    latestMs = timeAt(came);
-    require(latestMs >= deadlineMs, "a timer fired early, at position " + label + came.position());
+    latestMs = timeAt(event);
+    require(latestMs >= deadlineMs, "a timer fired early, at position " + label + event.position());
     return true;
   }
 

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The journals of a run's branches, with a read cursor for each, and the facts collected while
- * replaying them.
+ * {@link BranchReplay} replays them. {@link ProgramCheck} compares those facts with the Raft log
+ * and the executed side effects.
  */
 final class Journals {
   /** The entry kinds that end a run externally. */
@@ -21,10 +22,10 @@ final class Journals {
   /** Whether the run is cooperative, so that its branches share one sequence of positions. */
   private final boolean shared;
 
-  private final Map<String, Integer> next = new HashMap<>();
-  private final Map<EffectLedger.Place, Long> shown = new HashMap<>();
-  private final Map<EffectLedger.Place, EffectLedger.Place> begun = new HashMap<>();
-  private final Map<EffectLedger.Place, EffectLedger.Place> done = new HashMap<>();
+  private final Map<String, Integer> cursors = new HashMap<>();
+  private final Map<EffectLedger.Place, Long> expectedInputs = new HashMap<>();
+  private final Map<EffectLedger.Place, EffectLedger.Place> effectStarts = new HashMap<>();
+  private final Map<EffectLedger.Place, EffectLedger.Place> effectEnds = new HashMap<>();
   private final Map<Long, String> answers = new HashMap<>();
   private final List<PassedOver> passedOver = new ArrayList<>();
 
@@ -58,7 +59,7 @@ final class Journals {
   /** Returns a branch's next entry, or null at its end. */
   @Nullable HistoryEntry peek(String branch) {
     List<HistoryEntry> journal = entries.getOrDefault(branch, List.of());
-    int at = next.getOrDefault(branch, 0);
+    int at = cursors.getOrDefault(branch, 0);
     return at < journal.size() ? journal.get(at) : null;
   }
 
@@ -79,8 +80,8 @@ final class Journals {
   }
 
   /**
-   * In a shared journal, the position at which a branch starts depends on the others. It counts as
-   * 1.
+   * Maps the start of a branch in a shared journal to position 1, because its actual position
+   * depends on the other branches. Returns other positions unchanged.
    */
   EffectLedger.Place normalize(EffectLedger.Place place) {
     List<HistoryEntry> journal = entries.getOrDefault(place.branch(), List.of());
@@ -88,13 +89,14 @@ final class Journals {
     return shared && first ? new EffectLedger.Place(place.branch(), 1) : place;
   }
 
+  /** Advances the branch's cursor by one entry. */
   void pass(String branch) {
-    next.merge(branch, 1, Integer::sum);
+    cursors.merge(branch, 1, Integer::sum);
   }
 
   /** Returns the last position of a branch that was read, or 0. */
   long passed(String branch) {
-    int count = next.getOrDefault(branch, 0);
+    int count = cursors.getOrDefault(branch, 0);
     return count == 0 ? 0 : entries.getOrDefault(branch, List.of()).get(count - 1).position();
   }
 
@@ -103,9 +105,9 @@ final class Journals {
   }
 
   /** Records that an effect starts at the branch's next position, with this hash as its input. */
-  EffectLedger.Place startEffect(String branch, long seen) {
+  EffectLedger.Place startEffect(String branch, long inputHash) {
     EffectLedger.Place place = new EffectLedger.Place(branch, passed(branch) + 1);
-    shown.put(place, seen);
+    expectedInputs.put(place, inputHash);
     continueEffect(place);
     return place;
   }
@@ -121,24 +123,24 @@ final class Journals {
    * place}. Handlers may have run in between.
    */
   void continueEffect(EffectLedger.Place place) {
-    EffectLedger.Place here = next(place.branch());
-    begun.put(here, place);
-    done.put(place, here);
+    EffectLedger.Place outcomePosition = next(place.branch());
+    effectStarts.put(outcomePosition, place);
+    effectEnds.put(place, outcomePosition);
   }
 
   /** Returns the start position of the effect whose outcome is at {@code place}. */
   EffectLedger.Place begun(EffectLedger.Place place) {
-    return begun.getOrDefault(place, place);
+    return effectStarts.getOrDefault(place, place);
   }
 
   /** Returns the position at which the effect that started at {@code place} ended. */
   EffectLedger.Place done(EffectLedger.Place place) {
-    return done.getOrDefault(place, place);
+    return effectEnds.getOrDefault(place, place);
   }
 
   /** Returns the expected input of each effect, by position. */
   Map<EffectLedger.Place, Long> shown() {
-    return shown;
+    return expectedInputs;
   }
 
   /** Records that the branch's next position is valid only if this request had not arrived. */

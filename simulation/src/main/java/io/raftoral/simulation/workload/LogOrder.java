@@ -31,8 +31,8 @@ final class LogOrder {
    * previous use of the ID.
    */
   long begun(String workflowId, long index) {
-    TreeSet<Long> known = starts.get(workflowId);
-    Long last = known == null ? null : known.lower(index);
+    TreeSet<Long> indexes = starts.get(workflowId);
+    Long last = indexes == null ? null : indexes.lower(index);
     return last == null ? 0 : last;
   }
 
@@ -50,8 +50,8 @@ final class LogOrder {
 
   /** Returns a request's first index above {@code after}, or {@link #NEVER}. */
   long request(String workflowId, String requestId, long after) {
-    TreeSet<Long> known = requests.get(new Request(workflowId, requestId));
-    Long first = known == null ? null : known.higher(after);
+    TreeSet<Long> indexes = requests.get(new Request(workflowId, requestId));
+    Long first = indexes == null ? null : indexes.higher(after);
     return first == null ? NEVER : first;
   }
 

@@ -15,8 +15,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Workflows with one task that runs long enough to be recorded and adopted. The input of such a
- * workflow is {@link #PREFIX} and the name of a {@link Kind}.
+ * Workflows with one task that runs long enough to be recorded in the replicated state, so that a
+ * new owner can adopt it (take it over) after a failover. The input of such a workflow is {@link
+ * #PREFIX} and the name of a {@link Kind}.
  */
 final class LongTaskProgram {
   static final String PREFIX = TaskProgram.PREFIX + TaskProgram.PREFIX;

@@ -22,7 +22,7 @@ final class LongTaskWorker {
   /** The execution of {@link Kind#CANCELLED} that a node has sent to this process last. */
   private String lastSent = "";
 
-  /** When the handlers of such executions began, while they run. */
+  /** The start time of each running {@link Kind#CANCELLED} handler, by execution ID. */
   private final Map<String, Long> runningSinceNanos = new TreeMap<>();
 
   /** An input type that takes long to reject its value, as a slow key service would. */

@@ -8,16 +8,23 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.replica.RunMemory;
 
 /**
- * Gives the nodes of some plans a memory budget for only a few runs, and checks that they keep it.
+ * Gives the nodes of some plans a memory budget for only a few runs, and checks that they stay
+ * within it.
  */
 final class MemoryPressure {
-  /** Never reached, and independent of the simulator's own heap. */
+  /**
+   * The budget in all other plans. It is never reached, and is independent of the simulator's own
+   * heap.
+   */
   private static final long AMPLE_BYTES = 1L << 30;
 
-  /** No loaded run is smaller. */
+  /** A lower bound on the memory of one loaded run. */
   private static final long MIN_RUN_BYTES = 4 << 10;
 
-  /** One owned run of a type is always loaded, and may become a shadow before it is evicted. */
+  /**
+   * The number of runs allowed beyond the budget. A node always loads one owned run per type, and
+   * that run may become a shadow before it is evicted.
+   */
   private static final int EXTRA_RUNS = 2;
 
   private final World world;
@@ -25,7 +32,7 @@ final class MemoryPressure {
   private final Invariant.Report report;
   private final boolean scarce;
 
-  /** Memory is scarce in a third of the plans for which that is {@code allowed}. */
+  /** Creates the check. If {@code allowed}, a third of all seeds get a small budget. */
   MemoryPressure(World world, Marks marks, Invariant.Report report, boolean allowed) {
     this.world = world;
     this.marks = marks;
@@ -44,10 +51,10 @@ final class MemoryPressure {
       return;
     }
     RunMemory.Usage usage = engine.status().memory();
-    long mostRuns = usage.budgetBytes() / MIN_RUN_BYTES + EXTRA_RUNS;
-    if (usage.loadedRuns() > mostRuns) {
+    long maxRuns = usage.budgetBytes() / MIN_RUN_BYTES + EXTRA_RUNS;
+    if (usage.loadedRuns() > maxRuns) {
       report.violated(
-          Invariant.I12_BOUNDS, node, "at most " + mostRuns + " loaded runs", usage.toString());
+          Invariant.I12_BOUNDS, node, "at most " + maxRuns + " loaded runs", usage.toString());
     }
     hitIf(usage.evictedShadows() > 0, Mark.SHADOW_EVICTED);
     hitIf(usage.suspendedRuns() > 0, Mark.RUN_SUSPENDED_FOR_MEMORY);

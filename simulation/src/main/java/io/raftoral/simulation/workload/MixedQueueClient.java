@@ -31,12 +31,15 @@ final class MixedQueueClient implements QueueWorkload {
   private static final double THINK_NANOS = 40_000_000;
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  /** The minimum, so that a dead node's permits expire before the recovery deadline. */
-  private static final Duration KEPT_FOR = Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS);
+  /**
+   * How long an unresponsive process retains its permits. This is the minimum, so that a dead
+   * node's permits expire before the recovery deadline.
+   */
+  private static final Duration PERMIT_RETENTION = Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS);
 
   /**
-   * Sleeps for less than a second and for more, continues as a new run, and leaves children behind
-   * under each policy.
+   * The {@link Program}s of queued runs. They cover short and long sleeps, continue-as-new, and
+   * children that are still open when their parent ends, under each parent-close policy.
    */
   private static final List<String> PROGRAMS =
       List.of("l", "ml", "aaaaatl", "lT", "l~l", "~l~m", "*l;l", "l*m;*l;", "a*l;*l;l");
@@ -45,37 +48,37 @@ final class MixedQueueClient implements QueueWorkload {
    * The number of recent workflows that an operator may restart or cancel. They include queued,
    * running and finished ones.
    */
-  private static final int RECENT = 12;
+  private static final int RECENT_WORKFLOWS = 12;
 
   private final SimRandom random;
   private final EffectLedger ledger;
   private final QueueObserver observer;
   private final QueueRequests requests;
-  private final int open;
+  private final int targetOpenWorkflows;
   private final boolean queuesEffects;
 
   /** Whether side effects have keys and priorities. Without them, permits are cached for longer. */
   private final boolean usesKeys;
 
-  private final QueueLimits ofRuns;
-  private final QueueLimits ofEffects;
+  private final QueueLimits runLimits;
+  private final QueueLimits effectLimits;
   private final @Nullable Schedule schedule;
   private final List<String> ids = new ArrayList<>();
   private boolean created;
   private boolean healed;
   private boolean limitsLifted;
 
-  /** Creates a client that keeps {@code open} workflows open. */
-  MixedQueueClient(WorkloadContext shared, int open, QueueObserver observer) {
+  /** Creates a client that keeps {@code targetOpenWorkflows} workflows open. */
+  MixedQueueClient(WorkloadContext shared, int targetOpenWorkflows, QueueObserver observer) {
     this.random = shared.world().random("queue.mixed");
     this.ledger = shared.ledger();
     this.observer = observer;
     this.requests = new QueueRequests(shared, random, observer.model(QUEUE), true);
-    this.open = open;
+    this.targetOpenWorkflows = targetOpenWorkflows;
     this.queuesEffects = random.chance(0.5);
     this.usesKeys = random.chance(0.7);
-    this.ofRuns = queuesEffects ? QueueLimits.NONE : drawLimitsOfRuns(random);
-    this.ofEffects = drawLimitsOfEffects(random, queuesEffects);
+    this.runLimits = queuesEffects ? QueueLimits.NONE : drawLimitsOfRuns(random);
+    this.effectLimits = drawLimitsOfEffects(random, queuesEffects);
     this.schedule = queuesEffects ? null : drawSchedule(random);
   }
 
@@ -90,7 +93,7 @@ final class MixedQueueClient implements QueueWorkload {
     QueueLimits limits =
         QueueLimits.atMost(queuesEffects ? random.pick(2, 3, 4) : random.pick(1, 2, 2, 3))
             .withRunningPerKey(1)
-            .withKeptFor(KEPT_FOR);
+            .withKeptFor(PERMIT_RETENTION);
     if (queuesEffects && random.chance(0.3)) {
       limits = limits.withRate(random.pick(7, 15), SECOND).withBurst(random.pick(1, 3));
     }
@@ -116,14 +119,14 @@ final class MixedQueueClient implements QueueWorkload {
   }
 
   void start() {
-    ledger.limits(ofEffects);
+    ledger.limits(effectLimits);
     requests.put(
         EFFECT_QUEUE,
-        ofEffects,
+        effectLimits,
         () ->
             requests.put(
                 QUEUE,
-                ofRuns,
+                runLimits,
                 () -> {
                   created = true;
                   createSchedule(this::next);
@@ -166,22 +169,23 @@ final class MixedQueueClient implements QueueWorkload {
             return;
           }
           if (!queuesEffects && !ids.isEmpty() && random.chance(0.15)) {
-            String id = ids.get(ids.size() - 1 - random.nextInt(Math.min(RECENT, ids.size())));
+            String id =
+                ids.get(ids.size() - 1 - random.nextInt(Math.min(RECENT_WORKFLOWS, ids.size())));
             String request = requests.nextId();
             requests.sendOnce(
                 random.chance(0.7)
                     ? new Request.Restart(id, 0, 0, request)
                     : new Request.Cancel(id, request, "not needed", random.chance(0.5)));
           }
-          if (observer.model(QUEUE).open() < open) {
-            enter(next);
+          if (observer.model(QUEUE).open() < targetOpenWorkflows) {
+            enqueueWorkflow(next);
           } else {
             next.run();
           }
         });
   }
 
-  private void enter(Runnable next) {
+  private void enqueueWorkflow(Runnable next) {
     String id =
         (usesKeys ? random.pick("q", "q", "qk") : "q")
             + (ids.size() + 1)
@@ -214,7 +218,7 @@ final class MixedQueueClient implements QueueWorkload {
           + ")";
     }
     // Parents that hold permits while awaiting their children would soon deadlock the queue.
-    return !ofRuns.longSleep().isZero() && random.chance(0.1)
+    return !runLimits.longSleep().isZero() && random.chance(0.1)
         ? "+l;l"
         : PROGRAMS.get(random.nextInt(PROGRAMS.size()));
   }
@@ -227,7 +231,7 @@ final class MixedQueueClient implements QueueWorkload {
       ledger.limits(QueueLimits.NONE);
       requests.put(
           EFFECT_QUEUE,
-          QueueLimits.NONE.withKeptFor(KEPT_FOR),
+          QueueLimits.NONE.withKeptFor(PERMIT_RETENTION),
           () -> requests.put(QUEUE, QueueLimits.NONE.withRunningPerKey(1), this::deleteSchedule));
     }
   }

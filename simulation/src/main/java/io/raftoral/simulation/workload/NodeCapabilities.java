@@ -8,14 +8,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Decides which nodes can run the programs. In some plans, a process may lack the workflow type,
- * its newest version or a required label.
+ * Decides which nodes can run the random {@link Program} workflows. In some plans, a process may
+ * lack the workflow type, its newest version or a required label.
  */
 final class NodeCapabilities {
   private static final String LABEL = "gpu";
 
   /** What processes may lack. */
-  private enum Lacking {
+  private enum MissingCapability {
     NOTHING,
     TYPE,
     VERSION,
@@ -23,10 +23,10 @@ final class NodeCapabilities {
   }
 
   private final SimRandom random;
-  private final Lacking lacking;
+  private final MissingCapability missingCapability;
 
   /** By node: whether its current process has the capability. */
-  private final Map<Integer, Boolean> able = new HashMap<>();
+  private final Map<Integer, Boolean> capableByNode = new HashMap<>();
 
   private boolean healed;
 
@@ -37,16 +37,21 @@ final class NodeCapabilities {
    */
   NodeCapabilities(SimRandom random, boolean vary) {
     this.random = random;
-    this.lacking =
+    this.missingCapability =
         vary
             ? random.pick(
-                Lacking.NOTHING, Lacking.NOTHING, Lacking.TYPE, Lacking.VERSION, Lacking.LABEL)
-            : Lacking.NOTHING;
+                MissingCapability.NOTHING,
+                MissingCapability.NOTHING,
+                MissingCapability.TYPE,
+                MissingCapability.VERSION,
+                MissingCapability.LABEL)
+            : MissingCapability.NOTHING;
   }
 
   /** Draws the capability of a node's new process. */
   void begins(int node) {
-    able.put(node, lacking == Lacking.NOTHING || healed || random.chance(0.6));
+    capableByNode.put(
+        node, missingCapability == MissingCapability.NOTHING || healed || random.chance(0.6));
   }
 
   /**
@@ -54,26 +59,28 @@ final class NodeCapabilities {
    */
   List<Integer> heal() {
     healed = true;
-    return able.keySet().stream().filter(node -> !isAble(node)).toList();
+    return capableByNode.keySet().stream().filter(node -> !isCapable(node)).toList();
   }
 
-  private boolean isAble(int node) {
-    return able.getOrDefault(node, true);
+  private boolean isCapable(int node) {
+    return capableByNode.getOrDefault(node, true);
   }
 
   /** Returns the labels of a node's current process. */
   Set<String> labels(int node) {
-    return lacking == Lacking.LABEL && isAble(node) ? Set.of(LABEL) : Set.of();
+    return missingCapability == MissingCapability.LABEL && isCapable(node)
+        ? Set.of(LABEL)
+        : Set.of();
   }
 
   /** Returns the versions that a node's current process registers. */
   List<WorkflowType<?, ?>> types(int node, WorkflowType<?, ?> first, WorkflowType<?, ?> second) {
-    return switch (lacking) {
+    return switch (missingCapability) {
       case NOTHING -> List.of(first);
       case LABEL -> List.of(first.withRunsOn(LABEL));
-      case TYPE -> isAble(node) ? List.of(first.withRunsOn(WorkflowType.SOME_NODES)) : List.of();
+      case TYPE -> isCapable(node) ? List.of(first.withRunsOn(WorkflowType.SOME_NODES)) : List.of();
       case VERSION ->
-          isAble(node)
+          isCapable(node)
               ? List.of(first, second.withRunsOn(WorkflowType.SOME_NODES))
               : List.of(first);
     };
@@ -81,7 +88,7 @@ final class NodeCapabilities {
 
   /** Returns the version that clients request, or 0 to let the cluster choose. */
   int version() {
-    return switch (lacking) {
+    return switch (missingCapability) {
       case NOTHING -> 0;
       case LABEL, TYPE -> 1;
       case VERSION -> 2;
@@ -90,11 +97,11 @@ final class NodeCapabilities {
 
   /** Whether there may be moments in which no node can run a workflow. */
   boolean isScarce() {
-    return lacking != Lacking.NOTHING;
+    return missingCapability != MissingCapability.NOTHING;
   }
 
   /** Whether a node's present process may run programs at all. */
   boolean mayRun(int node) {
-    return isAble(node) || lacking == Lacking.VERSION;
+    return isCapable(node) || missingCapability == MissingCapability.VERSION;
   }
 }

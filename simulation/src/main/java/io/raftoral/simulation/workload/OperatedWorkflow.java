@@ -29,7 +29,7 @@ final class OperatedWorkflow {
   static final long MAX_EFFECT_MS = 300;
 
   /** How long a run waits for its next signal before it completes. */
-  private static final Duration PATIENCE = Duration.ofMillis(2_500);
+  private static final Duration SIGNAL_TIMEOUT = Duration.ofMillis(2_500);
 
   /** What a signal or the input tells a run to do. */
   enum Action {
@@ -71,7 +71,7 @@ final class OperatedWorkflow {
         ;
         next =
             context
-                .receive(SIGNAL, String.class, PATIENCE)
+                .receive(SIGNAL, String.class, SIGNAL_TIMEOUT)
                 .orElse(Action.COMPLETE.name())
                 .strip()) {
       step.set(next);
@@ -131,7 +131,7 @@ final class OperatedWorkflow {
         || switch (run.last) {
           case null -> run.head.checkpoints() == 0;
           case Outcome.TimerSet timer ->
-              timer.durationMs() == PATIENCE.toMillis() && !run.inbox.isEmpty();
+              timer.durationMs() == SIGNAL_TIMEOUT.toMillis() && !run.inbox.isEmpty();
           case Outcome.ChildStarted child -> {
             RunRules.Run started = runs.newest(child.start().workflowId());
             yield started != null && !started.isOpen();

@@ -60,7 +60,7 @@ final class OperationGenerator {
               Kind.SIGNAL,
               Kind.REPEAT));
   private final List<Action> actions = new ArrayList<>(List.of(Action.EFFECT));
-  private final List<Request.Command> earlier = new ArrayList<>();
+  private final List<Request.Command> earlierRequests = new ArrayList<>();
 
   OperationGenerator(SimRandom random, RunRules runs, ValueStorage values, int workflows) {
     this.values = values;
@@ -78,30 +78,32 @@ final class OperationGenerator {
    * outdated.
    */
   Request.Command next(WorkflowEngine engine) {
-    String requestId = "r" + earlier.size();
+    String requestId = "r" + earlierRequests.size();
     Request.Command request =
-        earlier.size() < 2
+        earlierRequests.size() < 2
             ? new Request.PutQueue(
-                earlier.isEmpty() ? OperatedWorkflow.RUN_QUEUE : OperatedWorkflow.EFFECT_QUEUE,
+                earlierRequests.isEmpty()
+                    ? OperatedWorkflow.RUN_QUEUE
+                    : OperatedWorkflow.EFFECT_QUEUE,
                 limits(),
                 true,
                 requestId)
             : generate(engine, requestId);
-    earlier.add(request);
+    earlierRequests.add(request);
     return request;
   }
 
   private Request.Command generate(WorkflowEngine engine, String requestId) {
-    Kind kind = any(kinds);
-    List<RunRules.Run> known =
+    Kind kind = pickRandom(kinds);
+    List<RunRules.Run> candidateRuns =
         List.copyOf(
             random.chance(kind == Kind.DELETE || kind == Kind.CHANGE_EXPORTER ? 0.1 : 0.75)
                 ? runs.open()
                 : runs.stored());
-    if (known.isEmpty()) {
+    if (candidateRuns.isEmpty()) {
       return startWithOptions(anyId(), requestId);
     }
-    RunRules.Run run = any(known);
+    RunRules.Run run = pickRandom(candidateRuns);
     String id = run.info.workflowId();
     long target = random.chance(0.3) ? run.info.run() : Request.Command.ANY_RUN;
     return switch (kind) {
@@ -115,7 +117,7 @@ final class OperationGenerator {
               id,
               requestId,
               OperatedWorkflow.SIGNAL,
-              padded(any(actions)),
+              padded(pickRandom(actions)),
               false,
               target,
               false,
@@ -135,9 +137,10 @@ final class OperationGenerator {
               random.chance(0.5));
       case DELETE -> new Request.Delete(id, run.info.run(), requestId);
       case REPEAT ->
-          any(
-              earlier.subList(
-                  Math.max(0, earlier.size() - random.pick(2, 10, 60)), earlier.size()));
+          pickRandom(
+              earlierRequests.subList(
+                  Math.max(0, earlierRequests.size() - random.pick(2, 10, 60)),
+                  earlierRequests.size()));
       case PUT_SCHEDULE ->
           new Request.CreateSchedule(
               schedule(), requestId, random.chance(0.4), scheduleRevision(engine));
@@ -200,7 +203,7 @@ final class OperationGenerator {
         requestId,
         random.pick(IdReuse.NEVER, IdReuse.IF_FAILED, IdReuse.IF_ENDED, IdReuse.IF_ENDED),
         signals ? OperatedWorkflow.SIGNAL : updates ? OperatedWorkflow.UPDATE : "",
-        signals ? padded(any(actions)) : updates ? padded(requestId) : new byte[0],
+        signals ? padded(pickRandom(actions)) : updates ? padded(requestId) : new byte[0],
         false,
         queue,
         updates);
@@ -271,7 +274,7 @@ final class OperationGenerator {
     return "w" + random.nextInt(workflows);
   }
 
-  private <T> T any(List<T> choices) {
+  private <T> T pickRandom(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 

@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OperationsWorkload implements EngineWorkload {
   private static final long NANOS_PER_MS = 1_000_000;
-  private static final long CALM_MS = 3_000;
+  private static final long CLEANUP_DELAY_MS = 3_000;
   private static final String PLAIN_ID = "plain";
   private static final String PACED_QUEUE = "paced";
   private static final int PACED_RUNS = 3;
@@ -71,13 +71,13 @@ public final class OperationsWorkload implements EngineWorkload {
   private final boolean everyNode;
   private final long retentionMs;
   private double thinkNanos;
-  private final Set<String> ranOnce = new HashSet<>();
+  private final Set<String> atMostOnceKeys = new HashSet<>();
   private long processes;
   private long requests;
   private boolean cleaningUp;
-  private boolean ready;
-  private boolean silent;
-  private @Nullable String remaining = "the cleanup has not begun";
+  private boolean hasNewestFormat;
+  private boolean requestsStopped;
+  private @Nullable String pendingCleanup = "the cleanup has not begun";
 
   /** The workload's state that ends with a node's process. */
   private static final class NodeProcess {
@@ -91,7 +91,7 @@ public final class OperationsWorkload implements EngineWorkload {
     }
   }
 
-  /** Plans the workload, which begins once the cluster has the newest format. */
+  /** Schedules the workload, which begins once the cluster has the newest format. */
   public OperationsWorkload(
       World world,
       WorkflowCluster cluster,
@@ -117,8 +117,9 @@ public final class OperationsWorkload implements EngineWorkload {
     memory = new MemoryPressure(world, marks, cluster::violated, true);
     SimRandom exports = world.random("export");
     destination = exports.chance(0.3) ? new ExportDestination(cluster, exports, reference) : null;
-    boolean drawn = random.chance(0.5);
-    everyNode = workload.owners() == null ? drawn : workload.owners() == OwnerPolicy.EVERY_NODE;
+    boolean randomEveryNode = random.chance(0.5);
+    everyNode =
+        workload.owners() == null ? randomEveryNode : workload.owners() == OwnerPolicy.EVERY_NODE;
     retentionMs = workload.retentionMs();
     thinkNanos = random.pick(60, 100, 200) * 1e6;
     later(POLL_NANOS, this::poll);
@@ -133,12 +134,12 @@ public final class OperationsWorkload implements EngineWorkload {
    * leave a run untouched for that long.
    */
   private void reusePlainRunId() {
-    if (cleaningUp || silent) {
+    if (cleaningUp || requestsStopped) {
       return;
     }
     Request.Start start = startOfShortRun(PLAIN_ID);
     RunRules.Run run = runs.newest(PLAIN_ID);
-    if (ready && run == null) {
+    if (hasNewestFormat && run == null) {
       send(start);
     } else if (run != null && run.requests.isEmpty()) {
       send(new Request.StartAgain(start, nextId(), IdReuse.IF_ENDED, "", new byte[0], false, null));
@@ -168,14 +169,14 @@ public final class OperationsWorkload implements EngineWorkload {
       cluster.onNode(
           node,
           engine -> {
-            if (!ready) {
+            if (!hasNewestFormat) {
               announce(node, engine);
             }
-            if (ready && remaining != null) {
+            if (hasNewestFormat && pendingCleanup != null) {
               inspect(node, engine);
             }
-            if (cleaningUp && remaining != null && engine.status().active()) {
-              remaining = cleanUp(engine);
+            if (cleaningUp && pendingCleanup != null && engine.status().active()) {
+              pendingCleanup = cleanUp(engine);
             }
           });
     }
@@ -199,18 +200,18 @@ public final class OperationsWorkload implements EngineWorkload {
   }
 
   private void announce(int node, WorkflowEngine engine) {
-    ready = engine.views().format() == Format.NEWEST;
-    if (!cleaningUp && engine.views().nodes().stream().noneMatch(known -> known.node() == node)) {
+    hasNewestFormat = engine.views().format() == Format.NEWEST;
+    if (!cleaningUp && engine.views().nodes().stream().noneMatch(member -> member.node() == node)) {
       send(new Request.Announce(node, "n" + node, engine.views().announcedTypes(), nextId()));
     }
   }
 
   private void sendBurst() {
-    if (cleaningUp || silent) {
+    if (cleaningUp || requestsStopped) {
       return;
     }
     // Requests of one burst tend to share a log entry.
-    for (int left = ready ? random.pick(1, 1, 1, 2, 5) : 0; left > 0; left--) {
+    for (int left = hasNewestFormat ? random.pick(1, 1, 1, 2, 5) : 0; left > 0; left--) {
       int node = 1 + random.nextInt(cluster.nodes());
       cluster.onNode(
           node,
@@ -258,8 +259,8 @@ public final class OperationsWorkload implements EngineWorkload {
   }
 
   /**
-   * Leaves the healed cluster time to miss a deadline, and then starts the cleanup. Requests become
-   * rare, because each may wake a run that the engine has forgotten.
+   * Stops injecting faults, and starts the cleanup after a delay in which missed deadlines can be
+   * detected. Requests become rare, because each may wake a run that the engine has forgotten.
    */
   @Override
   public void heal() {
@@ -271,7 +272,7 @@ public final class OperationsWorkload implements EngineWorkload {
     thinkNanos *= random.pick(2, 10);
     if (random.chance(0.4)) {
       // The new leader must find all deadlines in the state, without a request to remind it.
-      silent = true;
+      requestsStopped = true;
       later(2 * cluster.electionTimeoutMs() * NANOS_PER_MS, this::fillPacedQueue);
     } else {
       scheduleCleanup();
@@ -279,8 +280,8 @@ public final class OperationsWorkload implements EngineWorkload {
   }
 
   /**
-   * Leaves runs waiting only for a rate. The queue has no open run whose end could dispatch them,
-   * so they depend on the next leader's timer.
+   * Enqueues runs that wait only for a queue's rate limit. The queue has no open run whose end
+   * could dispatch them, so they depend on the next leader's timer.
    */
   private void fillPacedQueue() {
     send(
@@ -322,7 +323,9 @@ public final class OperationsWorkload implements EngineWorkload {
   }
 
   private void scheduleCleanup() {
-    later((2 * cluster.electionTimeoutMs() + CALM_MS) * NANOS_PER_MS, () -> cleaningUp = true);
+    later(
+        (2 * cluster.electionTimeoutMs() + CLEANUP_DELAY_MS) * NANOS_PER_MS,
+        () -> cleaningUp = true);
   }
 
   /** Takes the next step towards an empty state. Returns what is left, or null. */
@@ -365,7 +368,7 @@ public final class OperationsWorkload implements EngineWorkload {
 
   @Override
   public @Nullable String waitsFor() {
-    return remaining;
+    return pendingCleanup;
   }
 
   @Override
@@ -427,7 +430,7 @@ public final class OperationsWorkload implements EngineWorkload {
         OperatedWorkflow.type(
             effect -> {
               if (effect.effect().equals(OperatedWorkflow.Action.EFFECT_ONCE.name())
-                  && !ranOnce.add(effect.idempotencyKey())) {
+                  && !atMostOnceKeys.add(effect.idempotencyKey())) {
                 cluster.violated(
                     Invariant.I9_JOURNAL,
                     node,

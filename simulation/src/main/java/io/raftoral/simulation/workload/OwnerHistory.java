@@ -13,7 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** All versions of the owner table, derived independently from the commands in log order. */
+/**
+ * All versions of the owner table, derived independently from the commands in log order. The table
+ * assigns each <i>slot</i>, a partition of the workflow IDs, to the process that executes its runs.
+ * A slot's <i>epoch</i> is the table version that last assigned it.
+ */
 final class OwnerHistory {
   private static final Table NONE =
       new Table(
@@ -22,7 +26,7 @@ final class OwnerHistory {
           new long[OwnerTable.SLOTS],
           List.of());
 
-  /** By version. */
+  /** The tables, by version. */
   private final TreeMap<Long, Table> tables = new TreeMap<>();
 
   /** The table version after each change, by log index. */
@@ -34,8 +38,8 @@ final class OwnerHistory {
   /**
    * One version of the table.
    *
-   * @param nodes by slot
-   * @param epochs by slot
+   * @param nodes the owning node of each slot
+   * @param epochs the epoch of each slot
    * @param types the types with dedicated slots, which follow the shared ones
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -45,16 +49,21 @@ final class OwnerHistory {
   /** Records a new run's slot. */
   void begins(long run, byte[] info) {
     try {
-      WorkflowProto.RunInfo known = WorkflowProto.RunInfo.parseFrom(info);
+      WorkflowProto.RunInfo runInfo = WorkflowProto.RunInfo.parseFrom(info);
       slots.put(
           run,
-          known.getOwnerSlot() == 0 ? KeyLayout.slot(known.getWorkflowId()) : known.getOwnerSlot());
+          runInfo.getOwnerSlot() == 0
+              ? KeyLayout.slot(runInfo.getWorkflowId())
+              : runInfo.getOwnerSlot());
     } catch (InvalidProtocolBufferException malformed) {
       throw new IllegalStateException("a run's record cannot be read", malformed);
     }
   }
 
-  /** A command was applied for the first time. Returns whether it has changed the table. */
+  /**
+   * Processes a command when the first node has applied it. Returns whether it has changed the
+   * table.
+   */
   boolean read(Committed entry, WorkflowProto.Command command) {
     int before = tables.size();
     if (command.hasAssign()) {
@@ -74,21 +83,21 @@ final class OwnerHistory {
     return inForce() ? tables.lastEntry().getValue() : NONE;
   }
 
-  private long next(long term) {
+  private long nextVersion(long term) {
     return Math.max(inForce() ? tables.lastKey() + 1 : 1, term);
   }
 
   private void assign(long term, WorkflowProto.Assign assign) {
     Table before = current();
-    long version = next(term);
+    long version = nextVersion(term);
     Table after =
         new Table(
             before.nodes.clone(), before.generations.clone(), before.epochs.clone(), before.types);
     boolean changed = false;
     for (WorkflowProto.Assign.Part part : assign.getPartsList()) {
-      BitSet given = BitSet.valueOf(part.getSlots().toByteArray());
+      BitSet selectedSlots = BitSet.valueOf(part.getSlots().toByteArray());
       for (int slot = 0; slot < before.nodes.length; slot++) {
-        boolean selected = given.isEmpty() || given.get(slot);
+        boolean selected = selectedSlots.isEmpty() || selectedSlots.get(slot);
         boolean same =
             after.nodes[slot] == part.getTo().getNode()
                 && after.generations[slot] == part.getTo().getLife();
@@ -106,12 +115,12 @@ final class OwnerHistory {
   }
 
   /** Adds the slots of new types, initially without an owner. */
-  private void addTypes(long term, List<WorkflowProto.TypeVersion> more) {
+  private void addTypes(long term, List<WorkflowProto.TypeVersion> newTypes) {
     Table before = current();
     List<WorkflowProto.TypeVersion> types = new ArrayList<>(before.types);
-    more.stream().filter(type -> !types.contains(type)).forEach(types::add);
+    newTypes.stream().filter(type -> !types.contains(type)).forEach(types::add);
     if (types.size() > before.types.size()) {
-      long version = next(term);
+      long version = nextVersion(term);
       int length = OwnerTable.SLOTS + types.size() * OwnerTable.SLOTS_PER_TYPE;
       long[] epochs = Arrays.copyOf(before.epochs, length);
       Arrays.fill(epochs, before.epochs.length, length, version);
@@ -135,7 +144,7 @@ final class OwnerHistory {
     return "version " + tables.lastKey() + ", " + shares;
   }
 
-  /** Whether workflows have owners. */
+  /** Whether an owner table exists. Without one, the leader owns all workflows. */
   boolean inForce() {
     return !tables.isEmpty();
   }

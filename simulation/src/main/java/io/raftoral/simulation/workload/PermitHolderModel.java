@@ -13,12 +13,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A permit is <i>late</i> if it was granted more than 100 ms after the process's last heartbeat.
  * Two seconds after the first late permit, the process loses its late permits and all queue
- * positions. It keeps the other permits until it has sent no heartbeat for 1.5 times {@code
- * keptFor}.
+ * positions. It keeps the other permits until it has sent no heartbeat for 1.5 times the queue's
+ * permit retention ({@code keptFor}).
  */
 final class PermitHolderModel {
-  private static final long PROMPT_MS = 100;
-  private static final long UNUSED_MS = 2_000;
+  private static final long LATE_THRESHOLD_MS = 100;
+  private static final long LATE_PERMIT_TIMEOUT_MS = 2_000;
 
   /**
    * How late a leader may act on a deadline. It is longer than an isolated leader takes to step
@@ -38,7 +38,7 @@ final class PermitHolderModel {
   private final String name;
 
   /** The grant time of each request, by number; null while it waits. */
-  private final Map<Long, @Nullable Moment> asked = new LinkedHashMap<>();
+  private final Map<Long, @Nullable Moment> grantsByRequest = new LinkedHashMap<>();
 
   private Moment lastHeartbeat = new Moment(0, 0);
 
@@ -49,7 +49,7 @@ final class PermitHolderModel {
 
   /** Returns the number of permits that side effects may use, which excludes late ones. */
   long usable() {
-    return asked.values().stream().filter(this::mayBeInUse).count();
+    return grantsByRequest.values().stream().filter(this::mayBeInUse).count();
   }
 
   void onHeartbeat(Moment when) {
@@ -59,34 +59,35 @@ final class PermitHolderModel {
   }
 
   void onRequested(long number) {
-    asked.put(number, null);
+    grantsByRequest.put(number, null);
   }
 
   void onGranted(long number, Moment when) {
-    asked.put(number, when);
+    grantsByRequest.put(number, when);
   }
 
   /** Removes a request that was released, purged or moved to a suspended run. */
   void onReleased(long number) {
-    asked.remove(number);
+    grantsByRequest.remove(number);
   }
 
   /** Checks a revocation of permits and queue positions. */
   void onRevoked(List<Long> numbers, long nowMs, long keptForMs) {
-    Moment late = firstLate();
-    boolean absent = late != null && nowMs - late.groupMs() >= UNUSED_MS;
-    boolean unresponsive = nowMs - lastHeartbeat.groupMs() >= silenceMs(keptForMs);
+    Moment firstLateGrant = firstLate();
+    boolean latePermitExpired =
+        firstLateGrant != null && nowMs - firstLateGrant.groupMs() >= LATE_PERMIT_TIMEOUT_MS;
+    boolean unresponsive = nowMs - lastHeartbeat.groupMs() >= heartbeatTimeoutMs(keptForMs);
     for (long number : numbers) {
-      if (!unresponsive && !absent) {
+      if (!unresponsive && !latePermitExpired) {
         violated(
             "a process to lose nothing until two seconds after a late permit",
             number + " is lost at " + nowMs);
-      } else if (!unresponsive && mayBeInUse(asked.get(number))) {
+      } else if (!unresponsive && mayBeInUse(grantsByRequest.get(number))) {
         violated("a permit that may be in use to be kept", number + " is lost at " + nowMs);
       }
-      asked.remove(number);
+      grantsByRequest.remove(number);
     }
-    if (absent && !asked.values().stream().allMatch(this::mayBeInUse)) {
+    if (latePermitExpired && !grantsByRequest.values().stream().allMatch(this::mayBeInUse)) {
       violated(
           "an unresponsive process to lose its late permits and queue positions",
           "it loses " + numbers + " at " + nowMs);
@@ -98,32 +99,37 @@ final class PermitHolderModel {
    * Valid only without clock faults and pauses.
    */
   void checkOverdue(long nowMs, long leaderSinceMs, long keptForMs) {
-    Moment late = firstLate();
-    long silenceMs = silenceMs(keptForMs);
-    if (late != null
-        && nowMs > Math.max(late.appliedMs(), leaderSinceMs) + UNUSED_MS + TOLERANCE_MS) {
-      violated("a late permit to be free after two seconds", "it is still held at " + nowMs);
-    } else if (!asked.isEmpty()
+    Moment firstLateGrant = firstLate();
+    long heartbeatTimeoutMs = heartbeatTimeoutMs(keptForMs);
+    if (firstLateGrant != null
         && nowMs
-            > Math.max(lastHeartbeat.appliedMs() + silenceMs, leaderSinceMs + silenceMs / 2)
+            > Math.max(firstLateGrant.appliedMs(), leaderSinceMs)
+                + LATE_PERMIT_TIMEOUT_MS
+                + TOLERANCE_MS) {
+      violated("a late permit to be free after two seconds", "it is still held at " + nowMs);
+    } else if (!grantsByRequest.isEmpty()
+        && nowMs
+            > Math.max(
+                    lastHeartbeat.appliedMs() + heartbeatTimeoutMs,
+                    leaderSinceMs + heartbeatTimeoutMs / 2)
                 + TOLERANCE_MS) {
       violated(
-          "the permits of an unresponsive process to be free after " + silenceMs + " ms",
+          "the permits of an unresponsive process to be free after " + heartbeatTimeoutMs + " ms",
           "they are still held at " + nowMs);
     }
   }
 
-  private static long silenceMs(long keptForMs) {
+  private static long heartbeatTimeoutMs(long keptForMs) {
     return keptForMs * 3 / 2;
   }
 
   private boolean mayBeInUse(@Nullable Moment granted) {
-    return granted != null && granted.groupMs() - lastHeartbeat.groupMs() <= PROMPT_MS;
+    return granted != null && granted.groupMs() - lastHeartbeat.groupMs() <= LATE_THRESHOLD_MS;
   }
 
   private @Nullable Moment firstLate() {
     Moment first = null;
-    for (Moment granted : asked.values()) {
+    for (Moment granted : grantsByRequest.values()) {
       if (granted != null
           && !mayBeInUse(granted)
           && (first == null || granted.groupMs() < first.groupMs())) {
@@ -144,6 +150,6 @@ final class PermitHolderModel {
             + " sent its last heartbeat at "
             + lastHeartbeat.groupMs()
             + " and has "
-            + asked);
+            + grantsByRequest);
   }
 }

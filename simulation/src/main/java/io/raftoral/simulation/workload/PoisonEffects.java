@@ -27,8 +27,8 @@ final class PoisonEffects {
   private static final double EFFECT_CHANCE = 0.3;
 
   /**
-   * Three or four are usual. Other suspects and other branches of the run can make a crash
-   * inconclusive.
+   * The most crashes that a node may need to quarantine the run. Three or four are usual, but a
+   * crash does not identify its cause if other runs or branches were executing too.
    */
   private static final int MAX_CRASHES_PER_NODE = 8;
 
@@ -36,7 +36,7 @@ final class PoisonEffects {
    * A poison effect that is not retried for this long is at-most-once, or its run has ended.
    * Another is then chosen.
    */
-  private static final int GONE_ELECTION_TIMEOUTS = 10;
+  private static final int POISON_EXPIRY_ELECTION_TIMEOUTS = 10;
 
   private static final long NANOS_PER_MS = 1_000_000;
 
@@ -98,11 +98,11 @@ final class PoisonEffects {
     if (!enabled || fixed) {
       return;
     }
-    boolean gone =
+    boolean needsNewPoison =
         poison == null
             || world.nowNanos() - crashedNanos
-                > GONE_ELECTION_TIMEOUTS * cluster.electionTimeoutMs() * NANOS_PER_MS;
-    if (gone && !healed && !effect.equals(poison) && random.chance(EFFECT_CHANCE)) {
+                > POISON_EXPIRY_ELECTION_TIMEOUTS * cluster.electionTimeoutMs() * NANOS_PER_MS;
+    if (needsNewPoison && !healed && !effect.equals(poison) && random.chance(EFFECT_CHANCE)) {
       poison = effect;
       crashes.clear();
     }

@@ -12,9 +12,10 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates a finished run of a {@link Program}. Its journal must match the reference interpreter,
- * timers must not fire early, and signals must arrive once and in order. Clients must have received
- * the recorded update results, and each effect's input must follow from the journal.
+ * Validates a finished run of a {@link Program}. Its journal must match the reference interpreter
+ * ({@link BranchReplay}), timers must not fire early, and signals must arrive once and in order.
+ * Clients must have received the recorded update results, and each effect's input must follow from
+ * the journal.
  */
 final class ProgramCheck {
   /** Aborts a check with a description of the violation. */
@@ -89,25 +90,25 @@ final class ProgramCheck {
 
   /** Describes a violation in a finished run, or returns null. */
   static @Nullable String check(
-      Finished run, String program, ExternalInputs inputs, EffectLedger.Seen seen) {
+      Finished run, String program, ExternalInputs inputs, EffectLedger.Seen serviceCalls) {
     ProgramCheck check =
         new ProgramCheck(
-            run, program, inputs, seen.cooperativeRuns().contains(run.summary().run()));
+            run, program, inputs, serviceCalls.cooperativeRuns().contains(run.summary().run()));
     try {
       require(
           run.input().equals(program) || program.endsWith("~" + run.input()),
           "its input is " + run.input());
       check.replay();
-      check.signals();
+      check.checkSignalOrder();
       check.checkRequestsObserved();
-      check.checkEffects(seen);
+      check.checkEffects(serviceCalls);
       return null;
-    } catch (CheckFailure wrong) {
-      return wrong.getMessage() + "\nprogram " + program + "\njournal " + check.shown();
+    } catch (CheckFailure failure) {
+      return failure.getMessage() + "\nprogram " + program + "\njournal " + check.formatJournal();
     }
   }
 
-  private String shown() {
+  private String formatJournal() {
     StringBuilder text = new StringBuilder();
     run.journal().forEach(c -> text.append("\n  ").append(c.text()));
     return text.toString();
@@ -142,10 +143,10 @@ final class ProgramCheck {
         .answers()
         .forEach(
             (value, answer) -> {
-              String told = inputs.answers().get(value);
+              String clientResult = inputs.answers().get(value);
               require(
-                  told == null || told.equals(answer),
-                  "update " + value + " returned " + answer + ", not " + told);
+                  clientResult == null || clientResult.equals(answer),
+                  "update " + value + " returned " + answer + ", not " + clientResult);
             });
   }
 
@@ -175,7 +176,7 @@ final class ProgramCheck {
   }
 
   /** Checks the order of signals. Clients number them from 1, and send them sequentially. */
-  private void signals() {
+  private void checkSignalOrder() {
     List<Long> received = new ArrayList<>();
     for (HistoryEntry entry : run.journal()) {
       if (entry.kind().equals("signal") && entry.name().equals(Program.SIGNAL)) {
@@ -216,33 +217,34 @@ final class ProgramCheck {
    */
   private void checkRequestsObserved() {
     Sent sent = inputs.sent();
-    long number = run.summary().run();
+    long runNumber = run.summary().run();
     if (inputs.origin().exists() || !run.input().equals(program) || program.indexOf('~') >= 0) {
       return;
     }
     LogOrder order = sent.order();
-    long begun = order.begun(sent.workflowId(), order.position(number, "", 1));
+    long begun = order.begun(sent.workflowId(), order.position(runNumber, "", 1));
     if (begun == 0) {
       return;
     }
     boolean inOrder = Program.receivesInOrder(program);
-    for (Journals.PassedOver passed : journals.passedOver()) {
-      boolean signal = passed.requestId().startsWith("s");
-      boolean end = passed.requestId().equals(WorkflowRequests.END);
+    for (Journals.PassedOver assumption : journals.passedOver()) {
+      boolean signal = assumption.requestId().startsWith("s");
+      boolean end = assumption.requestId().equals(WorkflowRequests.END);
       if (signal && !inOrder || end && inputs.stopped()) {
         continue;
       }
-      long known = order.position(number, journals.storedIn(passed.branch()), passed.known());
-      long accepted = order.request(sent.workflowId(), passed.requestId(), begun);
+      long known =
+          order.position(runNumber, journals.storedIn(assumption.branch()), assumption.known());
+      long acceptedIndex = order.request(sent.workflowId(), assumption.requestId(), begun);
       require(
-          known == 0 || accepted >= known,
+          known == 0 || acceptedIndex >= known,
           "request "
-              + passed.requestId()
+              + assumption.requestId()
               + " was accepted at index "
-              + accepted
+              + acceptedIndex
               + " but not delivered at position "
-              + passed.branch()
-              + passed.position()
+              + assumption.branch()
+              + assumption.position()
               + ", after index "
               + known);
     }
@@ -252,7 +254,7 @@ final class ProgramCheck {
             : LogOrder.NEVER;
     for (HistoryEntry entry : run.journal()) {
       require(
-          order.position(number, journals.storedIn(entry.branch()), entry.position()) <= stopped,
+          order.position(runNumber, journals.storedIn(entry.branch()), entry.position()) <= stopped,
           "position "
               + entry.branch()
               + entry.position()
@@ -264,30 +266,32 @@ final class ProgramCheck {
   /**
    * Compares the journal with the external service's calls: their inputs, occurrence and results.
    */
-  private void checkEffects(EffectLedger.Seen seen) {
-    long number = run.summary().run();
-    Map<EffectLedger.Place, EffectLedger.Place> ran = new HashMap<>();
-    for (EffectLedger.Call call : seen.calls()) {
-      if (call.run() != number) {
+  private void checkEffects(EffectLedger.Seen serviceCalls) {
+    long runNumber = run.summary().run();
+    Map<EffectLedger.Place, EffectLedger.Place> executedEffects = new HashMap<>();
+    for (EffectLedger.Call call : serviceCalls.calls()) {
+      if (call.run() != runNumber) {
         continue;
       }
       EffectLedger.Place place = journals.normalize(call.place());
-      EffectLedger.Place before = ran.put(place, call.place());
+      EffectLedger.Place before = executedEffects.put(place, call.place());
       require(
           before == null || before.equals(call.place()), "an effect ran under two keys: " + call);
-      Long shown = journals.shown().get(place);
-      require(shown != null, "an effect ran where the program has none: " + call);
+      Long expectedInput = journals.shown().get(place);
+      require(expectedInput != null, "an effect ran where the program has none: " + call);
       require(
-          shown == null || call.shown() == shown,
+          expectedInput == null || call.shown() == expectedInput,
           "an effect's input does not follow from the journal: " + call);
       // A terminated run has its end at that position, which its owner may apply later than other
       // nodes.
-      EffectLedger.Place done = journals.done(place);
+      EffectLedger.Place outcomePosition = journals.done(place);
       require(
-          !inputs.origin().has(journals.storedIn(done.branch()), done.position()),
+          !inputs
+              .origin()
+              .has(journals.storedIn(outcomePosition.branch()), outcomePosition.position()),
           "an effect that a restart had copied ran again: " + call);
       require(
-          call.known() < done.position() || journals.isStopAt(done),
+          call.known() < outcomePosition.position() || journals.isStopAt(outcomePosition),
           "an effect started after its outcome was committed: " + call);
     }
     for (HistoryEntry entry : run.journal()) {
@@ -295,7 +299,7 @@ final class ProgramCheck {
       EffectLedger.Place begun =
           journals.begun(new EffectLedger.Place(entry.branch(), entry.position()));
       boolean copied = inputs.origin().has(journals.storedIn(entry.branch()), entry.position());
-      boolean happened = copied || ran.containsKey(begun);
+      boolean happened = copied || executedEffects.containsKey(begun);
       require(
           !known || happened || mayHaveStoppedEarly(entry),
           "an effect has an outcome and was never run: position "
@@ -304,7 +308,8 @@ final class ProgramCheck {
       require(
           !entry.kind().equals("effect")
               || !isNumber(entry.value())
-              || wasAnswered(seen, copied ? inputs.origin().run() : number, begun, entry.value()),
+              || wasAnswered(
+                  serviceCalls, copied ? inputs.origin().run() : runNumber, begun, entry.value()),
           "the external service never returned the recorded outcome: position "
               + entry.branch()
               + entry.position());
@@ -312,13 +317,13 @@ final class ProgramCheck {
   }
 
   private boolean wasAnswered(
-      EffectLedger.Seen seen, long number, EffectLedger.Place begun, String value) {
-    return seen.answered(number, begun, value)
-        || seen.calls().stream()
+      EffectLedger.Seen serviceCalls, long runNumber, EffectLedger.Place begun, String value) {
+    return serviceCalls.answered(runNumber, begun, value)
+        || serviceCalls.calls().stream()
             .anyMatch(
                 call ->
                     journals.normalize(call.place()).equals(begun)
-                        && seen.answered(number, call.place(), value));
+                        && serviceCalls.answered(runNumber, call.place(), value));
   }
 
   static boolean isNumber(String value) {

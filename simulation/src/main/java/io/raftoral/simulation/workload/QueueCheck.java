@@ -19,7 +19,7 @@ final class QueueCheck {
   record Entry(String id, long run, String key, int priority) {}
 
   /** The interval in which the service observed a workflow. */
-  private record Seen(Entry entry, long fromNanos, long toNanos) {
+  private record Interval(Entry entry, long fromNanos, long toNanos) {
     boolean isDuring(long nanos) {
       return fromNanos <= nanos && nanos <= toNanos;
     }
@@ -33,35 +33,39 @@ final class QueueCheck {
   /**
    * Describes a violation, or returns null.
    *
-   * @param running the concurrency limit
+   * @param concurrencyLimit the concurrency limit
    * @param limitLiftedNanos when the limit was lifted
    * @param calls returns a workflow's calls to the service
    */
   static @Nullable String check(
-      List<Entry> entries, int running, long limitLiftedNanos, Function<String, List<Call>> calls) {
-    List<Seen> seen = new ArrayList<>();
+      List<Entry> entries,
+      int concurrencyLimit,
+      long limitLiftedNanos,
+      Function<String, List<Call>> calls) {
+    List<Interval> intervals = new ArrayList<>();
     for (Entry entry : entries) {
       List<Call> all = calls.apply(entry.id());
       if (!all.isEmpty()) {
-        seen.add(new Seen(entry, all.getFirst().beganNanos(), all.getLast().beganNanos()));
+        intervals.add(new Interval(entry, all.getFirst().beganNanos(), all.getLast().beganNanos()));
       }
     }
-    seen.sort(Comparator.comparingLong(each -> each.entry().run()));
-    for (int i = 0; i < seen.size(); i++) {
-      Seen one = seen.get(i);
-      for (Seen later : seen.subList(i + 1, seen.size())) {
+    intervals.sort(Comparator.comparingLong(each -> each.entry().run()));
+    for (int i = 0; i < intervals.size(); i++) {
+      Interval interval = intervals.get(i);
+      for (Interval later : intervals.subList(i + 1, intervals.size())) {
         boolean sameKey =
-            !one.entry().key().isEmpty() && one.entry().key().equals(later.entry().key());
-        boolean wentFirst =
-            one.entry().priority() != later.entry().priority() && later.toNanos() < one.fromNanos();
-        if (sameKey && !wentFirst && later.fromNanos() <= one.toNanos()) {
-          return one + " and then, of the same key, " + later;
+            !interval.entry().key().isEmpty() && interval.entry().key().equals(later.entry().key());
+        boolean overtookByPriority =
+            interval.entry().priority() != later.entry().priority()
+                && later.toNanos() < interval.fromNanos();
+        if (sameKey && !overtookByPriority && later.fromNanos() <= interval.toNanos()) {
+          return interval + " and then, of the same key, " + later;
         }
       }
-      List<Seen> overlapping =
-          seen.stream().filter(other -> other.isDuring(one.fromNanos())).toList();
-      if (overlapping.size() > running && one.fromNanos() < limitLiftedNanos) {
-        return running + " may run concurrently, but these overlapped: " + overlapping;
+      List<Interval> overlapping =
+          intervals.stream().filter(other -> other.isDuring(interval.fromNanos())).toList();
+      if (overlapping.size() > concurrencyLimit && interval.fromNanos() < limitLiftedNanos) {
+        return concurrencyLimit + " may run concurrently, but these overlapped: " + overlapping;
       }
     }
     return null;

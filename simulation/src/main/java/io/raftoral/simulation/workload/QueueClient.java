@@ -37,8 +37,11 @@ final class QueueClient implements QueueWorkload {
   private static final int MAX_OPERATIONS = 3;
   private static final double RUSH_NANOS = 10_000_000;
 
-  /** The additional workflows of a rush: enough that a tenth permit is granted during a backlog. */
-  private static final int MORE_IN_A_RUSH = 12;
+  /**
+   * The additional workflows of a rush: enough to test that every tenth permit goes to the oldest
+   * waiter.
+   */
+  private static final int EXTRA_RUSH_WORKFLOWS = 12;
 
   private final World world;
   private final WorkflowCluster cluster;
@@ -50,9 +53,9 @@ final class QueueClient implements QueueWorkload {
   private final QueueRequests requests;
 
   /** Decides whether there is a rush, and what happens in it. */
-  private final SimRandom rush;
+  private final SimRandom rushRandom;
 
-  private final boolean rushed;
+  private final boolean hasRush;
   private final boolean purges;
   private final int count;
   private final QueueLimits limits;
@@ -81,21 +84,24 @@ final class QueueClient implements QueueWorkload {
     this.runs = runs;
     this.random = world.random("queue");
     this.model = model;
-    QueueLimits some = QueueLimits.atMost(random.pick(1, 2, 3, 3)).withRunningPerKey(1);
+    QueueLimits baseLimits = QueueLimits.atMost(random.pick(1, 2, 3, 3)).withRunningPerKey(1);
     SimRandom effects = world.random("queue.effects");
     this.hasParallelEffects = effects.chance(0.4);
     this.keyed = hasParallelEffects && effects.chance(0.4);
     this.permits = random.pick(1, 2) + (keyed ? 1 : 0);
-    this.limits = random.chance(0.3) ? some.withRate(10, Duration.ofSeconds(1)).withBurst(1) : some;
-    this.rush = world.random("queue.rush");
-    this.rushed = !hasParallelEffects && rush.chance(0.8);
-    this.purges = rushed && rush.chance(0.5);
-    this.count = count + (rushed ? MORE_IN_A_RUSH : 0);
-    this.requests = new QueueRequests(shared, random, model, rushed);
+    this.limits =
+        random.chance(0.3)
+            ? baseLimits.withRate(10, Duration.ofSeconds(1)).withBurst(1)
+            : baseLimits;
+    this.rushRandom = world.random("queue.rush");
+    this.hasRush = !hasParallelEffects && rushRandom.chance(0.8);
+    this.purges = hasRush && rushRandom.chance(0.5);
+    this.count = count + (hasRush ? EXTRA_RUSH_WORKFLOWS : 0);
+    this.requests = new QueueRequests(shared, random, model, hasRush);
   }
 
   void start(long withinNanos) {
-    QueueLimits ofEffects = QueueLimits.atMost(permits).withRunningPerKey(1);
+    QueueLimits effectLimits = QueueLimits.atMost(permits).withRunningPerKey(1);
     world.after(
         random.between(0, withinNanos),
         World.NOBODY,
@@ -103,9 +109,9 @@ final class QueueClient implements QueueWorkload {
         () ->
             requests.put(
                 EFFECT_QUEUE,
-                ofEffects,
+                effectLimits,
                 () -> {
-                  ledger.limits(ofEffects);
+                  ledger.limits(effectLimits);
                   put(
                       limits,
                       () -> {
@@ -151,8 +157,8 @@ final class QueueClient implements QueueWorkload {
         : null;
   }
 
-  private void put(QueueLimits wanted, Runnable next) {
-    requests.put(QUEUE, wanted, next);
+  private void put(QueueLimits newLimits, Runnable next) {
+    requests.put(QUEUE, newLimits, next);
   }
 
   private void change(Kind kind, Runnable next) {
@@ -161,12 +167,12 @@ final class QueueClient implements QueueWorkload {
 
   private void next() {
     requests.later(
-        rushed ? RUSH_NANOS : THINK_NANOS,
+        hasRush ? RUSH_NANOS : THINK_NANOS,
         () -> {
           if (healed || starts >= count) {
             return;
           }
-          if (rushed) {
+          if (hasRush) {
             nextInRush();
             return;
           }
@@ -190,16 +196,16 @@ final class QueueClient implements QueueWorkload {
   }
 
   private void nextInRush() {
-    switch (rush.nextInt(14)) {
+    switch (rushRandom.nextInt(14)) {
       case 0 -> put(limits.withRunning(1), this::next);
       case 1 -> put(limits, this::next);
       case 2 ->
           put(
               limits
-                  .withRate(rush.pick(3, 7, 20), Duration.ofSeconds(1))
-                  .withBurst(rush.pick(1, 1, 3)),
+                  .withRate(rushRandom.pick(3, 7, 20), Duration.ofSeconds(1))
+                  .withBurst(rushRandom.pick(1, 1, 3)),
               this::next);
-      case 3, 4 -> enqueueDuring(Kind.PAUSE, (int) rush.between(3, 10));
+      case 3, 4 -> enqueueDuring(Kind.PAUSE, (int) rushRandom.between(3, 10));
       case 5, 7 -> enqueueDuring(Kind.DRAIN, 1);
       case 6 -> change(purges ? Kind.PURGE : Kind.RESUME, this::next);
       default -> enqueue(this::next);
@@ -213,7 +219,7 @@ final class QueueClient implements QueueWorkload {
   private void enqueueAndResume(int workflows) {
     if (workflows > 0) {
       enqueue(() -> enqueueAndResume(workflows - 1));
-    } else if (purges && rush.chance(0.5)) {
+    } else if (purges && rushRandom.chance(0.5)) {
       // Purge now, while there is a backlog.
       change(Kind.PURGE, () -> change(Kind.RESUME, this::next));
     } else {
@@ -227,7 +233,7 @@ final class QueueClient implements QueueWorkload {
     QueueEntry entry = entry();
     String program = program();
     Request.StartAgain request = QueueRequests.startOf(id, program, entry);
-    if (rushed && rush.chance(0.1)) {
+    if (hasRush && rushRandom.chance(0.1)) {
       // Send the request twice, like a client that lost its connection. Only the second response
       // counts.
       requests.ask(request, () -> {});
@@ -237,7 +243,8 @@ final class QueueClient implements QueueWorkload {
         started -> {
           if (started != null) {
             entries.add(new QueueCheck.Entry(id, started.run(), entry.key(), entry.priority()));
-            // A purge terminates it as a schedule would.
+            // A purge may terminate the run, so validate it like a scheduled run that its overlap
+            // policy may terminate.
             runs.found(id, program, purges ? OverlapPolicy.TERMINATE_OTHER : OverlapPolicy.ALLOW);
           }
           next.run();
@@ -246,23 +253,23 @@ final class QueueClient implements QueueWorkload {
 
   private QueueEntry entry() {
     QueueEntry entry = QueueEntry.in(QUEUE).withKey(random.pick("", "a", "a", "b"));
-    if (!rushed) {
+    if (!hasRush) {
       return entry;
     }
     return entry
-        .withKey(rush.pick(entry.key(), entry.key(), ""))
+        .withKey(rushRandom.pick(entry.key(), entry.key(), ""))
         .withPriority(
-            rush.pick(
+            rushRandom.pick(
                 QueueEntry.FIRST,
                 QueueEntry.DEFAULT_PRIORITY,
                 QueueEntry.DEFAULT_PRIORITY,
                 QueueEntry.LAST))
-        .withDeduplicationKey(rush.pick("", "", "", "x", "x", "y"));
+        .withDeduplicationKey(rushRandom.pick("", "", "", "x", "x", "y"));
   }
 
   private String program() {
-    if (rushed) {
-      return Program.drawBusy(rush, 1, 2);
+    if (hasRush) {
+      return Program.drawBusy(rushRandom, 1, 2);
     }
     // Overlaps are observable only between workflows with several side effects.
     if (hasParallelEffects) {

@@ -46,7 +46,7 @@ final class QueueModel {
   /** All entries that were ever accepted, by ID. */
   private final Map<String, QueueEntry> accepted = new HashMap<>();
 
-  /** By workflow id, in the order of their starts. */
+  /** The waiting entries by workflow ID, in the order of their starts. */
   private final Map<String, QueueEntry> waiting = new LinkedHashMap<>();
 
   /** The keys of the permit holders, by workflow ID. */
@@ -81,6 +81,7 @@ final class QueueModel {
     return new Counts(waiting.size(), running.size(), begun);
   }
 
+  /** Whether the queue has accepted this workflow, even if it has ended since. */
   boolean hasTaken(String id) {
     return accepted.containsKey(id);
   }
@@ -112,13 +113,13 @@ final class QueueModel {
     return steps;
   }
 
-  void put(QueueLimits changed) {
-    if (changed.rate() != limits.rate()
-        || changed.burst() != limits.burst()
-        || !changed.period().equals(limits.period())) {
+  void put(QueueLimits newLimits) {
+    if (newLimits.rate() != limits.rate()
+        || newLimits.burst() != limits.burst()
+        || !newLimits.period().equals(limits.period())) {
       dispatchedMs.clear();
     }
-    limits = changed;
+    limits = newLimits;
     updatePositions();
   }
 
@@ -149,7 +150,7 @@ final class QueueModel {
       violated("a workflow to be enqueued once", id + " is enqueued again");
     } else if (draining) {
       violated("a draining queue to accept nothing", id + " is accepted");
-    } else if (hasEnoughWaiting()) {
+    } else if (isBacklogFull()) {
       violated(limits.waiting() + " to wait at most", id + " is accepted");
     } else if (isDuplicate(entry)) {
       violated("one workflow to wait under a deduplication key", id + " is accepted with " + entry);
@@ -195,24 +196,24 @@ final class QueueModel {
 
   /** Checks the rejection of a side effect or scheduled run, which has no reported reason. */
   void refuses(String id) {
-    if (!draining && !hasEnoughWaiting()) {
+    if (!draining && !isBacklogFull()) {
       violated("a queue that is neither full nor draining to accept new work", id + " is refused");
     }
   }
 
   /** Checks a start that was refused because the queue is full. */
   void refusesAsFull(String id) {
-    if (!hasEnoughWaiting()) {
+    if (!isBacklogFull()) {
       violated(
           "a queue to accept workflows until " + limits.waiting() + " wait", id + " is refused");
     }
   }
 
-  private boolean hasEnoughWaiting() {
+  private boolean isBacklogFull() {
     return waiting.size() >= limits.waiting();
   }
 
-  /** A start was refused because the queue drains. */
+  /** Checks a start that was refused because the queue is draining. */
   void refusesAsDraining(String id) {
     marks.hit(Mark.QUEUE_DRAINED);
     if (!draining) {
@@ -220,7 +221,7 @@ final class QueueModel {
     }
   }
 
-  /** A start was refused because of its deduplication key. */
+  /** Checks a start that was refused because of its deduplication key. */
   void refusesAsDuplicate(String id, QueueEntry entry) {
     marks.hit(Mark.QUEUE_REFUSED_DUPLICATE);
     if (!isDuplicate(entry)) {
@@ -258,7 +259,7 @@ final class QueueModel {
       violated("a purged workflow never to be dispatched", id + " begins");
     } else if (paused) {
       violated("no dispatch while the queue is paused", id + " begins");
-    } else if (isFull()) {
+    } else if (isAtConcurrencyLimit()) {
       violated(limits.running() + " to run at a time", id + " begins");
     } else if (!isBelowKeyLimit(entry.key())) {
       violated(limits.runningPerKey() + " of a key to run at a time", id + " begins with " + entry);
@@ -282,10 +283,10 @@ final class QueueModel {
     }
   }
 
-  private void checkOrder(String id, Subqueue line) {
+  private void checkOrder(String id, Subqueue subqueue) {
     String first =
         waiting.entrySet().stream()
-            .filter(each -> Subqueue.of(each.getValue()).equals(line))
+            .filter(each -> Subqueue.of(each.getValue()).equals(subqueue))
             .findFirst()
             .orElseThrow()
             .getKey();
@@ -294,19 +295,19 @@ final class QueueModel {
           "workflows of one key and priority to be dispatched in the order of their starts",
           id + " begins before " + first);
     }
-    boolean forTheOldest = (begun + 1) % OLDEST_FIRST_INTERVAL == 0;
-    long since = positions.getOrDefault(line, steps);
+    boolean oldestGoesFirst = (begun + 1) % OLDEST_FIRST_INTERVAL == 0;
+    long since = positions.getOrDefault(subqueue, steps);
     positions.forEach(
         (other, otherSince) -> {
-          if (forTheOldest && otherSince < since) {
+          if (oldestGoesFirst && otherSince < since) {
             violated(
                 "every tenth permit to go to the oldest queue position",
                 id + " begins before " + other);
-          } else if (!forTheOldest && other.priority() < line.priority()) {
+          } else if (!oldestGoesFirst && other.priority() < subqueue.priority()) {
             violated("a better priority to go first", id + " begins before " + other);
-          } else if (other.priority() == line.priority() && otherSince < since) {
+          } else if (other.priority() == subqueue.priority() && otherSince < since) {
             violated("keys to take turns", id + " begins before " + other);
-          } else if (other.priority() < line.priority()) {
+          } else if (other.priority() < subqueue.priority()) {
             marks.hit(Mark.QUEUE_PASSED_PRIORITY_OVER);
           }
         });
@@ -341,8 +342,8 @@ final class QueueModel {
   }
 
   /** Counts side effects that have reused cached permits. */
-  void countReuses(long more) {
-    begun += more;
+  void countReuses(long reuses) {
+    begun += reuses;
     steps++;
   }
 
@@ -382,7 +383,7 @@ final class QueueModel {
   void settled() {
     if (!purged.isEmpty()) {
       violated("a purge to end all queued workflows", purged + " are left");
-    } else if (!paused && !isFull() && limits.rate() == 0 && !positions.isEmpty()) {
+    } else if (!paused && !isAtConcurrencyLimit() && limits.rate() == 0 && !positions.isEmpty()) {
       violated(
           "workflows to be dispatched when there is capacity",
           "none is dispatched of " + positions.keySet());
@@ -400,7 +401,7 @@ final class QueueModel {
             || waiting.isEmpty());
   }
 
-  private boolean isFull() {
+  private boolean isAtConcurrencyLimit() {
     return limits.running() > 0 && running.size() >= limits.running();
   }
 

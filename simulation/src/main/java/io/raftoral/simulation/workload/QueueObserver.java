@@ -24,25 +24,26 @@ import java.util.TreeMap;
  *
  * <p>Nodes apply commands in batches, so their writes do not show which command dispatched which
  * run. This class therefore runs its own applier, one command at a time. The first node that
- * applies an entry must have the same counts as the models, and I5 covers the other nodes.
+ * applies an entry must have the same counts as the models, and {@link Invariant#I5_SAME_STATE}
+ * covers the other nodes.
  */
 final class QueueObserver {
   /** The apply lag from which a leader is excused from its deadlines. */
   private static final long FAR_BEHIND_MS = 500;
 
   private final WorkflowCluster cluster;
-  private final boolean timely;
-  private final QueueModel ofRuns;
-  private final QueueModel ofEffects;
+  private final boolean enforcesDeadlines;
+  private final QueueModel runQueueModel;
+  private final QueueModel effectQueueModel;
   private final RunsInQueue runs;
   private final EffectsInQueue effects;
   private final MemoryStateStore store = new MemoryStateStore(new MemoryDisk());
   private final Applier applier = new Applier(new KeyLayout(1), store);
 
   /** The models' step count at the last comparison. */
-  private long compared;
+  private long lastComparedStep;
 
-  private long lastRead;
+  private long lastReadIndex;
   private long clockMs;
   private long term;
 
@@ -57,16 +58,16 @@ final class QueueObserver {
   /**
    * Creates the models of empty queues.
    *
-   * @param timely whether there are no clock faults or pauses, so that the leader must meet its
-   *     deadlines
+   * @param enforcesDeadlines whether there are no clock faults or pauses, so that the leader must
+   *     meet its deadlines
    */
-  QueueObserver(WorkflowCluster cluster, Marks marks, boolean timely) {
+  QueueObserver(WorkflowCluster cluster, Marks marks, boolean enforcesDeadlines) {
     this.cluster = cluster;
-    this.timely = timely;
-    ofRuns = new QueueModel(cluster::violated, marks);
-    ofEffects = new QueueModel(cluster::violated, marks);
-    runs = new RunsInQueue(ofRuns, cluster::violated);
-    effects = new EffectsInQueue(ofEffects, cluster::violated, this::storedRequestsOf);
+    this.enforcesDeadlines = enforcesDeadlines;
+    runQueueModel = new QueueModel(cluster::violated, marks);
+    effectQueueModel = new QueueModel(cluster::violated, marks);
+    runs = new RunsInQueue(runQueueModel, cluster::violated);
+    effects = new EffectsInQueue(effectQueueModel, cluster::violated, this::storedRequestsOf);
   }
 
   private List<Long> storedRequestsOf(RunInfo run) {
@@ -76,7 +77,7 @@ final class QueueObserver {
 
   /** The model of one of the two queues of {@link QueuedWork}. */
   QueueModel model(String queue) {
-    return queue.equals(QueuedWork.QUEUE) ? ofRuns : ofEffects;
+    return queue.equals(QueuedWork.QUEUE) ? runQueueModel : effectQueueModel;
   }
 
   /** A node is about to apply entries. */
@@ -86,9 +87,9 @@ final class QueueObserver {
       leaderSinceMs = cluster.nowMs();
     }
     for (Committed entry : entries) {
-      if (entry.index() > lastRead) {
-        lastRead = entry.index();
-        aheadOfLeader.put(lastRead, cluster.nowMs());
+      if (entry.index() > lastReadIndex) {
+        lastReadIndex = entry.index();
+        aheadOfLeader.put(lastReadIndex, cluster.nowMs());
         if (entry.term() > term) {
           term = entry.term();
           leaderSinceMs = cluster.nowMs();
@@ -111,11 +112,11 @@ final class QueueObserver {
       // The initial members are not in the log.
       setMembers(engine.configuration());
     }
-    long steps = ofRuns.steps() + ofEffects.steps();
-    if (compared == steps || engine.applied().index() != lastRead) {
+    long steps = runQueueModel.steps() + effectQueueModel.steps();
+    if (lastComparedStep == steps || engine.applied().index() != lastReadIndex) {
       return;
     }
-    compared = steps;
+    lastComparedStep = steps;
     for (QueueDescription queue : engine.views().queues()) {
       QueueModel.Counts expected = model(queue.name()).counts();
       QueueModel.Counts found =
@@ -124,7 +125,7 @@ final class QueueObserver {
         cluster.violated(
             Invariant.QUEUES,
             node,
-            "queue " + queue.name() + " to have " + expected + " at index " + lastRead,
+            "queue " + queue.name() + " to have " + expected + " at index " + lastReadIndex,
             found.toString());
       }
     }
@@ -135,16 +136,23 @@ final class QueueObserver {
    * pauses, because a paused node may use revoked permits.
    */
   void effectBegins(int node, long running) {
-    if (timely && running > effects.usable(node)) {
+    if (enforcesDeadlines && running > effects.usable(node)) {
       cluster.violated(
           Invariant.QUEUES,
           node,
           "side effects to run only with their process's permits, and with late ones only after a heartbeat",
-          running + " run with " + effects.usable(node) + " usable permits, while " + ofEffects);
+          running
+              + " run with "
+              + effects.usable(node)
+              + " usable permits, while "
+              + effectQueueModel);
     }
   }
 
-  /** The members' announcements decide the scheduler of a run, and so which entries are valid. */
+  /**
+   * Passes the membership to the applier. It needs the members to choose each run's scheduler,
+   * which determines the journal entries that it accepts.
+   */
   private void setMembers(ConfState members) {
     var _ =
         applier.apply(
@@ -154,7 +162,7 @@ final class QueueObserver {
   private void apply(byte[] bytes) {
     WorkflowProto.Command command = RandomWorkflows.command(bytes);
     clockMs = Math.max(clockMs, command.getTimeMs());
-    if (timely) {
+    if (enforcesDeadlines) {
       effects.checkOverdue(clockMs, leaderSinceMs);
     }
     if (command.hasPutQueue()) {
@@ -168,8 +176,8 @@ final class QueueObserver {
             List.of(new Committed.Commands(applier.applied().index() + 1, term, List.of(bytes))));
     runs.read(command, events, clockMs);
     effects.read(command, events, new PermitHolderModel.Moment(clockMs, cluster.nowMs()));
-    ofRuns.settled();
-    ofEffects.settled();
+    runQueueModel.settled();
+    effectQueueModel.settled();
   }
 
   private void change(WorkflowProto.ChangeQueue change) {

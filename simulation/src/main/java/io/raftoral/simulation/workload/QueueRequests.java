@@ -79,8 +79,8 @@ final class QueueRequests {
     attempt++;
   }
 
-  void put(String queue, QueueLimits wanted, Runnable next) {
-    ask(new Request.PutQueue(queue, wanted, false, nextId()), next);
+  void put(String queue, QueueLimits limits, Runnable next) {
+    ask(new Request.PutQueue(queue, limits, false, nextId()), next);
   }
 
   void change(String queue, Request.ChangeQueue.Kind kind, Runnable next) {
@@ -90,7 +90,7 @@ final class QueueRequests {
   /** Starts a workflow, and passes its run to {@code done}, or null if the start was rejected. */
   void start(Request.StartAgain request, Consumer<Answer.@Nullable Started> done) {
     String id = request.workflowId();
-    repeat(
+    sendWithRetries(
         request,
         (answer, node) -> {
           if (answer instanceof Answer.Started && !model.hasTaken(id)) {
@@ -105,7 +105,7 @@ final class QueueRequests {
   }
 
   void ask(Request.Command request, Runnable next) {
-    repeat(request, (answer, node) -> next.run());
+    sendWithRetries(request, (answer, node) -> next.run());
   }
 
   /** Sends an additional request once, and ignores its response. */
@@ -118,7 +118,8 @@ final class QueueRequests {
   }
 
   /** Retries a request on random nodes until it succeeds. A rejected start completes with null. */
-  private void repeat(Request.Command request, BiConsumer<@Nullable Answer, Integer> done) {
+  private void sendWithRetries(
+      Request.Command request, BiConsumer<@Nullable Answer, Integer> done) {
     int thisAttempt = ++attempt;
     int node = 1 + random.nextInt(cluster.nodes());
     world.after(
@@ -127,7 +128,7 @@ final class QueueRequests {
         EventKind.CLIENT,
         () -> {
           if (thisAttempt == attempt) {
-            repeat(request, done);
+            sendWithRetries(request, done);
           }
         });
     cluster.onNode(
@@ -153,7 +154,7 @@ final class QueueRequests {
                                 RETRY_NANOS,
                                 () -> {
                                   if (next == attempt) {
-                                    repeat(request, done);
+                                    sendWithRetries(request, done);
                                   }
                                 });
                           }

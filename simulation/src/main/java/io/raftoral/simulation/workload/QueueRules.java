@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the administration of queues, and their accounting across it. {@link QueueModel} checks
- * the order of dispatch.
+ * Checks the commands that create, reconfigure, pause, drain, purge and delete queues, and that the
+ * queues' counts stay consistent. {@link QueueModel} checks the order of dispatch.
  */
 final class QueueRules {
   private final ReferenceState.Rule rule;

@@ -2,7 +2,7 @@ package io.raftoral.simulation.workload;
 
 import org.jspecify.annotations.Nullable;
 
-/** The clients of a plan's queues. */
+/** A simulated client that starts workflows in queues and administers those queues. */
 interface QueueWorkload {
   /**
    * Stops starting workflows and lifts all limits except those per key, so that the backlog drains.

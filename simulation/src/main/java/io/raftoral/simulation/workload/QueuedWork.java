@@ -3,8 +3,8 @@ package io.raftoral.simulation.workload;
 import io.raftoral.workflow.QueueEntry;
 
 /**
- * Derives the queue entries of children and side effects from a workflow's ID, so that all replicas
- * agree on them.
+ * The naming conventions of the simulator's queued workflows. Derives the queue entries of children
+ * and side effects from a workflow's ID, so that all replicas agree on them.
  */
 final class QueuedWork {
   /** The queue of workflows and their children. */

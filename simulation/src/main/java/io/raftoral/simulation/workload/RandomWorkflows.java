@@ -44,7 +44,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The random workflow workload: its programs, clients, external service and checks. */
+/**
+ * The simulator workload that runs random {@link Program}s. It configures each node's engine,
+ * starts the clients, simulates the external service that side effects call, and passes applied
+ * commands to the checks.
+ */
 public final class RandomWorkflows implements EngineWorkload {
   /** Most effects are short; a few last long enough to be there when leadership changes. */
   private static final double SHORT_EFFECT_NANOS = 25_000_000;
@@ -58,11 +62,14 @@ public final class RandomWorkflows implements EngineWorkload {
   private static final long EARLY_NANOS = 1_000_000_000;
 
   /** The interval for polling whether all nodes have announced their types. */
-  private static final long KNOWN_NANOS = 20_000_000;
+  private static final long ANNOUNCEMENT_POLL_NANOS = 20_000_000;
 
   private static final double FAIL_CHANCE = 0.4;
 
-  /** Less than the shortest lease that a plan draws, or no effect would ever start. */
+  /**
+   * The lease time that an effect needs to start. It must be less than the shortest lease of any
+   * plan, or no effect would ever start.
+   */
   private static final long LEASE_MARGIN_MS = 20;
 
   /**
@@ -98,7 +105,7 @@ public final class RandomWorkflows implements EngineWorkload {
   private final List<WorkflowClient> clients = new ArrayList<>();
   private final List<ScheduleClient> schedules = new ArrayList<>();
   private @Nullable QueueWorkload queue;
-  private @Nullable QueueObserver queueWatch;
+  private @Nullable QueueObserver queueObserver;
   private @Nullable CompletionWorkload completions;
   private @Nullable FamilyWorkload family;
   private @Nullable InteractionWorkload interaction;
@@ -110,13 +117,13 @@ public final class RandomWorkflows implements EngineWorkload {
   private final OwnerHistory owners = new OwnerHistory();
 
   /** Whether most effects outlast elections, until the cluster is healed. */
-  private boolean slow;
+  private boolean hasSlowEffects;
 
   /** Whether this is the {@code owners} profile. */
-  private final boolean owned;
+  private final boolean isOwnersProfile;
 
   /** Whether this is the {@code queues} profile. */
-  private final boolean ofQueues;
+  private final boolean isQueuesProfile;
 
   /** Whether the plan asks for owners or queues, which a group in an older format cannot have. */
   private final boolean needsNewestFormat;
@@ -127,7 +134,7 @@ public final class RandomWorkflows implements EngineWorkload {
   private final boolean leasesHold;
 
   /** The probability that a process is configured to distribute workflows among all nodes. */
-  private final double shares;
+  private final double everyNodeChance;
 
   /** The latest process generation. */
   private long generations;
@@ -151,7 +158,7 @@ public final class RandomWorkflows implements EngineWorkload {
    *
    * @param leasesHold whether clocks are good enough for leases to be trusted
    * @param retentionMs how long finished runs are kept, or 0 for forever
-   * @param fixed the owner policy of all processes, null if the seed decides
+   * @param fixedOwnerPolicy the owner policy of all processes, null if the seed decides
    */
   public RandomWorkflows(
       World world,
@@ -162,12 +169,15 @@ public final class RandomWorkflows implements EngineWorkload {
       long retentionMs,
       EngineThreads.Kind threads,
       Profile profile,
-      @Nullable OwnerPolicy fixed) {
-    this.owned = profile == Profile.OWNERS;
-    this.ofQueues = profile == Profile.QUEUES;
+      @Nullable OwnerPolicy fixedOwnerPolicy) {
+    this.isOwnersProfile = profile == Profile.OWNERS;
+    this.isQueuesProfile = profile == Profile.QUEUES;
     this.deployments = profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster) : null;
     this.needsNewestFormat =
-        deployments != null || owned || ofQueues || fixed == OwnerPolicy.EVERY_NODE;
+        deployments != null
+            || isOwnersProfile
+            || isQueuesProfile
+            || fixedOwnerPolicy == OwnerPolicy.EVERY_NODE;
     this.world = world;
     this.cluster = cluster;
     this.reference = reference;
@@ -178,21 +188,27 @@ public final class RandomWorkflows implements EngineWorkload {
     this.journals = new JournalChecks(cluster::violated, order, owners);
     this.ledger = new EffectLedger(world, cluster, journals, owners, leasesHold);
     SimRandom policy = world.random("owners");
-    // Drawn in any case, so that a seed's effects are as slow under either policy.
-    double drawn = owned ? 1 : policy.chance(0.5) ? policy.pick(1.0, 1.0, 0.8) : 0;
-    this.shares = fixed == null ? drawn : fixed == OwnerPolicy.EVERY_NODE ? 1 : 0;
-    this.capabilities = new NodeCapabilities(world.random("skills"), owned);
-    this.memory = new MemoryPressure(world, marks, cluster::violated, !ofQueues);
+    // Consume these random numbers even if the policy is fixed, so that fixing it does not change
+    // the seed's later choices.
+    double randomEveryNodeChance =
+        isOwnersProfile ? 1 : policy.chance(0.5) ? policy.pick(1.0, 1.0, 0.8) : 0;
+    this.everyNodeChance =
+        fixedOwnerPolicy == null
+            ? randomEveryNodeChance
+            : fixedOwnerPolicy == OwnerPolicy.EVERY_NODE ? 1 : 0;
+    this.capabilities = new NodeCapabilities(world.random("skills"), isOwnersProfile);
+    this.memory = new MemoryPressure(world, marks, cluster::violated, !isQueuesProfile);
     this.poison =
-        new PoisonEffects(world, cluster, marks, !owned && !ofQueues && deployments == null);
-    this.slow = owned || !ofQueues && policy.chance(0.3);
+        new PoisonEffects(
+            world, cluster, marks, !isOwnersProfile && !isQueuesProfile && deployments == null);
+    this.hasSlowEffects = isOwnersProfile || !isQueuesProfile && policy.chance(0.3);
     this.retentionMs = retentionMs;
     this.finishedRuns = new FinishedRunLedger(cluster::violated, retentionMs);
     this.upgrade = new RollingUpgrade(world, cluster, marks);
     this.scheduleModel = new ScheduleModel(cluster::violated, marks);
     this.shared =
         new WorkloadContext(
-            world, cluster, marks, ledger, finishedRuns, order, scheduleModel, owned);
+            world, cluster, marks, ledger, finishedRuns, order, scheduleModel, isOwnersProfile);
     this.random = world.random("outside");
     this.sharedState = new SharedStateWorkload(shared);
   }
@@ -225,55 +241,61 @@ public final class RandomWorkflows implements EngineWorkload {
       }
     }
     if (count > 0
-        && !owned
-        && !ofQueues
+        && !isOwnersProfile
+        && !isQueuesProfile
         && !finishedRuns.hasRetention()
         && world.random("has completions").chance(0.2)) {
       completions = new CompletionWorkload(shared, upgrade::version);
     }
     if (count > 0
-        && !ofQueues
+        && !isQueuesProfile
         && !finishedRuns.hasRetention()
         && world.random("has family").chance(0.3)) {
       family = new FamilyWorkload(shared, upgrade::version);
     }
     if (count > 0
-        && !owned
-        && !ofQueues
+        && !isOwnersProfile
+        && !isQueuesProfile
         && !finishedRuns.hasRetention()
         && world.random("has interaction").chance(0.3)) {
       interaction = new InteractionWorkload(shared, upgrade::version, () -> lastRead);
     }
     if (count > 0
-        && !ofQueues
+        && !isQueuesProfile
         && !finishedRuns.hasRetention()
         && world.random("has tasks").chance(0.4)) {
       tasks =
           new TaskWorkload(
               shared,
               threads,
-              () -> !owned ? upgrade.version() : upgrade.isKnown() ? capabilities.version() : -1,
+              () ->
+                  !isOwnersProfile
+                      ? upgrade.version()
+                      : upgrade.isKnown() ? capabilities.version() : -1,
               withinMs,
               leasesHold);
     }
-    if (count > 0 && !ofQueues && deployments == null && !finishedRuns.hasRetention()) {
+    if (count > 0 && !isQueuesProfile && deployments == null && !finishedRuns.hasRetention()) {
       sharedState.start(withinMs);
     }
     if (deployments != null) {
       deployments.start(withinMs, upgrade::isKnown);
     }
     for (int number = 1; number <= scheduleCount; number++) {
-      ScheduleClient schedule = new ScheduleClient(shared, number, this::scheduled);
+      ScheduleClient schedule = new ScheduleClient(shared, number, this::addScheduledRunClient);
       schedules.add(schedule);
       schedule.start(withinMs * 1_000_000 / 2);
     }
     for (int number = 1; number <= count; number++) {
       WorkflowClient client =
           WorkflowClient.of(
-              shared, number, owned ? capabilities::version : upgrade::version, this::child);
+              shared,
+              number,
+              isOwnersProfile ? capabilities::version : upgrade::version,
+              this::addChildClient);
       clients.add(client);
-      if (owned) {
-        startWhenKnown(client);
+      if (isOwnersProfile) {
+        startWhenTypesAnnounced(client);
       } else {
         client.start(withinMs * 1_000_000);
       }
@@ -285,19 +307,20 @@ public final class RandomWorkflows implements EngineWorkload {
     if (count == 0) {
       return;
     }
-    QueueObserver watch = new QueueObserver(cluster, marks, ofQueues);
-    queueWatch = watch;
+    QueueObserver observer = new QueueObserver(cluster, marks, isQueuesProfile);
+    queueObserver = observer;
     if (tasks != null) {
       tasks.omitQueue();
     }
-    if (ofQueues) {
-      MixedQueueClient client = new MixedQueueClient(shared, count, watch);
+    if (isQueuesProfile) {
+      MixedQueueClient client = new MixedQueueClient(shared, count, observer);
       queue = client;
       // Wait for the nodes to start.
-      world.after(KNOWN_NANOS, World.NOBODY, EventKind.CLIENT, client::start);
+      world.after(ANNOUNCEMENT_POLL_NANOS, World.NOBODY, EventKind.CLIENT, client::start);
     } else {
       QueueClient client =
-          new QueueClient(shared, count, watch.model(QueuedWork.QUEUE), this::scheduled);
+          new QueueClient(
+              shared, count, observer.model(QueuedWork.QUEUE), this::addScheduledRunClient);
       queue = client;
       client.start(withinMs * 1_000_000 / 2);
     }
@@ -307,29 +330,34 @@ public final class RandomWorkflows implements EngineWorkload {
    * Starts a client once all nodes have announced their types. Until then, a node is assumed to
    * have every type.
    */
-  private void startWhenKnown(WorkflowClient client) {
+  private void startWhenTypesAnnounced(WorkflowClient client) {
     if (upgrade.isKnown()) {
       client.start(EARLY_NANOS);
     } else {
-      world.after(KNOWN_NANOS, World.NOBODY, EventKind.CLIENT, () -> startWhenKnown(client));
+      world.after(
+          ANNOUNCEMENT_POLL_NANOS,
+          World.NOBODY,
+          EventKind.CLIENT,
+          () -> startWhenTypesAnnounced(client));
     }
   }
 
   /** Adds a client that awaits and validates a child. */
-  private void child(String id, String program) {
-    clients.add(WorkflowClient.ofChild(shared, id, program, this::child));
+  private void addChildClient(String id, String program) {
+    clients.add(WorkflowClient.ofChild(shared, id, program, this::addChildClient));
   }
 
   /** Adds a client that awaits and validates a scheduled or queued run. */
-  private void scheduled(String id, String program, OverlapPolicy overlap) {
-    WorkflowClient client = WorkflowClient.ofSchedule(shared, id, program, overlap, this::child);
+  private void addScheduledRunClient(String id, String program, OverlapPolicy overlap) {
+    WorkflowClient client =
+        WorkflowClient.ofSchedule(shared, id, program, overlap, this::addChildClient);
     client.heal();
     clients.add(client);
   }
 
   @Override
   public void heal() {
-    slow = false;
+    hasSlowEffects = false;
     poison.heal();
     sharedState.heal();
     if (deployments != null) {
@@ -391,12 +419,12 @@ public final class RandomWorkflows implements EngineWorkload {
     if (waiting != null) {
       return waiting;
     }
-    String left = finishedRuns.hasRetention() ? remains() : null;
-    return left == null ? format() : left;
+    String leftovers = finishedRuns.hasRetention() ? describeUndeletedRuns() : null;
+    return leftovers == null ? describeOverdueFormat() : leftovers;
   }
 
   /** Describes an overdue format upgrade, or returns null. */
-  private @Nullable String format() {
+  private @Nullable String describeOverdueFormat() {
     boolean[] overdue = {false};
     for (int node = 1; node <= cluster.nodes(); node++) {
       cluster.onNode(
@@ -417,7 +445,7 @@ public final class RandomWorkflows implements EngineWorkload {
   }
 
   /** Describes the finished runs that the leader has yet to delete, or returns null. */
-  private @Nullable String remains() {
+  private @Nullable String describeUndeletedRuns() {
     long[] runs = {-1};
     for (int node = 1; node <= cluster.nodes(); node++) {
       cluster.onNode(
@@ -456,13 +484,13 @@ public final class RandomWorkflows implements EngineWorkload {
               if (tasks != null) {
                 tasks.audit(node, engine);
               }
-              List<StateKey> left = left(node, engine);
-              if (!left.isEmpty()) {
+              List<StateKey> leftovers = leftoverKeys(node, engine);
+              if (!leftovers.isEmpty()) {
                 cluster.violated(
                     Invariant.I5_SAME_STATE,
                     node,
                     "nothing to be left of runs and schedules that were removed",
-                    left.size() + " records, the first at " + left.getFirst());
+                    leftovers.size() + " records, the first at " + leftovers.getFirst());
               }
             }
           });
@@ -470,7 +498,7 @@ public final class RandomWorkflows implements EngineWorkload {
   }
 
   /** Returns the keys that a node has left behind for deleted schedules and runs. */
-  private List<StateKey> left(int node, WorkflowEngine engine) {
+  private List<StateKey> leftoverKeys(int node, WorkflowEngine engine) {
     boolean timers = engine.views().format() == Format.FIRST;
     return cluster.keysOfWork(node).stream()
         .filter(
@@ -526,16 +554,19 @@ public final class RandomWorkflows implements EngineWorkload {
    */
   private EngineConfig.Sleep sleep(SimRandom nodeRandom) {
     return new EngineConfig.Sleep(
-        nodeRandom.pick(0L, 100L, ofQueues ? 400L : 10_000L),
-        nodeRandom.pick(1L, 400L, ofQueues ? 400L : 60_000L));
+        nodeRandom.pick(0L, 100L, isQueuesProfile ? 400L : 10_000L),
+        nodeRandom.pick(1L, 400L, isQueuesProfile ? 400L : 60_000L));
   }
 
   private EngineConfig.Sharing sharing(int node) {
-    long life = ++generations;
+    long generation = ++generations;
     capabilities.begins(node);
-    boolean everyNode = world.random("owners." + life).chance(shares);
+    boolean everyNode = world.random("owners." + generation).chance(everyNodeChance);
     return new EngineConfig.Sharing(
-        everyNode, new Holder(node, life), cluster.electionTimeoutMs(), capabilities.labels(node));
+        everyNode,
+        new Holder(node, generation),
+        cluster.electionTimeoutMs(),
+        capabilities.labels(node));
   }
 
   @Override
@@ -675,8 +706,8 @@ public final class RandomWorkflows implements EngineWorkload {
     firstApplier = watchesWrites(entries) ? node : 0;
     finishedRuns.applying(entries);
     upgrade.applying(node, entries);
-    if (queueWatch != null) {
-      queueWatch.applying(node, entries);
+    if (queueObserver != null) {
+      queueObserver.applying(node, entries);
     }
     appliedTerm.put(node, entries.getLast().term());
   }
@@ -689,8 +720,8 @@ public final class RandomWorkflows implements EngineWorkload {
 
   @Override
   public void applied(int node, List<Committed> entries, WorkflowEngine engine) {
-    if (queueWatch != null && watchesWrites(entries)) {
-      queueWatch.applied(node, engine);
+    if (queueObserver != null && watchesWrites(entries)) {
+      queueObserver.applied(node, engine);
     }
     for (Committed entry : entries) {
       if (entry.index() > lastRead) {
@@ -786,7 +817,7 @@ public final class RandomWorkflows implements EngineWorkload {
     }
 
     @Override
-    public long call(EffectContext effect, boolean once, boolean mayFail, long shown)
+    public long call(EffectContext effect, boolean once, boolean mayFail, long inputHash)
         throws Exception {
       check(effect.workflowId(), effect.headers());
       if (!effect.workflowType().equals(Program.TYPE)) {
@@ -800,9 +831,9 @@ public final class RandomWorkflows implements EngineWorkload {
             "effects on nodes that have their code and its label",
             "" + effect);
       }
-      EffectLedger.Call call = ledger.begin(effect, node, once, shown);
-      if (queueWatch != null && QueuedWork.isQueued(effect.workflowId())) {
-        queueWatch.effectBegins(node, ledger.limitedOn(node));
+      EffectLedger.Call call = ledger.begin(effect, node, once, inputHash);
+      if (queueObserver != null && QueuedWork.isQueued(effect.workflowId())) {
+        queueObserver.effectBegins(node, ledger.limitedOn(node));
       }
       cluster.traceWorkflow(
           node, "effect " + effect.effect() + " of " + effect.idempotencyKey() + " begins");
@@ -831,9 +862,11 @@ public final class RandomWorkflows implements EngineWorkload {
         // Compensations are often long, so that cancellations must wait for them.
         boolean takesLong =
             random.chance(
-                owned && slow ? 0.8 : slow || effect.effect().equals(Program.UNDO) ? 0.5 : 0.15);
+                isOwnersProfile && hasSlowEffects
+                    ? 0.8
+                    : hasSlowEffects || effect.effect().equals(Program.UNDO) ? 0.5 : 0.15);
         double longNanos =
-            slow ? SLOW_ELECTIONS * cluster.electionTimeoutMs() * 1e6 : LONG_EFFECT_NANOS;
+            hasSlowEffects ? SLOW_ELECTIONS * cluster.electionTimeoutMs() * 1e6 : LONG_EFFECT_NANOS;
         runtime.sleep(random.exponential(takesLong ? longNanos : SHORT_EFFECT_NANOS));
         return;
       }
@@ -881,10 +914,14 @@ public final class RandomWorkflows implements EngineWorkload {
      * format.
      */
     private void check(String workflowId, Map<String, String> headers) {
-      Map<String, String> given = Map.of(Program.HEADER, workflowId.replaceFirst("/.*", ""));
-      if (!headers.isEmpty() && !headers.equals(given)) {
+      Map<String, String> expectedHeaders =
+          Map.of(Program.HEADER, workflowId.replaceFirst("/.*", ""));
+      if (!headers.isEmpty() && !headers.equals(expectedHeaders)) {
         cluster.violated(
-            Invariant.I9_JOURNAL, node, workflowId + " to have the headers " + given, "" + headers);
+            Invariant.I9_JOURNAL,
+            node,
+            workflowId + " to have the headers " + expectedHeaders,
+            "" + headers);
       }
     }
 

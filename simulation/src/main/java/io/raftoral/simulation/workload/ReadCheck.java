@@ -22,7 +22,10 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Compares a node's searches, statistics, descriptions and histories with the reference state. */
+/**
+ * Compares a node's searches, statistics, descriptions and histories with the {@link
+ * ReferenceState}.
+ */
 final class ReadCheck {
   private static final int SECONDS = 5;
 
@@ -31,7 +34,10 @@ final class ReadCheck {
     void equal(Object subject, Object expected, Object actual);
   }
 
-  /** A period in which an engine applies every entry itself. */
+  /**
+   * A period in which an engine applies every entry itself, because it neither restarts nor
+   * installs a snapshot.
+   */
   private record Period(WorkflowEngine engine, long snapshotsInstalled) {}
 
   private final WorkflowCluster cluster;
@@ -40,7 +46,7 @@ final class ReadCheck {
   private final Marks marks;
   private final SearchCheck searches;
 
-  /** The first second whose events each period has seen completely. */
+  /** For each period, the first second of cluster time for which its statistics are complete. */
   private final Map<Period, Long> firstSeconds = new HashMap<>();
 
   ReadCheck(

@@ -161,7 +161,8 @@ public final class ReferenceState implements ReferenceModel {
     if (nextIndex() == 1) {
       current.applier.apply(List.of(new Committed.Commands(1, entry.term(), List.of())));
     }
-    // Each command has an index of its own here, so substitute the real one.
+    // This replica gives each command its own log index. Compute the digest with the entry's real
+    // index, so that it is comparable with the nodes' digests.
     GroupMetadata meta = current.applier.meta();
     GroupMetadata real =
         meta.withApplied(

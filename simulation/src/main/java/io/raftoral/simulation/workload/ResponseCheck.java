@@ -14,8 +14,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows requests and waits that are never retried, so that a lost or wrong response cannot hide
- * behind a later one.
+ * Checks the responses to the requests and waits of {@link OperationsWorkload}. It never retries
+ * them, so a later response cannot mask a lost or wrong one.
  */
 final class ResponseCheck {
   /** How long a responsive cluster may take to respond. */
@@ -61,7 +61,7 @@ final class ResponseCheck {
    * wait.
    */
   void check(SimRandom random) {
-    List<Runnable> later = new ArrayList<>();
+    List<Runnable> deferredChecks = new ArrayList<>();
     pending.removeIf(
         each -> {
           if (each.response.isDone()) {
@@ -70,7 +70,7 @@ final class ResponseCheck {
           }
           if (each.request instanceof Request.Wait wait) {
             if (random.chance(0.1)) {
-              later.add(() -> checkStillWaiting(each, wait));
+              deferredChecks.add(() -> checkStillWaiting(each, wait));
             }
           } else {
             require(
@@ -81,8 +81,9 @@ final class ResponseCheck {
           }
           return false;
         });
-    // These read the state, so a failing disk may stop the node and change the list.
-    later.forEach(Runnable::run);
+    // These checks run after the iteration: they read the state, so a failing disk may stop the
+    // node, which modifies the pending list.
+    deferredChecks.forEach(Runnable::run);
   }
 
   private void checkStillWaiting(Pending old, Request.Wait wait) {
@@ -117,7 +118,7 @@ final class ResponseCheck {
       return;
     }
     Answer answer = done.response.resultNow();
-    boolean right =
+    boolean isCorrect =
         switch (done.request) {
           case Request.AwaitUpdate update ->
               !(answer instanceof Answer.Answered result)
@@ -136,7 +137,7 @@ final class ResponseCheck {
           default -> true;
         };
     require(
-        right,
+        isCorrect,
         Invariant.COMMANDS,
         done,
         "a successful response to match what the log has done for its request");

@@ -34,7 +34,7 @@ final class RollingUpgrade {
   /**
    * A release that nodes are upgraded from.
    *
-   * @param format the newest that it knows
+   * @param format the newest state format that it supports
    * @param commands the newest version of commands that it understands; it stops at newer ones
    */
   private record Release(String name, int format, int commands) {}
@@ -58,10 +58,10 @@ final class RollingUpgrade {
   private final Map<Integer, Long> upgradedNanos = new HashMap<>();
 
   /** The initial release of an upgrade plan. */
-  private final Release older;
+  private final Release olderRelease;
 
   /** The nodes whose current process runs the older release. */
-  private final Set<Integer> old = new HashSet<>();
+  private final Set<Integer> nodesOnOlderRelease = new HashSet<>();
 
   /** The first entry that the older release does not understand. */
   private long firstNewCommandIndex = Long.MAX_VALUE;
@@ -73,15 +73,15 @@ final class RollingUpgrade {
   private long scannedIndex;
 
   /** The last entry that each node has applied, or is applying. */
-  private final Map<Integer, Long> applying = new HashMap<>();
+  private final Map<Integer, Long> applyingIndexes = new HashMap<>();
 
   private final SimRandom random;
 
   /** The nodes that have announced their types at least once. */
-  private final Set<Integer> known = new TreeSet<>();
+  private final Set<Integer> announcedNodes = new TreeSet<>();
 
   /** The nodes whose announcement was current at the last poll. */
-  private final Set<Integer> settled = new TreeSet<>();
+  private final Set<Integer> upToDateNodes = new TreeSet<>();
 
   private int requests;
 
@@ -90,7 +90,7 @@ final class RollingUpgrade {
     this.cluster = cluster;
     this.marks = marks;
     this.random = world.random("announcements");
-    this.older = OLDER.get((int) world.random("older release").between(0, OLDER.size() - 1));
+    this.olderRelease = OLDER.get((int) world.random("older release").between(0, OLDER.size() - 1));
   }
 
   /** Schedules each node's restart with the next release, at a random time. */
@@ -120,18 +120,18 @@ final class RollingUpgrade {
 
   /** Records the start of a process, and returns the newest format that its release supports. */
   int begins(int node) {
-    boolean before = isPlanned() && !hasNext(node);
-    if (before) {
-      old.add(node);
+    boolean runsOlderRelease = isPlanned() && !hasNext(node);
+    if (runsOlderRelease) {
+      nodesOnOlderRelease.add(node);
     } else {
-      old.remove(node);
+      nodesOnOlderRelease.remove(node);
     }
-    return before ? older.format() : Format.NEWEST;
+    return runsOlderRelease ? olderRelease.format() : Format.NEWEST;
   }
 
   /** A node is about to apply these entries. */
   void applying(int node, List<Committed> entries) {
-    applying.put(node, entries.getLast().index());
+    applyingIndexes.put(node, entries.getLast().index());
     for (Committed entry : entries) {
       if (entry.index() > scannedIndex
           && format(entry.index()) != Format.NEWEST
@@ -159,7 +159,7 @@ final class RollingUpgrade {
       checkFieldAllowed(
           node,
           "a stored record",
-          applying.getOrDefault(node, 0L),
+          applyingIndexes.getOrDefault(node, 0L),
           format -> FormatFields.tooEarly(format, key, value));
     }
   }
@@ -181,7 +181,7 @@ final class RollingUpgrade {
   void read(int node, Committed entry, WorkflowProto.Command command) {
     checkFieldAllowed(
         node, "a command", entry.index(), format -> FormatFields.tooEarly(format, command));
-    if (command.getVersion() > older.commands()) {
+    if (command.getVersion() > olderRelease.commands()) {
       firstNewCommandIndex = Math.min(firstNewCommandIndex, entry.index());
     }
     if (command.hasRaise()) {
@@ -191,13 +191,13 @@ final class RollingUpgrade {
 
   /** A node has applied the log up to {@code index}. */
   void applied(int node, long index, WorkflowEngine engine) {
-    if (old.contains(node)
-        && (index >= firstNewCommandIndex || engine.views().format() > older.format())) {
+    if (nodesOnOlderRelease.contains(node)
+        && (index >= firstNewCommandIndex || engine.views().format() > olderRelease.format())) {
       cluster.violated(
           Invariant.NO_CRASH,
           node,
           "nothing in log and state that release "
-              + older.name()
+              + olderRelease.name()
               + " does not understand, which node "
               + node
               + " runs",
@@ -230,7 +230,7 @@ final class RollingUpgrade {
 
   /** Whether every node has announced its types. */
   boolean isKnown() {
-    return known.size() == cluster.nodes();
+    return announcedNodes.size() == cluster.nodes();
   }
 
   /**
@@ -239,7 +239,7 @@ final class RollingUpgrade {
    */
   void announce(int node) {
     world.after(
-        random.exponential(settled.contains(node) ? CHECK_NANOS : RETRY_NANOS),
+        random.exponential(upToDateNodes.contains(node) ? CHECK_NANOS : RETRY_NANOS),
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
@@ -249,21 +249,23 @@ final class RollingUpgrade {
   }
 
   private void poll(int node, WorkflowEngine engine) {
-    NodeTypes own = new NodeTypes(node, "n" + node, engine.views().announcedTypes());
-    if (engine.views().nodes().contains(own)) {
-      known.add(node);
-      settled.add(node);
+    NodeTypes announcement = new NodeTypes(node, "n" + node, engine.views().announcedTypes());
+    if (engine.views().nodes().contains(announcement)) {
+      announcedNodes.add(node);
+      upToDateNodes.add(node);
       return;
     }
-    settled.remove(node);
+    upToDateNodes.remove(node);
     String request = "announcement-" + ++requests;
     cluster.onNode(
         1 + random.nextInt(cluster.nodes()),
-        asked -> {
+        receiver -> {
           var _ =
-              asked
+              receiver
                   .requests()
-                  .execute(new Request.Announce(node, own.name(), own.types(), request));
+                  .execute(
+                      new Request.Announce(
+                          node, announcement.name(), announcement.types(), request));
         });
   }
 }

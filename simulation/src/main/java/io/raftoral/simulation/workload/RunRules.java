@@ -35,13 +35,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks what each command does to runs: deduplication, ID reuse, inboxes, timeouts, children,
- * sleep and deletion.
+ * sleep and deletion. {@link ReferenceState} calls it after every command. A run's <i>head</i> is
+ * the stored record of its status and journal position.
  */
 final class RunRules {
   /** For how long request IDs must survive new runs of their workflow. */
   private static final long DEDUPLICATION_MS = 600_000;
 
-  /** A stored run, and what earlier commands have promised about it. */
+  /** A stored run, and the state that it must have according to earlier commands. */
   static final class Run {
     RunInfo info;
     RunHead head;
@@ -201,7 +202,7 @@ final class RunRules {
             step.status() != RequestStatus.ACCEPTED
                 || run != null
                     && run.info.run() == restart.sourceRun()
-                    && !mustKnow(step, run, restart.requestId()),
+                    && !mustDeduplicate(step, run, restart.requestId()),
             "a restart to be applied once, to the run for which it was prepared",
             run);
       }
@@ -267,7 +268,7 @@ final class RunRules {
     boolean reusable =
         run == null
             || !run.isOpen()
-                && !mustKnow(step, run, start.requestId())
+                && !mustDeduplicate(step, run, start.requestId())
                 && openParent(run) == null
                 && switch (start.reuse()) {
                   case NEVER -> false;
@@ -298,7 +299,7 @@ final class RunRules {
     RequestStatus expected;
     if (run == null) {
       expected = RequestStatus.NO_RUN;
-    } else if (mustKnow(step, run, requestId)
+    } else if (mustDeduplicate(step, run, requestId)
         || status == RequestStatus.KNOWN && run.requests.containsKey(requestId)) {
       expected = RequestStatus.KNOWN;
       marks.hit(Mark.REQUEST_DEDUPLICATED);
@@ -310,7 +311,7 @@ final class RunRules {
     rule.require(status == expected, "the status " + expected + " instead of " + status, run);
   }
 
-  private static boolean mustKnow(Step step, Run run, String requestId) {
+  private static boolean mustDeduplicate(Step step, Run run, String requestId) {
     Long acceptedMs = run.requests.get(requestId);
     return acceptedMs != null && step.meta().clockMs() - acceptedMs < DEDUPLICATION_MS;
   }
@@ -319,15 +320,17 @@ final class RunRules {
     boolean accepted = step.status() == RequestStatus.ACCEPTED;
     switch (step.command()) {
       case Command.Signal signal when accepted ->
-          deliver(remember(step, signal.workflowId(), signal.requestId()), signal.requestId());
+          deliver(
+              recordAcceptedRequest(step, signal.workflowId(), signal.requestId()),
+              signal.requestId());
       case Command.Restart restart when accepted ->
-          remember(step, restart.workflowId(), restart.requestId());
+          recordAcceptedRequest(step, restart.workflowId(), restart.requestId());
       case Command.ChangeExporter change when accepted -> {
         marks.hit(Mark.EXPORTER_CHANGED);
         exporterListener.accept(change.request());
       }
       case Command.Cancel cancel when accepted -> {
-        Run run = remember(step, cancel.workflowId(), cancel.requestId());
+        Run run = recordAcceptedRequest(step, cancel.workflowId(), cancel.requestId());
         RunHead head = step.state().head(run.info);
         notified.add(run);
         rule.require(
@@ -347,7 +350,7 @@ final class RunRules {
             "a new run to get the signal of its start",
             step.status());
         if (accepted) {
-          deliver(remember(step, id, start.requestId()), start.requestId());
+          deliver(recordAcceptedRequest(step, id, start.requestId()), start.requestId());
         } else if (run != null
             && (hasCreated(step) && start.reuse() != IdReuse.NEVER
                 || step.state().request(run.info, start.requestId()).known())) {
@@ -358,10 +361,10 @@ final class RunRules {
     }
   }
 
-  private Run remember(Step step, String workflowId, String requestId) {
+  private Run recordAcceptedRequest(Step step, String workflowId, String requestId) {
     Run run =
         Objects.requireNonNull(newest.get(workflowId), "a request was accepted without a run");
-    rule.require(!mustKnow(step, run, requestId), "a request to take effect once", run);
+    rule.require(!mustDeduplicate(step, run, requestId), "a request to take effect once", run);
     run.requests.put(requestId, step.meta().clockMs());
     touched.put(run.info.run(), run);
     return run;
@@ -411,7 +414,9 @@ final class RunRules {
     }
   }
 
-  /** The engine generates the request IDs of signals between workflows. */
+  /**
+   * Whether a client sent the signal. Signals between workflows have engine-generated request IDs.
+   */
   private static boolean isFromClient(String requestId) {
     return !requestId.startsWith("#run-");
   }
@@ -441,7 +446,7 @@ final class RunRules {
       run.requests.putAll(before.requests);
     }
     if (before != null && origin.previous() != 0) {
-      onSucceeded(step, before, run);
+      checkSuccessor(step, before, run);
       return;
     }
     run.queued = origin.queued() != null;
@@ -455,7 +460,7 @@ final class RunRules {
   }
 
   /** Checks what a continuation or restart inherits. */
-  private void onSucceeded(Step step, Run before, Run run) {
+  private void checkSuccessor(Step step, Run before, Run run) {
     RunInfo.Origin origin = run.info.origin();
     RunInfo.Origin old = before.info.origin();
     rule.require(

@@ -27,18 +27,18 @@ final class RunsInQueue {
   private final Report report;
 
   /** The IDs of suspended workflows, whether queued or dispatched. */
-  private final Set<String> asleep = new HashSet<>();
+  private final Set<String> suspendedIds = new HashSet<>();
 
   /** The requested queue entries of children, by ID. */
   private final Map<String, QueueEntry> children = new HashMap<>();
 
   /** The IDs of the workflows that the current command has ended. */
-  private final Set<String> ended = new HashSet<>();
+  private final Set<String> endedIds = new HashSet<>();
 
-  /** The schedule whose runs are queued, or null. {@code scheduled} is the ID of its latest run. */
+  /** The schedule whose runs are queued, or null. */
   private @Nullable Schedule schedule;
 
-  private String scheduled = "";
+  private String lastScheduledId = "";
 
   RunsInQueue(QueueModel model, Report report) {
     this.model = model;
@@ -52,18 +52,18 @@ final class RunsInQueue {
     } else if (command.hasScheduleDue() && isSkipped(command.getScheduleDue().getId(), events)) {
       model.refuses("the run of " + command.getScheduleDue().getDueMs());
     }
-    ended.clear();
+    endedIds.clear();
     for (Applied event : events) {
       switch (event) {
         case Applied.Advanced advanced ->
-            advanced.entries().forEach(entry -> advanced(entry.outcome()));
-        case Applied.Started started when started.created() -> started(command, started);
-        case Applied.FellAsleep rested -> rested(command, rested, nowMs);
-        case Applied.Woken woken -> woken(command, woken.info(), nowMs);
-        case Applied.Ended end -> ended(command, end);
+            advanced.entries().forEach(entry -> onOutcome(entry.outcome()));
+        case Applied.Started started when started.created() -> onStarted(command, started);
+        case Applied.FellAsleep suspension -> onSuspended(command, suspension, nowMs);
+        case Applied.Woken woken -> onWoken(command, woken.info(), nowMs);
+        case Applied.Ended end -> onEnded(command, end);
         case Applied.RequestHandled request
             when command.getStartAgain().getQueue().getQueue().equals(QueuedWork.QUEUE) ->
-            answered(request, QueueCodec.decode(command.getStartAgain().getQueue()));
+            onRequestHandled(request, QueueCodec.decode(command.getStartAgain().getQueue()));
         default -> {}
       }
     }
@@ -73,12 +73,12 @@ final class RunsInQueue {
   private boolean isSkipped(String id, List<Applied> events) {
     return schedule != null
         && schedule.id().equals(id)
-        && (schedule.overlap() == OverlapPolicy.ALLOW || !model.isOpen(scheduled))
+        && (schedule.overlap() == OverlapPolicy.ALLOW || !model.isOpen(lastScheduledId))
         && events.stream().anyMatch(Applied.ScheduleChanged.class::isInstance)
         && events.stream().noneMatch(Applied.Started.class::isInstance);
   }
 
-  private void advanced(Outcome outcome) {
+  private void onOutcome(Outcome outcome) {
     if (outcome instanceof Outcome.ChildStarted child) {
       QueueEntry entry = child.start().queue();
       if (entry != null) {
@@ -87,7 +87,7 @@ final class RunsInQueue {
     }
   }
 
-  private void started(WorkflowProto.Command command, Applied.Started started) {
+  private void onStarted(WorkflowProto.Command command, Applied.Started started) {
     String id = started.info().workflowId();
     if (started.info().origin().previous() != RunInfo.Origin.NO_RUN) {
       if (started.queued()) {
@@ -111,14 +111,14 @@ final class RunsInQueue {
       model.enqueue(id, entry);
     }
     if (schedule != null && !started.info().origin().schedule().isEmpty()) {
-      if (schedule.overlap() != OverlapPolicy.ALLOW && model.isOpen(scheduled)) {
+      if (schedule.overlap() != OverlapPolicy.ALLOW && model.isOpen(lastScheduledId)) {
         report.violated(
             Invariant.QUEUES,
             0,
             "a schedule's queued run to count as open",
-            id + " is enqueued concurrently with " + scheduled);
+            id + " is enqueued concurrently with " + lastScheduledId);
       }
-      scheduled = id;
+      lastScheduledId = id;
     }
   }
 
@@ -132,9 +132,10 @@ final class RunsInQueue {
         : children.get(run.workflowId());
   }
 
-  private void rested(WorkflowProto.Command command, Applied.FellAsleep rested, long nowMs) {
-    String id = rested.info().workflowId();
-    asleep.add(id);
+  private void onSuspended(
+      WorkflowProto.Command command, Applied.FellAsleep suspension, long nowMs) {
+    String id = suspension.info().workflowId();
+    suspendedIds.add(id);
     if (command.hasRest()) {
       WorkflowProto.Rest rest = command.getRest();
       long sinceMs =
@@ -142,41 +143,41 @@ final class RunsInQueue {
               .mapToLong(activity -> activity.getSinceMs())
               .max()
               .orElse(nowMs);
-      model.sleeps(id, rested.wakeMs() - sinceMs, rest.getPlacesCount() > 0);
+      model.sleeps(id, suspension.wakeMs() - sinceMs, rest.getPlacesCount() > 0);
     }
   }
 
-  private void woken(WorkflowProto.Command command, RunInfo run, long nowMs) {
+  private void onWoken(WorkflowProto.Command command, RunInfo run, long nowMs) {
     String id = run.workflowId();
-    boolean slept = asleep.remove(id);
+    boolean wasSuspended = suspendedIds.remove(id);
     if (!model.hasTaken(id)) {
       return;
     }
-    if (!slept && command.hasRestart()) {
+    if (!wasSuspended && command.hasRestart()) {
       model.restartWithoutQueueing(id);
-    } else if (model.isWaiting(id) || !slept) {
+    } else if (model.isWaiting(id) || !wasSuspended) {
       model.dispatch(id, nowMs);
     }
   }
 
-  private void ended(WorkflowProto.Command command, Applied.Ended end) {
+  private void onEnded(WorkflowProto.Command command, Applied.Ended end) {
     String id = end.info().workflowId();
-    asleep.remove(id);
+    suspendedIds.remove(id);
     if (!model.hasTaken(id) || end.status() == RunStatus.CONTINUED_AS_NEW) {
       return;
     }
     boolean endedWithParent =
-        id.contains("/") && ended.contains(id.substring(0, id.lastIndexOf('/')));
-    boolean replacedBySchedule = command.hasScheduleDue() && id.equals(scheduled);
+        id.contains("/") && endedIds.contains(id.substring(0, id.lastIndexOf('/')));
+    boolean replacedBySchedule = command.hasScheduleDue() && id.equals(lastScheduledId);
     if (endedWithParent || replacedBySchedule || command.getCancel().getWorkflowId().equals(id)) {
       model.stops(id);
     } else {
       model.ends(id, end.status() == RunStatus.TERMINATED);
     }
-    ended.add(id);
+    endedIds.add(id);
   }
 
-  private void answered(Applied.RequestHandled request, QueueEntry entry) {
+  private void onRequestHandled(Applied.RequestHandled request, QueueEntry entry) {
     switch (request.status()) {
       case QUEUE_DRAINS -> model.refusesAsDraining(request.workflowId());
       case QUEUE_FULL -> model.refusesAsFull(request.workflowId());

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ScheduleCheck {
   private final Expectations expectations;
-  private final Set<Long> begun = new HashSet<>();
+  private final Set<Long> startedDueTimes = new HashSet<>();
   private final List<RunSummary> runs;
 
   /**
@@ -53,11 +53,11 @@ final class ScheduleCheck {
   static @Nullable String check(Expectations expectations, List<RunSummary> started) {
     ScheduleCheck check = new ScheduleCheck(expectations, started);
     try {
-      long newest = check.checkDueTimes();
+      long lastDueTimeMs = check.checkDueTimes();
       if (expectations.overlap() != OverlapPolicy.ALLOW) {
         check.checkNoOverlap();
       }
-      check.checkNoneSkipped(newest);
+      check.checkNoneSkipped(lastDueTimeMs);
       return null;
     } catch (ProgramCheck.CheckFailure violation) {
       StringBuilder text =
@@ -75,7 +75,7 @@ final class ScheduleCheck {
     for (RunSummary run : runs) {
       long timeMs =
           Instant.parse(run.workflowId().substring(expectations.id().length() + 1)).toEpochMilli();
-      boolean first = begun.add(timeMs);
+      boolean first = startedDueTimes.add(timeMs);
       if (expectations.extra().contains(timeMs)) {
         // A request that is repeated after its run was deleted starts another.
         continue;
@@ -107,7 +107,7 @@ final class ScheduleCheck {
     }
   }
 
-  private void checkNoneSkipped(long newest) {
+  private void checkNoneSkipped(long lastDueTimeMs) {
     ScheduleModel.Decisions decisions = expectations.decisions();
     for (long timeMs = expectations.watchedFromMs();
         timeMs < expectations.watchedToMs();
@@ -121,14 +121,14 @@ final class ScheduleCheck {
         .forEach(
             (timeMs, atMs) -> {
               boolean missed = atMs - timeMs > expectations.catchUpMs();
-              boolean started = begun.contains(timeMs);
+              boolean started = startedDueTimes.contains(timeMs);
               ProgramCheck.require(
                   !started || !missed || expectations.extra().contains(timeMs),
                   "a run for "
                       + Instant.ofEpochMilli(timeMs)
                       + ", which is outside the catch-up window");
               ProgramCheck.require(
-                  started || missed || isSkipJustified(timeMs, atMs, newest),
+                  started || missed || isSkipJustified(timeMs, atMs, lastDueTimeMs),
                   "no run for "
                       + Instant.ofEpochMilli(timeMs)
                       + ", and no reason to skip it at "
@@ -137,11 +137,11 @@ final class ScheduleCheck {
   }
 
   /** Whether the overlap policy explains why a due time has no run. */
-  private boolean isSkipJustified(long timeMs, long decidedMs, long newest) {
+  private boolean isSkipJustified(long timeMs, long decidedMs, long lastDueTimeMs) {
     return switch (expectations.overlap()) {
       case ALLOW, TERMINATE_OTHER -> false;
       // It was still buffered when the schedule was deleted.
-      case BUFFER_ALL -> timeMs > newest && wasOpen(expectations.decisions().deletedMs());
+      case BUFFER_ALL -> timeMs > lastDueTimeMs && wasOpen(expectations.decisions().deletedMs());
       case SKIP, BUFFER_ONE, CANCEL_OTHER -> wasOpen(decidedMs);
     };
   }

@@ -60,16 +60,16 @@ final class ScheduleClient {
   private final Schedule schedule;
   private final String program;
   private final long periodMs;
-  private final SortedSet<Long> extra = new TreeSet<>();
+  private final SortedSet<Long> manualDueTimes = new TreeSet<>();
   private int attempt;
   private int requests;
   private boolean begun;
   private boolean healed;
-  private boolean over;
+  private boolean verified;
   private long createdMs;
   private long watchedFromMs;
   private long watchedToMs;
-  private long deletedAt;
+  private long deletionIndex;
 
   ScheduleClient(WorkloadContext shared, int number, Runs runs) {
     this.world = shared.world();
@@ -102,7 +102,7 @@ final class ScheduleClient {
         () -> {
           if (!healed) {
             begun = true;
-            create(() -> think(MAX_STEPS));
+            create(() -> scheduleNextStep(MAX_STEPS));
           }
         });
   }
@@ -111,7 +111,7 @@ final class ScheduleClient {
   void heal() {
     healed = true;
     attempt++;
-    if (begun && !over) {
+    if (begun && !verified) {
       world.after(
           SETTLING_NANOS, World.NOBODY, EventKind.CLIENT, () -> create(this::pauseAndWatch));
     }
@@ -119,7 +119,7 @@ final class ScheduleClient {
 
   /** Describes the unfinished work, or returns null. */
   @Nullable String waitsFor() {
-    return begun && !over
+    return begun && !verified
         ? "schedule " + schedule.id() + " and what it has started; program " + program
         : null;
   }
@@ -128,7 +128,7 @@ final class ScheduleClient {
    * Retries a request on random nodes until it succeeds, and passes that node's engine to {@code
    * done}.
    */
-  private void ask(
+  private void sendWithRetries(
       Function<WorkflowEngine, CompletableFuture<Answer>> request, Consumer<WorkflowEngine> done) {
     int thisAttempt = ++attempt;
     world.after(
@@ -137,7 +137,7 @@ final class ScheduleClient {
         EventKind.CLIENT,
         () -> {
           if (thisAttempt == attempt) {
-            ask(request, done);
+            sendWithRetries(request, done);
           }
         });
     cluster.onNode(
@@ -147,7 +147,7 @@ final class ScheduleClient {
               request
                   .apply(engine)
                   .whenComplete(
-                      (nothing, refused) -> {
+                      (response, refused) -> {
                         if (thisAttempt == attempt) {
                           attempt++;
                           if (refused == null) {
@@ -159,7 +159,7 @@ final class ScheduleClient {
                                 (long) RETRY_NANOS,
                                 () -> {
                                   if (next == attempt) {
-                                    ask(request, done);
+                                    sendWithRetries(request, done);
                                   }
                                 });
                           }
@@ -174,15 +174,15 @@ final class ScheduleClient {
 
   /** Creates the schedule, unless it exists. */
   private void create(Runnable next) {
-    ask(
+    sendWithRetries(
         engine -> engine.requests().execute(new Request.CreateSchedule(schedule, "create")),
         engine -> {
-          createdMs = stored(engine).createdMs();
+          createdMs = storedSchedule(engine).createdMs();
           next.run();
         });
   }
 
-  private Schedule stored(WorkflowEngine engine) {
+  private Schedule storedSchedule(WorkflowEngine engine) {
     Schedule stored = engine.views().schedule(schedule.id());
     if (stored == null) {
       throw new IllegalStateException(
@@ -194,15 +194,15 @@ final class ScheduleClient {
   private void change(Kind kind, long fromMs, long toMs, Consumer<WorkflowEngine> done) {
     ChangeSchedule change =
         new ChangeSchedule(schedule.id(), kind, fromMs, toMs, "r" + ++requests, "");
-    ask(engine -> engine.requests().execute(change), done);
+    sendWithRetries(engine -> engine.requests().execute(change), done);
   }
 
-  private void think(int stepsLeft) {
+  private void scheduleNextStep(int stepsLeft) {
     later(
         (long) THINK_NANOS,
         () -> {
           if (!healed && stepsLeft > 0) {
-            step(() -> think(stepsLeft - 1));
+            step(() -> scheduleNextStep(stepsLeft - 1));
           }
         });
   }
@@ -210,15 +210,16 @@ final class ScheduleClient {
   private void step(Runnable next) {
     switch (random.nextInt(3)) {
       case 0 -> {
-        // Not a multiple of any period.
-        long named = createdMs / 1_000 * 1_000 + 1 + requests;
-        extra.add(named);
-        change(Kind.TRIGGER, named, 0, engine -> next.run());
+        // Choose a time that is not a multiple of any period, so that it differs from all due
+        // times.
+        long triggerTimeMs = createdMs / 1_000 * 1_000 + 1 + requests;
+        manualDueTimes.add(triggerTimeMs);
+        change(Kind.TRIGGER, triggerTimeMs, 0, engine -> next.run());
       }
       case 1 -> {
         long last = createdMs / periodMs * periodMs;
         for (int i = 0; i < 3; i++) {
-          extra.add(last - i * periodMs);
+          manualDueTimes.add(last - i * periodMs);
         }
         change(Kind.BACKFILL, last - 2 * periodMs, last + 1, engine -> next.run());
       }
@@ -248,7 +249,7 @@ final class ScheduleClient {
         0,
         0,
         paused -> {
-          long taken = taken(stored(paused));
+          long processedAtPause = processedDueTimes(storedSchedule(paused));
           world.after(
               2 * periodMs * 1_000_000,
               World.NOBODY,
@@ -259,13 +260,15 @@ final class ScheduleClient {
                   cluster.onNode(
                       node,
                       engine -> {
-                        Schedule seen = engine.views().schedule(schedule.id());
-                        if (seen != null && seen.progress().paused() && taken(seen) > taken) {
+                        Schedule currentSchedule = engine.views().schedule(schedule.id());
+                        if (currentSchedule != null
+                            && currentSchedule.progress().paused()
+                            && processedDueTimes(currentSchedule) > processedAtPause) {
                           cluster.violated(
                               Invariant.I9_JOURNAL,
                               node,
                               "a paused schedule to process no due time",
-                              "" + seen.progress());
+                              "" + currentSchedule.progress());
                         }
                       });
                 }
@@ -274,7 +277,7 @@ final class ScheduleClient {
                     0,
                     0,
                     engine -> {
-                      watchedFromMs = stored(engine).progress().nextMs();
+                      watchedFromMs = storedSchedule(engine).progress().nextMs();
                       world.after(
                           WATCHED_PERIODS * periodMs * 1_000_000,
                           World.NOBODY,
@@ -286,21 +289,25 @@ final class ScheduleClient {
   }
 
   /** Returns how many due times were started, skipped or buffered. */
-  private static long taken(Schedule seen) {
-    return seen.progress().started() + seen.progress().skipped() + seen.progress().waiting().size();
+  private static long processedDueTimes(Schedule currentSchedule) {
+    return currentSchedule.progress().started()
+        + currentSchedule.progress().skipped()
+        + currentSchedule.progress().waiting().size();
   }
 
   private void delete() {
     ChangeSchedule change = new ChangeSchedule(schedule.id(), Kind.DELETE, "delete");
-    ask(
+    sendWithRetries(
         engine -> {
-          Schedule seen = engine.views().schedule(schedule.id());
+          Schedule currentSchedule = engine.views().schedule(schedule.id());
           watchedToMs =
-              seen == null ? watchedToMs : Math.max(watchedToMs, seen.progress().nextMs());
+              currentSchedule == null
+                  ? watchedToMs
+                  : Math.max(watchedToMs, currentSchedule.progress().nextMs());
           return engine.requests().execute(change);
         },
         engine -> {
-          deletedAt = engine.status().appliedIndex();
+          deletionIndex = engine.status().appliedIndex();
           poll();
         });
   }
@@ -313,8 +320,8 @@ final class ScheduleClient {
         engine -> {
           // The client may learn of the deletion before the model does.
           boolean deleted = scheduleModel.of(schedule.id()).deletedMs() != ScheduleModel.NEVER;
-          if (!over && deleted && engine.status().appliedIndex() >= deletedAt) {
-            List<RunSummary> started = started(engine);
+          if (!verified && deleted && engine.status().appliedIndex() >= deletionIndex) {
+            List<RunSummary> started = startedRuns(engine);
             if (started.stream().allMatch(run -> run.status().ended())) {
               verify(node, started);
             }
@@ -325,14 +332,14 @@ final class ScheduleClient {
         World.NOBODY,
         EventKind.CLIENT,
         () -> {
-          if (!over) {
+          if (!verified) {
             poll();
           }
         });
   }
 
   /** Returns all runs of the schedule, including deleted ones. An ID may have had several. */
-  private List<RunSummary> started(WorkflowEngine engine) {
+  private List<RunSummary> startedRuns(WorkflowEngine engine) {
     String prefix = schedule.id() + "@";
     Map<Long, RunSummary> started = new TreeMap<>();
     for (RunSummary run : EngineAudit.list(engine, null)) {
@@ -349,7 +356,7 @@ final class ScheduleClient {
   }
 
   private void verify(int node, List<RunSummary> started) {
-    over = true;
+    verified = true;
     marks.hit(Mark.SCHEDULE_FINISHED);
     world.note(started.size());
     String violation =
@@ -360,7 +367,7 @@ final class ScheduleClient {
                 schedule.overlap(),
                 schedule.catchUpMs(),
                 createdMs,
-                extra,
+                manualDueTimes,
                 watchedFromMs,
                 watchedToMs,
                 scheduleModel.of(schedule.id())),

@@ -28,7 +28,7 @@ final class ScheduleRules {
   private final Map<String, Schedule> schedules = new TreeMap<>();
 
   /** The schedules whose latest run was open before the current command. */
-  private final Set<String> busy = new HashSet<>();
+  private final Set<String> schedulesWithOpenRun = new HashSet<>();
 
   ScheduleRules(ReferenceState.Rule rule, Marks marks, RunRules runs) {
     this.rule = rule;
@@ -50,11 +50,11 @@ final class ScheduleRules {
     if (step.events().stream().anyMatch(Applied.ScheduleChanged.class::isInstance)) {
       refresh(step);
     }
-    busy.clear();
+    schedulesWithOpenRun.clear();
     for (Schedule schedule : schedules.values()) {
       RunRules.Run last = runs.newest(schedule.progress().lastWorkflowId());
       if (last != null && last.isOpen()) {
-        busy.add(schedule.id());
+        schedulesWithOpenRun.add(schedule.id());
       } else {
         rule.require(
             schedule.progress().waiting().isEmpty(),
@@ -103,7 +103,7 @@ final class ScheduleRules {
           before);
       rule.require(
           after.progress().paused() == before.progress().paused()
-              && decided(after) >= decided(before)
+              && processedDueTimes(after) >= processedDueTimes(before)
               && (!before.timing().equals(after.timing())
                   || before.progress().nextMs() == after.progress().nextMs()),
           "a replaced schedule to keep its progress",
@@ -124,7 +124,9 @@ final class ScheduleRules {
         switch (change.action()) {
           case DELETE -> after == null;
           case PAUSE ->
-              after != null && after.progress().paused() && decided(after) == decided(before);
+              after != null
+                  && after.progress().paused()
+                  && processedDueTimes(after) == processedDueTimes(before);
           case RESUME ->
               after != null
                   && after.progress().nextMs() == (old.paused() ? change.nextMs() : old.nextMs());
@@ -163,7 +165,7 @@ final class ScheduleRules {
     if (lateMs > before.catchUpMs()) {
       marks.hit(Mark.SCHEDULE_TIME_MISSED);
       handled = !started && now.skipped() == old.skipped() + 1 + due.missedCount();
-    } else if (!busy.contains(due.id())) {
+    } else if (!schedulesWithOpenRun.contains(due.id())) {
       handled = exists || before.queue() != null;
     } else {
       RunRules.Run other = Objects.requireNonNull(runs.newest(old.lastWorkflowId()));
@@ -194,7 +196,7 @@ final class ScheduleRules {
   }
 
   /** Returns how many due times were started, skipped or buffered. */
-  private static long decided(Schedule schedule) {
+  private static long processedDueTimes(Schedule schedule) {
     Schedule.Progress progress = schedule.progress();
     return progress.started() + progress.skipped() + progress.waiting().size();
   }

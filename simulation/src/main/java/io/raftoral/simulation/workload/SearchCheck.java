@@ -18,7 +18,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Compares random searches of a node's index with a plain scan of the reference state. */
+/**
+ * Compares random searches of a node's run index with a plain scan of the {@link ReferenceState}.
+ */
 final class SearchCheck {
   private final ReferenceState reference;
   private final SimRandom random;

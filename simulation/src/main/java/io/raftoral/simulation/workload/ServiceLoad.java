@@ -19,7 +19,10 @@ final class ServiceLoad {
   /** How long the service keeps working after its caller has disconnected. */
   private static final long WORK_AFTER_DISCONNECT_NANOS = 5_000_000_000L;
 
-  /** The queue counts from a little before a call arrives, and in whole milliseconds. */
+  /**
+   * The tolerance of time comparisons. A queue grants a permit shortly before the call arrives, and
+   * measures time in whole milliseconds.
+   */
   private static final long MARGIN_NANOS = 100_000_000;
 
   private final Report report;
@@ -37,8 +40,8 @@ final class ServiceLoad {
   }
 
   /** Sets the limits. After the first call, they may only be relaxed. */
-  void limits(QueueLimits changed) {
-    limits = changed;
+  void limits(QueueLimits newLimits) {
+    limits = newLimits;
   }
 
   void begins(Call call) {
@@ -53,7 +56,7 @@ final class ServiceLoad {
     }
     if (limits.runningPerKey() > 0
         && QueuedWork.hasKeys(call.context().workflowId())
-        && ofKey(call.context()) > limits.runningPerKey()) {
+        && callsWithSameKey(call.context()) > limits.runningPerKey()) {
       report.violated(
           Invariant.QUEUES,
           call.node(),
@@ -65,7 +68,7 @@ final class ServiceLoad {
     }
   }
 
-  private long ofKey(EffectContext effect) {
+  private long callsWithSameKey(EffectContext effect) {
     return untilNanos.keySet().stream()
         .map(Call::context)
         .filter(
@@ -74,7 +77,10 @@ final class ServiceLoad {
         .count();
   }
 
-  /** Checks the rate. It limits grants, so all current permit holders may start in addition. */
+  /**
+   * Checks the rate limit. It applies to permit grants, so the calls of all current permit holders
+   * may arrive on top of it.
+   */
   private void checkRate(Call call) {
     arrivedNanos.add(call.beganNanos());
     for (int first = 0; first < arrivedNanos.size(); first++) {

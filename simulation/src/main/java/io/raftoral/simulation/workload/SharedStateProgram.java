@@ -12,10 +12,10 @@ import java.util.List;
 import java.util.concurrent.Callable;
 
 /**
- * A random cooperative workflow whose branches and waiting handlers share plain fields. Every turn
- * is folded into one hash, which selects the next steps and is assigned. A replica that schedules a
- * single turn differently therefore diverges. The program also checks that no code runs where it
- * must not.
+ * A random cooperative workflow whose branches and waiting handlers share plain fields. Only one
+ * branch runs at a time, for one <i>turn</i>. Every turn is folded into one hash, which selects the
+ * next steps and is assigned to a replicated variable. A replica that schedules a single turn
+ * differently therefore diverges. The program also checks that no code runs where it must not.
  */
 final class SharedStateProgram {
   static final String SIGNAL = "poke";

@@ -58,8 +58,8 @@ final class SharedStateWorkload {
   }
 
   /**
-   * Returns the workflow types for a new process. Only restarts use version 2, and must keep their
-   * scheduler.
+   * Returns the workflow types for a new process. Version 2 declares another scheduler and is used
+   * only for restarts, to check that a restarted run keeps its original scheduler.
    */
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     SharedStateProgram.Environment environment = new NodeEnvironment(node, runtime);

@@ -17,12 +17,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Checks the task board of one process against the requests that it has served: its side of each
- * lease, and its wake-ups.
+ * Checks one process's {@link TaskBoard}, which hands tasks to workers, against the requests that
+ * it has served. Leases must expire neither early nor late, and waiting workers must be woken when
+ * there are tasks.
  */
 final class TaskBoardCheck {
   /** How late a lease may expire. */
-  private static final long LATE_MS = 200;
+  private static final long EXPIRY_TOLERANCE_MS = 200;
 
   /** A board that was stalled recovers within its probe interval of two seconds. */
   private static final long RECOVERY_MS = 2_500;
@@ -85,26 +86,26 @@ final class TaskBoardCheck {
   }
 
   private void checkExpiries() {
-    int valid = 0;
+    int validLeases = 0;
     for (Map.Entry<String, Long> lease : renewedMs.entrySet()) {
       long ageMs = nowMs() - lease.getValue();
       if (ageMs >= leaseMs) {
         lapsed.add(lease.getKey());
       }
-      valid += ageMs < leaseMs + LATE_MS ? 1 : 0;
+      validLeases += ageMs < leaseMs + EXPIRY_TOLERANCE_MS ? 1 : 0;
     }
     long expired = board.expiredLeases().values().stream().mapToLong(Long::longValue).sum();
     require(
         expired <= lapsed.size(),
         "a node never to expire a lease before its worker does",
         expired + " leases have expired, but only " + lapsed.size() + " have lapsed");
-    if (valid < renewedMs.size()
-        && !cluster.pausedSince(node, world.nowNanos() - LATE_MS * 1_000_000)) {
+    if (validLeases < renewedMs.size()
+        && !cluster.pausedSince(node, world.nowNanos() - EXPIRY_TOLERANCE_MS * 1_000_000)) {
       int running = board.status().tasks().stream().mapToInt(TaskStatus.Demand::running).sum();
       require(
-          running <= valid,
+          running <= validLeases,
           "a lease without renewals to expire on time",
-          running + " tasks run under " + valid + " valid leases");
+          running + " tasks run under " + validLeases + " valid leases");
     }
   }
 
@@ -125,13 +126,14 @@ final class TaskBoardCheck {
   }
 
   /** Checks that a long poll does not keep waiting while a new one would return at once. */
-  private void watch(Request.AwaitTasks poll, CompletableFuture<Answer> response, int missed) {
+  private void watch(
+      Request.AwaitTasks poll, CompletableFuture<Answer> response, int missedWakeUps) {
     require(
-        missed < MAX_MISSED_WAKE_UPS,
+        missedWakeUps < MAX_MISSED_WAKE_UPS,
         "a waiting worker to be woken when there are tasks",
         poll.worker() + " is not");
     world.after(
-        (missed == 0 ? 5 : 1) * WAKE_UP_NANOS,
+        (missedWakeUps == 0 ? 5 : 1) * WAKE_UP_NANOS,
         World.NOBODY,
         EventKind.CLIENT,
         () ->
@@ -141,7 +143,7 @@ final class TaskBoardCheck {
                   if (!response.isDone() && engine.requests().tasks().equals(board)) {
                     boolean hasTasks =
                         cluster.responsiveMs() > RECOVERY_MS && !board.serve(poll).cancel(false);
-                    watch(poll, response, hasTasks ? missed + 1 : 0);
+                    watch(poll, response, hasTasks ? missedWakeUps + 1 : 0);
                   }
                 }));
   }

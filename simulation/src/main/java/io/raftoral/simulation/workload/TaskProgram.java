@@ -21,10 +21,14 @@ final class TaskProgram {
   /** The prefix of this workflow's input. */
   static final String PREFIX = "@";
 
-  /** The ID prefix of workflows whose tasks may be adopted. */
+  /** The ID prefix of workflows whose tasks a new owner may adopt (take over) after a failover. */
   static final String ADOPTABLE = "adoptable";
 
-  /** The letters of programs. */
+  /**
+   * The letters from which programs are generated: {@code a} is a plain task, {@code n} has no
+   * retries, {@code t} has a timeout, and {@code b} runs two tasks in parallel. {@link Input}
+   * describes the others.
+   */
   static final String STEPS = "aaoonftlpb";
 
   private static final RetryPolicy RETRY =

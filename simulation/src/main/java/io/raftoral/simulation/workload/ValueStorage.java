@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Gives some plans a value codec, a payload store that fails at random, or both. */
+/**
+ * Decides how a simulated cluster stores workflow values. Some seeds get an encrypting codec, a
+ * payload store that fails at random, or both.
+ */
 final class ValueStorage {
   private static final int THRESHOLD_BYTES = 1 << 10;
   private static final String PADDING = " ".repeat(THRESHOLD_BYTES);
@@ -38,12 +41,12 @@ final class ValueStorage {
     return encrypted;
   }
 
-  /** Returns the access of a node. */
+  /** Returns the value encoding for nodes, whose payload store may fail. */
   Envelopes withOutages() {
     return envelopes(true);
   }
 
-  /** Returns the access of a check. */
+  /** Returns the value encoding for checks, whose payload store never fails. */
   Envelopes withoutOutages() {
     return envelopes(false);
   }
@@ -76,7 +79,7 @@ final class ValueStorage {
     failureChance = 0;
   }
 
-  /** Like a real cipher, it encodes equal values differently. */
+  /** A fake cipher. Like a real one, it encodes equal values differently. */
   private final class Codec implements ValueCodec {
     @Override
     public Encoded encode(byte[] value) {

@@ -54,7 +54,7 @@ final class WorkflowClient {
   private final IntSupplier version;
 
   /** Whether its parent or schedule may terminate the workflow. */
-  private final boolean stoppable;
+  private final boolean mayBeTerminated;
 
   private final boolean cancellable;
   private final long timeoutMs;
@@ -81,7 +81,7 @@ final class WorkflowClient {
       String id,
       @Nullable String child,
       IntSupplier version,
-      boolean stoppable,
+      boolean mayBeTerminated,
       boolean cancellable,
       Children children) {
     this.shared = shared;
@@ -92,7 +92,7 @@ final class WorkflowClient {
     this.version = version;
     this.id = id;
     this.children = children;
-    this.stoppable = stoppable;
+    this.mayBeTerminated = mayBeTerminated;
     this.cancellable = cancellable;
     this.random = world.random("workflow." + id);
     if (child == null) {
@@ -125,20 +125,20 @@ final class WorkflowClient {
   /** Creates a client that awaits a scheduled run. */
   static WorkflowClient ofSchedule(
       WorkloadContext shared, String id, String program, OverlapPolicy overlap, Children children) {
-    boolean stoppable = overlap == OverlapPolicy.TERMINATE_OTHER;
+    boolean mayBeTerminated = overlap == OverlapPolicy.TERMINATE_OTHER;
     boolean cancellable = overlap == OverlapPolicy.CANCEL_OTHER;
-    return awaiting(shared, id, program, stoppable, cancellable, children);
+    return awaiting(shared, id, program, mayBeTerminated, cancellable, children);
   }
 
   private static WorkflowClient awaiting(
       WorkloadContext shared,
       String id,
       String program,
-      boolean stoppable,
+      boolean mayBeTerminated,
       boolean cancellable,
       Children children) {
     WorkflowClient client =
-        new WorkflowClient(shared, id, program, () -> 0, stoppable, cancellable, children);
+        new WorkflowClient(shared, id, program, () -> 0, mayBeTerminated, cancellable, children);
     client.begun = true;
     client.sendNext();
     return client;
@@ -166,8 +166,8 @@ final class WorkflowClient {
   }
 
   /**
-   * Starts the workflow now, or ends it if it is running. In busy plans, the first call defers the
-   * end until a handoff.
+   * Starts the workflow now, or ends it if it is running. In the {@code owners} profile, the first
+   * call defers the end until the workflow is handed off to another node.
    */
   void actNow() {
     if (!begun && !healed) {
@@ -190,7 +190,7 @@ final class WorkflowClient {
                   node,
                   engine -> {
                     if (slots.get(engine.requests().ownerSlot(id))) {
-                      ifRunning(asking -> asking.end(node));
+                      ifRunning(activeSender -> activeSender.end(node));
                     }
                   }));
     }
@@ -258,10 +258,10 @@ final class WorkflowClient {
   /** Decides whether to send another start for the finished workflow. */
   private boolean startsAgain() {
     // A new generation's children would collide with the IDs of the old ones.
-    boolean may =
+    boolean mayStartAgain =
         !finishedRuns.hasRetention()
             || !healed && program.chars().noneMatch(c -> c == '+' || c == '*');
-    if (!random.chance(0.3) || !may) {
+    if (!random.chance(0.3) || !mayStartAgain) {
       return false;
     }
     startingAgain = finishedRuns.hasRetention();
@@ -291,7 +291,7 @@ final class WorkflowClient {
                     later(
                         () -> {
                           if (answer instanceof Answer.Started run) {
-                            accepted(run, node);
+                            onStartAccepted(run, node);
                           } else {
                             marks.hit(Mark.COMMAND_REFUSED);
                           }
@@ -303,12 +303,12 @@ final class WorkflowClient {
    * Decides whether to restart the workflow, at most once. Workflows that have children, continue
    * as new or are ended by request are excluded.
    */
-  private boolean mayRestart(WorkflowRequests asked, double chance) {
-    boolean plain =
+  private boolean mayRestart(WorkflowRequests sender, double chance) {
+    boolean isRestartable =
         program.chars().noneMatch(c -> "+*~".indexOf(c) >= 0)
-            && !asked.cancels()
-            && !asked.terminates();
-    return plain
+            && !sender.cancels()
+            && !sender.terminates();
+    return isRestartable
         && !healed
         && !generations.origin().exists()
         && timeoutMs == 0
@@ -332,12 +332,12 @@ final class WorkflowClient {
   /**
    * Sometimes plans a restart of a finished run from a random position, and returns whether it did.
    */
-  private boolean isRestarted(Finished run, WorkflowRequests asked) {
+  private boolean maybePlanRestart(Finished run, WorkflowRequests sender) {
     boolean cooperative = shared.ledger().seen(id).cooperativeRuns().contains(run.summary().run());
     long last =
         run.journal().stream().filter(entry -> cooperative || entry.branch().isEmpty()).count() - 1;
     long position = random.between(0, last);
-    String lastOfBranches =
+    String lastForkOrJoin =
         run.journal().stream()
             .filter(entry -> entry.branch().isEmpty() && entry.position() <= position)
             .map(HistoryEntry::kind)
@@ -346,7 +346,7 @@ final class WorkflowClient {
     // Few runs outlive a change of scheduler, so all of those are restarted.
     double chance =
         cooperative == shared.ledger().isNewestProgramCooperative() ? RESTART_CHANCE : 1;
-    if (!cooperative && lastOfBranches.startsWith("fork") || !mayRestart(asked, chance)) {
+    if (!cooperative && lastForkOrJoin.startsWith("fork") || !mayRestart(sender, chance)) {
       return false;
     }
     generations.restart(run.summary().run(), position);
@@ -359,7 +359,7 @@ final class WorkflowClient {
             .requests()
             .execute(new Request.Restart(id, generations.origin().position(), 0, "restart"))
             .whenComplete(
-                (taken, refused) ->
+                (response, refused) ->
                     later(
                         () -> {
                           if (refused != null) {
@@ -385,11 +385,11 @@ final class WorkflowClient {
   }
 
   private void await(WorkflowEngine engine, int node, int attemptNumber) {
-    FinishedRunLedger.Ending gone = finishedRuns.newest(id);
-    if (gone != null && finishedRuns.isRemoved(gone.end().run())) {
+    FinishedRunLedger.Ending lastEnding = finishedRuns.newest(id);
+    if (lastEnding != null && finishedRuns.isRemoved(lastEnding.end().run())) {
       later(
           () -> {
-            onEnded(gone.end(), gone.run(), node);
+            onEnded(lastEnding.end(), lastEnding.run(), node);
             next(attemptNumber);
           });
       return;
@@ -400,7 +400,8 @@ final class WorkflowClient {
             .awaitEnd(id)
             .whenComplete(
                 (end, refused) -> {
-                  Finished run = end == null || ended != null ? null : finished(engine, node);
+                  Finished run =
+                      end == null || ended != null ? null : readFinishedRun(engine, node);
                   later(
                       () -> {
                         if (end != null) {
@@ -415,7 +416,7 @@ final class WorkflowClient {
    * Reads a run when the node learns of its end, and checks that its children were terminated with
    * it.
    */
-  private Finished finished(WorkflowEngine engine, int node) {
+  private Finished readFinishedRun(WorkflowEngine engine, int node) {
     Finished run = FinishedRunLedger.finished(engine, id);
     for (HistoryEntry entry : run.journal()) {
       if (entry.kind().equals("child-start") && entry.name().endsWith("T")) {
@@ -449,11 +450,11 @@ final class WorkflowClient {
     }
   }
 
-  private void accepted(Answer.Started run, int node) {
+  private void onStartAccepted(Answer.Started run, int node) {
     if (generations.isPast(run.run())) {
       return;
     }
-    Answer.Started known = started;
+    Answer.Started earlierResponse = started;
     RunEnd last = ended;
     world.note(run.run());
     boolean reusedId = finishedRuns.hasRetention() && last != null && run.run() > last.run();
@@ -467,33 +468,33 @@ final class WorkflowClient {
       // The response may be so late that the client has stopped polling.
       sendNext();
     }
-    if (known == null || reusedId) {
+    if (earlierResponse == null || reusedId) {
       started = run;
-      WorkflowRequests asked = requests;
-      if (asked != null) {
-        asked.start(run.run());
-        if (mayRestart(asked, RESTART_CHANCE)) {
+      WorkflowRequests sender = requests;
+      if (sender != null) {
+        sender.start(run.run());
+        if (mayRestart(sender, RESTART_CHANCE)) {
           restartSoon(run);
         }
       }
-    } else if (run.run() != known.run()
+    } else if (run.run() != earlierResponse.run()
         && program.indexOf('~') < 0
         && !generations.origin().exists()) {
       cluster.violated(
           Invariant.I11_NO_LOST_WORKFLOW,
           node,
-          "one run for workflow id " + id + ", number " + known.run(),
+          "one run for workflow id " + id + ", number " + earlierResponse.run(),
           "run " + run.run());
     }
   }
 
   private void onEnded(RunEnd end, @Nullable Finished run, int node) {
-    RunEnd known = ended;
+    RunEnd earlierResponse = ended;
     if (generations.isPast(end.run())) {
       // A newer run has started, which this node has not applied yet.
       return;
     }
-    if (known == null && run != null) {
+    if (earlierResponse == null && run != null) {
       ended = end;
       if (requests != null) {
         requests.stop();
@@ -524,30 +525,32 @@ final class WorkflowClient {
           children.found(entry.name(), entry.value().substring(1, entry.value().length() - 1));
         }
       }
-      if (requests != null && isRestarted(run, requests)) {
+      if (requests != null && maybePlanRestart(run, requests)) {
         restarting = true;
         ended = null;
       }
-    } else if (known != null && finishedRuns.hasRetention() && end.run() > known.run()) {
+    } else if (earlierResponse != null
+        && finishedRuns.hasRetention()
+        && end.run() > earlierResponse.run()) {
       // A delayed start has reused the ID, and no response has reported that run yet.
       marks.hit(Mark.ID_USED_AGAIN);
-    } else if (known != null && !known.equals(end)) {
+    } else if (earlierResponse != null && !earlierResponse.equals(end)) {
       cluster.violated(
-          Invariant.I9_JOURNAL, node, "the end of " + id + " to stay " + known, "" + end);
+          Invariant.I9_JOURNAL, node, "the end of " + id + " to stay " + earlierResponse, "" + end);
     }
   }
 
   private @Nullable String findViolation(Finished run) {
-    WorkflowRequests asked = requests;
+    WorkflowRequests sender = requests;
     ExternalInputs inputs =
-        asked == null
+        sender == null
             ? new ExternalInputs(
-                stoppable, cancellable, Map.of(), generations.origin(), Sent.NOTHING)
+                mayBeTerminated, cancellable, Map.of(), generations.origin(), Sent.NOTHING)
             : new ExternalInputs(
-                asked.terminates() || timeoutMs > 0,
-                asked.cancels(),
+                sender.terminates() || timeoutMs > 0,
+                sender.cancels(),
                 // Updates after the restart position get new results.
-                !generations.origin().exists() ? asked.answers() : Map.of(),
+                !generations.origin().exists() ? sender.answers() : Map.of(),
                 generations.origin(),
                 new Sent(shared.order(), id));
     if (run.summary().status() == RunStatus.TIMED_OUT) {

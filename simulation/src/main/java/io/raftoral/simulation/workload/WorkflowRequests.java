@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends numbered signals and updates to a running workflow, one at a time. Each is retried on
  * random nodes, with the same request ID, until it is accepted. Sometimes it also cancels or
- * terminates the workflow.
+ * terminates the workflow. A <i>note</i> is a signal that has a handler; see {@link Program}.
  */
 final class WorkflowRequests {
   private static final long ATTEMPT_NANOS = 400_000_000L;
@@ -36,18 +36,18 @@ final class WorkflowRequests {
   private final String id;
   private final EffectLedger ledger;
   private final Map<Long, String> answers = new HashMap<>();
-  private int signals;
-  private int updates;
-  private int notes;
-  private long noted;
+  private int remainingSignals;
+  private int remainingUpdates;
+  private int remainingNotes;
+  private long acceptedNotes;
   private final boolean busy;
-  private final boolean endless;
-  private boolean ends;
+  private final boolean keepsSendingUpdates;
+  private boolean sendsEndRequest;
   private boolean terminates;
   private boolean ended;
   private long run;
-  private long signalled;
-  private long updated;
+  private long acceptedSignals;
+  private long acceptedUpdates;
   private int attempt;
 
   /** The request ID of the cancellation or termination. */
@@ -81,22 +81,22 @@ final class WorkflowRequests {
     this.busy = shared.busy();
     this.random = random;
     this.id = id;
-    this.signals = Program.signals(program);
-    this.updates = Program.updates(program) + (random.chance(0.2) ? 3 : 0);
-    this.notes = random.chance(0.2) ? (int) random.between(1, 3) : 0;
-    this.endless = Program.needsUpdates(program);
-    this.ends = random.chance(0.12);
+    this.remainingSignals = Program.signals(program);
+    this.remainingUpdates = Program.updates(program) + (random.chance(0.2) ? 3 : 0);
+    this.remainingNotes = random.chance(0.2) ? (int) random.between(1, 3) : 0;
+    this.keepsSendingUpdates = Program.needsUpdates(program);
+    this.sendsEndRequest = random.chance(0.12);
     this.terminates = random.chance(0.4);
   }
 
   /** Whether the workflow may have been cancelled. */
   boolean cancels() {
-    return ends && !terminates;
+    return sendsEndRequest && !terminates;
   }
 
   /** Whether the workflow may have been terminated. */
   boolean terminates() {
-    return ends && terminates;
+    return sendsEndRequest && terminates;
   }
 
   /** Returns the results of updates, by argument. */
@@ -136,23 +136,26 @@ final class WorkflowRequests {
 
   /** Cancels or terminates the workflow, trying this node first. */
   void end(int node) {
-    if (!ends) {
-      ends = true;
+    if (!sendsEndRequest) {
+      sendsEndRequest = true;
       terminates = random.chance(busy ? 0.8 : 0.2);
     }
     attempt(Step.END, node);
   }
 
   private void next() {
-    int left = signals + notes + updates;
-    if (ended || left == 0 && !ends) {
+    int remainingMessages = remainingSignals + remainingNotes + remainingUpdates;
+    if (ended || remainingMessages == 0 && !sendsEndRequest) {
       return;
     }
-    if (ends && random.chance(1.0 / (left + 1))) {
+    if (sendsEndRequest && random.chance(1.0 / (remainingMessages + 1))) {
       attempt(Step.END);
-    } else if (left > 0) {
-      int any = random.nextInt(left);
-      attempt(any < signals ? Step.SIGNAL : any < signals + notes ? Step.NOTE : Step.UPDATE);
+    } else if (remainingMessages > 0) {
+      int choice = random.nextInt(remainingMessages);
+      attempt(
+          choice < remainingSignals
+              ? Step.SIGNAL
+              : choice < remainingSignals + remainingNotes ? Step.NOTE : Step.UPDATE);
     } else {
       later(THINK_NANOS, this::next);
     }
@@ -182,10 +185,10 @@ final class WorkflowRequests {
             }
           }
         });
-    cluster.onNode(node, engine -> ask(engine, step, thisAttempt));
+    cluster.onNode(node, engine -> send(engine, step, thisAttempt));
   }
 
-  private void ask(WorkflowEngine engine, Step step, int thisAttempt) {
+  private void send(WorkflowEngine engine, Step step, int thisAttempt) {
     if (ended) {
       // The node was paused for so long that another run may have the ID.
       return;
@@ -197,46 +200,62 @@ final class WorkflowRequests {
                   .requests()
                   .execute(
                       new Request.Signal(
-                          id, signalId(signalled + 1), Program.SIGNAL, json(signalled + 1), false))
-                  .whenComplete((taken, refused) -> answered(step, thisAttempt, refused, null));
+                          id,
+                          signalId(acceptedSignals + 1),
+                          Program.SIGNAL,
+                          json(acceptedSignals + 1),
+                          false))
+                  .whenComplete(
+                      (response, refusal) -> onResponse(step, thisAttempt, refusal, null));
           case NOTE ->
               engine
                   .requests()
                   .execute(
                       new Request.Signal(
-                          id, noteId(noted + 1), Program.NOTE, json(noted + 1), false))
-                  .whenComplete((taken, refused) -> answered(step, thisAttempt, refused, null));
+                          id,
+                          noteId(acceptedNotes + 1),
+                          Program.NOTE,
+                          json(acceptedNotes + 1),
+                          false))
+                  .whenComplete(
+                      (response, refusal) -> onResponse(step, thisAttempt, refusal, null));
           case UPDATE ->
               engine
                   .requests()
                   .execute(
                       new Request.Signal(
-                          id, updateId(updated + 1), Program.UPDATE, json(updated + 1), true))
-                  .whenComplete((taken, refused) -> answered(step, thisAttempt, refused, null));
+                          id,
+                          updateId(acceptedUpdates + 1),
+                          Program.UPDATE,
+                          json(acceptedUpdates + 1),
+                          true))
+                  .whenComplete(
+                      (response, refusal) -> onResponse(step, thisAttempt, refusal, null));
           case ANSWER ->
               (hasCurrentRun(engine)
-                      ? engine.waits().awaitUpdate(id, updateId(updated))
+                      ? engine.waits().awaitUpdate(id, updateId(acceptedUpdates))
                       : noResponse())
-                  .whenComplete((answer, refused) -> answered(step, thisAttempt, refused, answer));
+                  .whenComplete(
+                      (answer, refusal) -> onResponse(step, thisAttempt, refusal, answer));
           case END ->
               engine
                   .requests()
                   .execute(new Request.Cancel(id, END, "the client wants it", terminates))
                   .whenComplete(
-                      (taken, refused) -> {
-                        if (refused == null && terminates) {
-                          terminated(engine);
+                      (response, refusal) -> {
+                        if (refusal == null && terminates) {
+                          recordTermination(engine);
                         }
-                        answered(step, thisAttempt, refused, null);
+                        onResponse(step, thisAttempt, refusal, null);
                       });
         };
   }
 
-  /** A node has said that the workflow is terminated; it may have been restarted since. */
-  private void terminated(WorkflowEngine engine) {
-    RunDescription known = engine.views().describe(id);
-    if (known != null && known.summary().status() == RunStatus.TERMINATED) {
-      ledger.terminated(id, known.summary().run());
+  /** Records an acknowledged termination in the ledger, unless the workflow was restarted since. */
+  private void recordTermination(WorkflowEngine engine) {
+    RunDescription description = engine.views().describe(id);
+    if (description != null && description.summary().status() == RunStatus.TERMINATED) {
+      ledger.terminated(id, description.summary().run());
       cluster.traceWorkflow(0, "a client knows that " + id + " is terminated");
     }
   }
@@ -246,8 +265,8 @@ final class WorkflowRequests {
    * IDs.
    */
   private boolean hasCurrentRun(WorkflowEngine engine) {
-    RunDescription known = engine.views().describe(id);
-    return known != null && known.summary().run() >= run;
+    RunDescription description = engine.views().describe(id);
+    return description != null && description.summary().run() >= run;
   }
 
   private static CompletableFuture<Result> noResponse() {
@@ -268,8 +287,8 @@ final class WorkflowRequests {
     return Long.toString(value).getBytes(StandardCharsets.UTF_8);
   }
 
-  private void answered(
-      Step step, int thisAttempt, @Nullable Throwable refused, @Nullable Result answer) {
+  private void onResponse(
+      Step step, int thisAttempt, @Nullable Throwable refusal, @Nullable Result answer) {
     later(
         300_000,
         () -> {
@@ -277,7 +296,7 @@ final class WorkflowRequests {
             return;
           }
           attempt++;
-          if (refused != null) {
+          if (refusal != null) {
             // Retry even if the run has reportedly ended: a lagging node may not know of its
             // restart.
             marks.hit(Mark.COMMAND_REFUSED);
@@ -291,17 +310,17 @@ final class WorkflowRequests {
   private void onAccepted(Step step, @Nullable Result answer) {
     switch (step) {
       case SIGNAL -> {
-        signals--;
-        signalled++;
+        remainingSignals--;
+        acceptedSignals++;
       }
       case NOTE -> {
-        notes--;
-        noted++;
+        remainingNotes--;
+        acceptedNotes++;
       }
       case UPDATE -> {
         // Keep sending if the workflow needs an update, because it may have rejected this one.
-        updates -= endless ? 0 : 1;
-        updated++;
+        remainingUpdates -= keepsSendingUpdates ? 0 : 1;
+        acceptedUpdates++;
         // Most clients await the result. The others continue, so that several updates are pending.
         if (random.chance(0.7)) {
           attempt(Step.ANSWER);
@@ -310,14 +329,14 @@ final class WorkflowRequests {
       }
       case ANSWER -> {
         marks.hit(Mark.UPDATE_ANSWERED);
-        String told = resultText(answer);
-        String before = answers.putIfAbsent(updated, told);
-        if (before != null && !before.equals(told)) {
+        String result = resultText(answer);
+        String before = answers.putIfAbsent(acceptedUpdates, result);
+        if (before != null && !before.equals(result)) {
           cluster.violated(
               Invariant.I9_JOURNAL,
               0,
-              "update " + updated + " of " + id + " to stay " + before,
-              told);
+              "update " + acceptedUpdates + " of " + id + " to stay " + before,
+              result);
         }
       }
       // The client keeps sending until it learns that the workflow has ended.

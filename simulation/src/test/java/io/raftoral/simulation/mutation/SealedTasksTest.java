@@ -18,8 +18,9 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /**
- * Everything that travels between a node and a worker is encrypted. Random plans have no codec, so
- * the bug is planted here.
+ * Tests that task values are encrypted (sealed) between a node and a worker. Random simulations run
+ * tasks without a codec, so this test itself injects the bug that skips encryption, to show that it
+ * would be detected.
  */
 class SealedTasksTest {
   private static final Patch PLAIN_INPUT =

@@ -138,10 +138,10 @@ final class ClusterObserver implements Consumer<ClusterControl> {
     if (converged) {
       return;
     }
-    long seen = connectivity(cluster);
-    if (seen != connectivity) {
-      connectivity = seen;
-      begin(cluster);
+    long currentConnectivity = connectivity(cluster);
+    if (currentConnectivity != connectivity) {
+      connectivity = currentConnectivity;
+      onConnectivityChanged(cluster);
     }
     watchLeaders(cluster);
     watchMajority(cluster);
@@ -161,23 +161,23 @@ final class ClusterObserver implements Consumer<ClusterControl> {
   }
 
   private void watchLeaders(ClusterControl cluster) {
-    boolean led = false;
+    boolean majorityHasLeader = false;
     for (int node = 1; node <= cluster.nodes(); node++) {
       long term = cluster.leads(node);
       if (term > 0) {
-        led |= (majority & 1 << node) != 0;
+        majorityHasLeader |= (majority & 1 << node) != 0;
         if (leaders.computeIfAbsent(term, any -> new TreeSet<>()).add(node)) {
           missingInLeaders =
               Math.max(missingInLeaders, cluster.committed() - cluster.lastIndex(node));
         }
       }
     }
-    if (led) {
+    if (majorityHasLeader) {
       ledUntil = cluster.nowNanos();
     } else if (hadLeader) {
       leadersLost++;
     }
-    hadLeader = led;
+    hadLeader = majorityHasLeader;
   }
 
   private void watchMajority(ClusterControl cluster) {
@@ -197,7 +197,7 @@ final class ClusterObserver implements Consumer<ClusterControl> {
     longestStall = Math.max(longestStall, now - lastProgressAt);
   }
 
-  private void begin(ClusterControl cluster) {
+  private void onConnectivityChanged(ClusterControl cluster) {
     ledUntil = cluster.nowNanos();
     lastProgressAt = ledUntil;
     majority = 0;
@@ -207,11 +207,11 @@ final class ClusterObserver implements Consumer<ClusterControl> {
     for (int node = 1; node <= cluster.nodes(); node++) {
       newestEntry = Math.max(newestEntry, cluster.lastIndex(node));
       if (cluster.isAwake(node)) {
-        int heard = nodesThatReach(cluster, node);
-        if (Integer.bitCount(heard) < quorum) {
+        int senders = nodesThatReach(cluster, node);
+        if (Integer.bitCount(senders) < quorum) {
           minorities |= 1 << node;
-        } else if (isIsolatedClique(cluster, heard)) {
-          majority = heard;
+        } else if (isIsolatedClique(cluster, senders)) {
+          majority = senders;
         }
       }
     }
@@ -230,23 +230,23 @@ final class ClusterObserver implements Consumer<ClusterControl> {
   }
 
   private static int sendersTo(ClusterControl cluster, int node) {
-    int heard = 0;
+    int senders = 0;
     for (int from = 1; from <= cluster.nodes() && cluster.isAwake(node); from++) {
-      heard |= cluster.isAwake(from) && cluster.reaches(from, node) ? 1 << from : 0;
+      senders |= cluster.isAwake(from) && cluster.reaches(from, node) ? 1 << from : 0;
     }
-    return heard;
+    return senders;
   }
 
   private static int nodesThatReach(ClusterControl cluster, int node) {
     int before = 0;
-    int heard = 1 << node;
-    while (heard != before) {
-      before = heard;
+    int senders = 1 << node;
+    while (senders != before) {
+      before = senders;
       for (int via = 1; via <= cluster.nodes(); via++) {
-        heard |= (before & 1 << via) == 0 ? 0 : sendersTo(cluster, via);
+        senders |= (before & 1 << via) == 0 ? 0 : sendersTo(cluster, via);
       }
     }
-    return heard;
+    return senders;
   }
 
   /**
@@ -254,9 +254,9 @@ final class ClusterObserver implements Consumer<ClusterControl> {
    */
   private static boolean isIsolatedClique(ClusterControl cluster, int set) {
     for (int node = 1; node <= cluster.nodes(); node++) {
-      int heard = sendersTo(cluster, node) & ~(1 << node);
+      int senders = sendersTo(cluster, node) & ~(1 << node);
       boolean inside = (set & 1 << node) != 0;
-      if (inside ? heard != (set & ~(1 << node)) : (heard & set) != 0) {
+      if (inside ? senders != (set & ~(1 << node)) : (senders & set) != 0) {
         return false;
       }
     }
@@ -264,11 +264,11 @@ final class ClusterObserver implements Consumer<ClusterControl> {
   }
 
   private static long applied(ClusterControl cluster, int set) {
-    long most = 0;
+    long maxIndex = 0;
     for (int node = 1; node <= cluster.nodes(); node++) {
-      most = (set & 1 << node) == 0 ? most : Math.max(most, cluster.applied(node));
+      maxIndex = (set & 1 << node) == 0 ? maxIndex : Math.max(maxIndex, cluster.applied(node));
     }
-    return most;
+    return maxIndex;
   }
 
   private static boolean agree(ClusterControl cluster) {

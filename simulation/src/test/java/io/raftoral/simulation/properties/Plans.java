@@ -22,7 +22,9 @@ final class Plans {
   /** Length of the fault phase. Afterwards the simulator heals all faults and checks recovery. */
   private static final long FAULT_MS = 3_000;
 
-  /** By then there is a leader, and the first writes are in the log. */
+  /**
+   * The earliest time of a fault. By then there is a leader, and the first writes are in the log.
+   */
   private static final long FIRST_FAULT_MS = 500;
 
   private static final int MAX_EPISODES = 8;
@@ -60,12 +62,12 @@ final class Plans {
    * require snapshots, and appends small enough that repairing a log takes many.
    */
   private static Arbitrary<Knobs> knobs() {
-    Arbitrary<Boolean> either = Arbitraries.of(true, false);
+    Arbitrary<Boolean> booleans = Arbitraries.of(true, false);
     return Combinators.combine(
-            either,
-            either,
-            either,
-            either,
+            booleans,
+            booleans,
+            booleans,
+            booleans,
             Arbitraries.of(1_000, 20),
             Arbitraries.of(16 * 1024L, 256L))
         .as(
@@ -124,19 +126,19 @@ final class Plans {
   /** A process crash, or a power loss that also discards unsynced writes. */
   static Arbitrary<List<Fault>> crash() {
     return Combinators.combine(time(), target(), duration(), Arbitraries.of(true, false))
-        .as((at, who, ms, power) -> List.of(new Fault.Crash(at, who, ms, power)));
+        .as((at, node, ms, power) -> List.of(new Fault.Crash(at, node, ms, power)));
   }
 
   /** A process pauses, then resumes unaware of the pause. */
   static Arbitrary<List<Fault>> pause() {
     return Combinators.combine(time(), target(), duration())
-        .as((at, who, ms) -> List.of(new Fault.Pause(at, who, ms)));
+        .as((at, node, ms) -> List.of(new Fault.Pause(at, node, ms)));
   }
 
   /** A leadership transfer. */
   static Arbitrary<List<Fault>> transfer() {
     return Combinators.combine(time(), target())
-        .as((at, who) -> List.of(new Fault.Transfer(at, who)));
+        .as((at, node) -> List.of(new Fault.Transfer(at, node)));
   }
 
   /** The leader is partitioned, alone or with a minority, while clients keep writing to it. */
@@ -192,8 +194,8 @@ final class Plans {
                 Arbitraries.of(Fault.Traffic.class),
                 Arbitraries.of(0L, 2 * ELECTION_TIMEOUT_MS))
             .as(
-                (at, who, ms, traffic, delayMs) ->
-                    List.<Fault>of(new Fault.Filter(at, who, ms, traffic, 1, delayMs))),
+                (at, node, ms, traffic, delayMs) ->
+                    List.<Fault>of(new Fault.Filter(at, node, ms, traffic, 1, delayMs))),
         Combinators.combine(time(), duration())
             .as((at, ms) -> List.<Fault>of(new Fault.Replay(at, ms, 0.3))),
         Combinators.combine(time(), duration())

@@ -21,8 +21,9 @@ final class Tries implements AroundPropertyHook {
     if (System.getProperty(TRIES) == null) {
       property.attributes().setSeed("1");
     }
-    long wanted = Integer.getInteger(TRIES, DEFAULT_TRIES);
-    long tries = property.attributes().tries().orElse(DEFAULT_TRIES) * wanted / DEFAULT_TRIES;
+    long requestedTries = Integer.getInteger(TRIES, DEFAULT_TRIES);
+    long tries =
+        property.attributes().tries().orElse(DEFAULT_TRIES) * requestedTries / DEFAULT_TRIES;
     property.attributes().setTries(Math.clamp(tries, 1, Integer.MAX_VALUE));
     return execution.execute();
   }

@@ -102,51 +102,58 @@ class ValueProperties {
   @Property(tries = 60, edgeCases = EdgeCasesMode.NONE)
   void valuesSurviveARoundTripThroughAWorkflow(@ForAll("samples") Sample sample) {
     TypeRef<Object> type = TypeRef.of(sample.type());
-    Object sent = sample.value();
-    WorkflowType<Object, Object> part =
+    Object original = sample.value();
+    WorkflowType<Object, Object> childType =
         WorkflowType.of("part", 1, type, type, (context, input) -> input);
-    WorkflowType<Object, Object> whole =
+    WorkflowType<Object, Object> parentType =
         WorkflowType.of(
                 "whole",
                 1,
                 type,
                 type,
-                (context, input) -> through(context, part, type, input, sent))
+                (context, input) ->
+                    passThroughOperations(context, childType, type, input, original))
             .withQuery("echo", type, type, (run, argument) -> argument);
-    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(part, whole).build().open()) {
-      WorkflowHandle<Object> run = cluster.client().start(whole, "w", sent);
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3).register(childType, parentType).build().open()) {
+      WorkflowHandle<Object> run = cluster.client().start(parentType, "w", original);
       cluster.advance(Duration.ofSeconds(1));
 
-      assertThat(run.query("seen", type, null)).as("a variable").isEqualTo(sent);
-      assertThat(run.query("echo", type, sent)).as("the argument of a query").isEqualTo(sent);
-      assertThat(run.update("echo", type, sent)).as("the argument of an update").isEqualTo(sent);
+      assertThat(run.query("seen", type, null)).as("a variable").isEqualTo(original);
+      assertThat(run.query("echo", type, original))
+          .as("the argument of a query")
+          .isEqualTo(original);
+      assertThat(run.update("echo", type, original))
+          .as("the argument of an update")
+          .isEqualTo(original);
       // Restart all nodes to replay everything that was recorded.
       cluster.nodes().forEach(cluster::kill);
       cluster.restartAll();
-      run.signal("last", sent);
-      assertThat(run.result()).as("a signal, and the result").isEqualTo(sent);
+      run.signal("last", original);
+      assertThat(run.result()).as("a signal, and the result").isEqualTo(original);
     }
   }
 
-  private static Object through(
+  private static Object passThroughOperations(
       WorkflowContext context,
-      WorkflowType<Object, Object> part,
+      WorkflowType<Object, Object> childType,
       TypeRef<Object> type,
       Object input,
-      Object sent) {
-    require("the input", input, sent);
+      Object original) {
+    require("the input", input, original);
     context.onUpdate("echo", type, type, argument -> {}, argument -> argument);
     var seen = context.replicated("seen", type, input);
-    seen.set(context.sideEffect("effect", type, call -> sent).call());
-    require("the outcome of an effect", seen.get(), sent);
-    require("a computed value", context.compute("value", type, () -> sent), sent);
-    require("the result of a child", context.startChild(part, "child", input).result(), sent);
+    seen.set(context.sideEffect("effect", type, call -> original).call());
+    require("the outcome of an effect", seen.get(), original);
+    require("a computed value", context.compute("value", type, () -> original), original);
+    require(
+        "the result of a child", context.startChild(childType, "child", input).result(), original);
     return context.receive("last", type);
   }
 
-  private static void require(String what, Object value, Object sent) {
-    if (!value.equals(sent)) {
-      throw new IllegalStateException(what + " is " + value + " and not " + sent);
+  private static void require(String what, Object value, Object original) {
+    if (!value.equals(original)) {
+      throw new IllegalStateException(what + " is " + value + " and not " + original);
     }
   }
 

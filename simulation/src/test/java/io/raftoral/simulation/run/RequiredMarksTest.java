@@ -8,6 +8,10 @@ import io.raftoral.simulation.plan.SimPlan.Profile;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link RequiredMarks}. A mark counts a rare code path, and a long simulation fails if no
+ * seed reaches a mark that its profile requires.
+ */
 class RequiredMarksTest {
   @Test
   void everyMarkIsRequiredBySomeProfile() {

@@ -11,7 +11,9 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** The standalone server under the simulator's faults. */
+/**
+ * Tests the simulator's {@code server} profile, which runs the standalone Raft server under faults.
+ */
 class ServerProfileTest {
   @Test
   void invariantsHoldThroughMembershipChangesAndLostDisks() {

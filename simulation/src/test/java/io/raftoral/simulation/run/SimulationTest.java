@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class SimulationTest {
 
-  private static RunResult passes(SimPlan plan) {
+  private static RunResult assertPasses(SimPlan plan) {
     RunResult result = Simulation.run(plan);
     assertThat(result.violation())
         .as(() -> plan + "\n" + Trace.columns(result.trace(), plan.allNodes()))
@@ -30,7 +30,7 @@ class SimulationTest {
     SimPlan plan =
         SimPlan.calm(42, 3, 20_000)
             .withFaults(List.of(new Fault.Links(0, 20_000, 0.2, 0.1, 0.1, 0, 2)));
-    RunResult result = passes(plan);
+    RunResult result = assertPasses(plan);
     assertThat(result.counts().elections()).isPositive();
     assertThat(result.counts().operations()).isGreaterThan(200);
     assertThat(result.counts().committed()).isGreaterThan(100);
@@ -39,7 +39,7 @@ class SimulationTest {
   @Test
   void theLeaderDoesNotChangeWithoutFaults() {
     // Skip the liveness check, which transfers leadership.
-    RunResult result = passes(SimPlan.calm(7, 5, 20_000).withTimes(20_000, 0));
+    RunResult result = assertPasses(SimPlan.calm(7, 5, 20_000).withTimes(20_000, 0));
     assertThat(result.counts().elections()).isEqualTo(1);
     // Only requests that are in flight when the clients stop get no response.
     assertThat(result.counts().unanswered())
@@ -50,8 +50,8 @@ class SimulationTest {
   void aPauseEndsWhenTheClusterIsHealed() {
     SimPlan calm = SimPlan.calm(7, 3, 5_000);
     RunResult paused =
-        passes(calm.withFaults(List.of(new Fault.Pause(4_990, Target.LEADER, 20_000))));
-    assertThat(paused.counts().elections()).isEqualTo(passes(calm).counts().elections());
+        assertPasses(calm.withFaults(List.of(new Fault.Pause(4_990, Target.LEADER, 20_000))));
+    assertThat(paused.counts().elections()).isEqualTo(assertPasses(calm).counts().elections());
   }
 
   @Test
@@ -62,19 +62,19 @@ class SimulationTest {
             1);
     SimPlan plan = SimPlan.calm(13, 3, 20_000).withKnobs(lease);
     RunResult result =
-        passes(plan.withFaults(List.of(new Fault.Suspend(8_000, Target.LEADER, 5_000))));
+        assertPasses(plan.withFaults(List.of(new Fault.Suspend(8_000, Target.LEADER, 5_000))));
     assertThat(result.marks().count(Mark.LEADER_REPLACED_WHILE_SUSPENDED)).isEqualTo(1);
   }
 
   @Test
   void oneNodeAloneServesItsClients() {
-    assertThat(passes(SimPlan.calm(3, 1, 5_000)).counts().operations()).isGreaterThan(50);
+    assertThat(assertPasses(SimPlan.calm(3, 1, 5_000)).counts().operations()).isGreaterThan(50);
   }
 
   @Test
   void killedLeaderIsReplaced() {
     RunResult result =
-        passes(
+        assertPasses(
             SimPlan.calm(11, 3, 20_000)
                 .withFaults(List.of(new Fault.Crash(8_000, Target.LEADER, 5_000, true))));
     assertThat(result.counts().elections()).isGreaterThan(1);
@@ -83,7 +83,7 @@ class SimulationTest {
   @Test
   void powerCutOfAllNodesLosesNothingThatWasAcknowledged() {
     RunResult result =
-        passes(
+        assertPasses(
             SimPlan.calm(12, 3, 20_000)
                 .withFaults(
                     List.of(
@@ -97,7 +97,7 @@ class SimulationTest {
   @EnumSource(Profile.class)
   void everyProfilePassesOnAFewSeeds(Profile profile) {
     for (long seed = 1; seed <= 3; seed++) {
-      passes(PlanGenerator.generate(seed, profile, 0));
+      assertPasses(PlanGenerator.generate(seed, profile, 0));
     }
   }
 
@@ -105,7 +105,8 @@ class SimulationTest {
   void laggingNodeCatchesUpBySnapshot() {
     SimPlan calm = SimPlan.calm(5, 3, 40_000);
     RunResult result =
-        passes(calm.withFaults(List.of(new Fault.Crash(1_000, Target.node(2), 38_000, true))));
+        assertPasses(
+            calm.withFaults(List.of(new Fault.Crash(1_000, Target.node(2), 38_000, true))));
     assertThat(result.marks().count(Mark.SNAPSHOT_INSTALLED)).isPositive();
   }
 
@@ -115,7 +116,7 @@ class SimulationTest {
         List.of(
             new Fault.Partition(8_000, 4_000, Fault.Cut.ISOLATE, Target.node(3), 0),
             new Fault.NewDisks(8_010, Target.node(3), 2, 500));
-    RunResult result = passes(SimPlan.calm(17, 3, 20_000).withFaults(faults));
+    RunResult result = assertPasses(SimPlan.calm(17, 3, 20_000).withFaults(faults));
     assertThat(result.marks().count(Mark.FOUNDED_ANEW)).isEqualTo(1);
     assertThat(result.marks().count(Mark.STOPPED_FOR_ANOTHER_FOUNDING)).isPositive();
   }
@@ -124,7 +125,7 @@ class SimulationTest {
   void aTwoNodeClusterSurvivesTheLossOfOneDisk() {
     List<Fault> faults = List.of(new Fault.NewDisks(8_000, Target.LEADER, 1, 20));
     assertThat(
-            passes(SimPlan.calm(19, 2, 20_000).withFaults(faults))
+            assertPasses(SimPlan.calm(19, 2, 20_000).withFaults(faults))
                 .marks()
                 .count(Mark.NODE_BACK_AFTER_DATA_LOSS))
         .isEqualTo(1);

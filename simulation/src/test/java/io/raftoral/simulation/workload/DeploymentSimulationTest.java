@@ -11,6 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests that {@link DeploymentWorkload} covers rollbacks, both paths of a version marker (with and
+ * without a fee), and parents whose child type exists only in the new build.
+ */
 class DeploymentSimulationTest {
   @Test
   void runsTakeBothPathsAndParentsWaitWhileBuildsAreRolledOutAndBack() {

@@ -5,6 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.simulation.workload.ProgramCheck.Origin;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests how {@link IdGenerations} tracks the runs of a workflow ID that is reused or restarted. The
+ * <i>origin</i> of a restart is its source run and journal position.
+ */
 class IdGenerationsTest {
   private final IdGenerations generations = new IdGenerations();
 

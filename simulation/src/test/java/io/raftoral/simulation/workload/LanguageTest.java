@@ -29,7 +29,10 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Checks that random programs cover the workflow API. */
+/**
+ * Checks that the simulator's random workflows ({@link Program}) call every method of the workflow
+ * API.
+ */
 class LanguageTest {
   /** The API that workflow code uses. */
   private static final List<Class<?>> API =
@@ -85,9 +88,9 @@ class LanguageTest {
 
   private static Set<String> calledMethods() {
     Set<String> calledMethods = new TreeSet<>();
-    for (Class<?> speaker : CALLERS) {
-      calledMethods.addAll(calls(speaker));
-      Arrays.stream(speaker.getDeclaredClasses())
+    for (Class<?> caller : CALLERS) {
+      calledMethods.addAll(calls(caller));
+      Arrays.stream(caller.getDeclaredClasses())
           .forEach(inner -> calledMethods.addAll(calls(inner)));
     }
     return calledMethods;

@@ -8,6 +8,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link PermitHolderModel}. A queue permit is <i>prompt</i> if it was granted within 100 ms
+ * of its holder's last heartbeat, and <i>late</i> otherwise.
+ */
 class PermitHolderModelTest {
   private static final long KEPT_FOR_MS = 10_000;
   private static final long PROMPT = 1;

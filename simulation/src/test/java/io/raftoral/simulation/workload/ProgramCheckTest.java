@@ -16,6 +16,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link ProgramCheck} with fixed journals. {@link Program} explains the letters of the
+ * programs.
+ */
 class ProgramCheckTest {
   private static final Instant TIME = Instant.EPOCH;
 
@@ -76,8 +80,11 @@ class ProgramCheckTest {
         .isNull();
   }
 
-  /** A run of {@code ta} whose positions were filled at indexes 10, 20 and so on. */
-  private static @Nullable String sleeper(String requestId, long requestedAt) {
+  /**
+   * Checks a run that sleeps and then assigns, and never observes the request at log index {@code
+   * requestedAt}. Its timer is set at index 10 and fires at index 20.
+   */
+  private static @Nullable String checkSleepingRun(String requestId, long requestedAt) {
     LogOrder order = new LogOrder();
     order.started("w1", 5);
     order.filled(1, "", 1, 1, 10);
@@ -90,23 +97,25 @@ class ProgramCheckTest {
     };
     RunSummary summary =
         new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
-    ExternalInputs asked =
+    ExternalInputs inputs =
         new ExternalInputs(false, true, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     return ProgramCheck.check(
         new Finished(summary, "ta", List.of(journal)),
         "ta",
-        asked,
+        inputs,
         new EffectLedger.Seen(Set.of()));
   }
 
   @Test
   void aRequestAcceptedBeforeSuspensionMustBeDelivered() {
-    assertThat(sleeper("end", 7))
+    assertThat(checkSleepingRun("end", 7))
         .contains("request end was accepted at index 7 but not delivered at position 2");
-    assertThat(sleeper("u1", 7))
+    assertThat(checkSleepingRun("u1", 7))
         .contains("request u1 was accepted at index 7 but not delivered at position 2");
-    assertThat(sleeper("end", 15)).as("the request may have arrived after the wait").isNull();
-    assertThat(sleeper("end", 3)).as("the request belongs to the previous run").isNull();
+    assertThat(checkSleepingRun("end", 15))
+        .as("the request may have arrived after the wait")
+        .isNull();
+    assertThat(checkSleepingRun("end", 3)).as("the request belongs to the previous run").isNull();
   }
 
   @Test
@@ -117,31 +126,31 @@ class ProgramCheckTest {
     order.filled(1, "", 3, 1, 30);
     order.requested("w1", "n1", 7);
     order.requested("w1", "n2", 9);
-    long noted = Program.see(0, "1");
+    long hashAfterSignal = Program.see(0, "1");
     HistoryEntry[] journal = {
       new HistoryEntry("", 1, TIME, "signal", Program.NOTE, "1", 1),
-      entry(2, "assign", "" + noted),
+      entry(2, "assign", "" + hashAfterSignal),
       entry(3, "effect", "java.util.concurrent.TimeoutException: no outcome"),
-      entry(4, "completed", "" + Program.see(noted, Program.FAILED))
+      entry(4, "completed", "" + Program.see(hashAfterSignal, Program.FAILED))
     };
     RunSummary summary =
         new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.length);
-    ExternalInputs asked =
+    ExternalInputs inputs =
         new ExternalInputs(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     assertThat(
             ProgramCheck.check(
                 new Finished(summary, "x", List.of(journal)),
                 "x",
-                asked,
+                inputs,
                 new EffectLedger.Seen(Set.of())))
         .isNull();
   }
 
   /**
-   * A run that receives the second request of a kind, and nothing in its next wait. The first
-   * request went to a deleted run with the same ID.
+   * Checks a run that receives the second request of a kind, and nothing in its next wait. The
+   * first request went to a deleted run with the same ID.
    */
-  private static @Nullable String secondAlone(
+  private static @Nullable String checkRunWithOnlySecondRequest(
       String program, String requestId, HistoryEntry... received) {
     LogOrder order = new LogOrder();
     order.requested("w1", requestId + 1, 3);
@@ -150,47 +159,47 @@ class ProgramCheckTest {
     order.filled(1, "", 1, received.length, 10);
     order.filled(1, "", received.length + 1, 1, 20);
     List<HistoryEntry> journal = new ArrayList<>(List.of(received));
-    long seen = Program.see(0, "2");
+    long hash = Program.see(0, "2");
     if (program.startsWith("s")) {
       journal.add(entry(received.length + 1, "timer-set", "1970-01-01T00:00:10Z"));
       journal.add(entry(received.length + 2, "timer-fired", "1970-01-01T00:00:10Z"));
-      seen = Program.see(seen, "" + Program.NOTHING);
+      hash = Program.see(hash, "" + Program.NOTHING);
       order.filled(1, "", received.length + 2, 1, 30);
     } else {
       journal.add(entry(received.length + 1, "timer-fired", "1970-01-01T00:00:01Z"));
     }
-    journal.add(entry(journal.size() + 1, "completed", "" + seen));
+    journal.add(entry(journal.size() + 1, "completed", "" + hash));
     RunSummary summary =
         new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, journal.size());
-    ExternalInputs asked =
+    ExternalInputs inputs =
         new ExternalInputs(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     return ProgramCheck.check(
-        new Finished(summary, program, journal), program, asked, new EffectLedger.Seen(Set.of()));
+        new Finished(summary, program, journal), program, inputs, new EffectLedger.Seen(Set.of()));
   }
 
   @Test
   void aMessageDeliveredToAnEarlierRunIsNotReportedAsLost() {
     HistoryEntry timer = entry(1, "timer-set", "1970-01-01T00:00:01Z");
-    String seen = "" + Program.see(0, "2");
+    String hash = "" + Program.see(0, "2");
     assertThat(
-            secondAlone(
+            checkRunWithOnlySecondRequest(
                 "t",
                 "u",
                 timer,
                 entry(2, "update", "2"),
-                entry(3, "assign", seen),
-                entry(4, "answer", seen)))
+                entry(3, "assign", hash),
+                entry(4, "answer", hash)))
         .isNull();
     assertThat(
-            secondAlone(
+            checkRunWithOnlySecondRequest(
                 "t",
                 "n",
                 timer,
                 new HistoryEntry("", 2, TIME, "signal", Program.NOTE, "2", 1),
-                entry(3, "assign", seen)))
+                entry(3, "assign", hash)))
         .isNull();
     assertThat(
-            secondAlone(
+            checkRunWithOnlySecondRequest(
                 "ss",
                 "s",
                 entry(1, "timer-set", "1970-01-01T00:00:10Z"),

@@ -20,13 +20,13 @@ class QueueModelTest {
   private final QueueModel model =
       new QueueModel((invariant, node, expected, actual) -> violations.add(expected), new Marks());
 
-  private void accept(QueueEntry entry, String... ids) {
+  private void enqueue(QueueEntry entry, String... ids) {
     for (String id : ids) {
       model.enqueue(id, entry);
     }
   }
 
-  private void begin(long nowMs, String... ids) {
+  private void dispatch(long nowMs, String... ids) {
     for (String id : ids) {
       model.dispatch(id, nowMs);
     }
@@ -42,19 +42,19 @@ class QueueModelTest {
 
   @Test
   void aWorkflowIsEnqueuedOnceAndStartsOnce() {
-    accept(PLAIN, "a");
-    begin(0, "a");
-    assertViolates("to be dispatched once", () -> begin(0, "a"));
+    enqueue(PLAIN, "a");
+    dispatch(0, "a");
+    assertViolates("to be dispatched once", () -> dispatch(0, "a"));
     model.ends("a", false);
     assertThat(model.counts()).isEqualTo(new QueueModel.Counts(0, 0, 1));
-    assertViolates("enqueued once", () -> accept(PLAIN, "a"));
+    assertViolates("enqueued once", () -> enqueue(PLAIN, "a"));
   }
 
   @Test
   void aStarvedOrDroppedWorkflowIsDetected() {
     model.put(QueueLimits.atMost(1));
-    accept(PLAIN, "a", "b");
-    begin(0, "a");
+    enqueue(PLAIN, "a", "b");
+    dispatch(0, "a");
     model.settled();
     model.ends("a", false);
     assertViolates("when there is capacity", model::settled);
@@ -64,118 +64,118 @@ class QueueModelTest {
   @Test
   void aLoweredLimitAppliesToLaterDispatches() {
     model.put(QueueLimits.atMost(3));
-    accept(PLAIN, "a", "b", "c");
-    begin(0, "a", "b");
+    enqueue(PLAIN, "a", "b", "c");
+    dispatch(0, "a", "b");
     model.put(QueueLimits.atMost(1));
     model.ends("a", false);
-    assertViolates("1 to run at a time", () -> begin(0, "c"));
+    assertViolates("1 to run at a time", () -> dispatch(0, "c"));
   }
 
   @Test
   void thePerKeyLimitDoesNotApplyToUnkeyedWorkflows() {
     model.put(QueueLimits.NONE.withRunningPerKey(1));
-    accept(PLAIN, "a", "b");
-    begin(0, "a", "b");
-    accept(PLAIN.withKey("k"), "c", "d");
-    begin(0, "c");
+    enqueue(PLAIN, "a", "b");
+    dispatch(0, "a", "b");
+    enqueue(PLAIN.withKey("k"), "c", "d");
+    dispatch(0, "c");
     model.settled();
-    assertViolates("of a key to run", () -> begin(0, "d"));
+    assertViolates("of a key to run", () -> dispatch(0, "d"));
   }
 
   @Test
   void theRateLimitAllowsItsBurstButNoEarlyDispatch() {
     model.put(TEN_PER_SECOND);
-    accept(PLAIN, "a", "b", "c", "d");
-    begin(0, "a", "b");
-    begin(100, "c");
+    enqueue(PLAIN, "a", "b", "c", "d");
+    dispatch(0, "a", "b");
+    dispatch(100, "c");
     model.put(TEN_PER_SECOND.withRunning(9));
-    assertViolates("the rate", () -> begin(199, "d"));
+    assertViolates("the rate", () -> dispatch(199, "d"));
   }
 
   @Test
   void idleTimeAccruesAtMostTheBurstAndARateChangeResetsTheCount() {
     model.put(TEN_PER_SECOND);
-    accept(PLAIN, "a", "b", "c", "d", "e");
-    begin(0, "a");
-    begin(9_000, "b", "c");
-    assertViolates("the rate", () -> begin(9_000, "d"));
+    enqueue(PLAIN, "a", "b", "c", "d", "e");
+    dispatch(0, "a");
+    dispatch(9_000, "b", "c");
+    assertViolates("the rate", () -> dispatch(9_000, "d"));
     model.put(TEN_PER_SECOND.withBurst(1));
-    begin(9_000, "e");
+    dispatch(9_000, "e");
     assertThat(violations).isEmpty();
   }
 
   @Test
   void overtakingWithinAPerKeyQueueIsDetected() {
-    accept(PLAIN, "a", "b");
-    assertViolates("order of their starts", () -> begin(0, "b"));
+    enqueue(PLAIN, "a", "b");
+    assertViolates("order of their starts", () -> dispatch(0, "b"));
   }
 
   @Test
   void keysAreServedRoundRobin() {
-    accept(PLAIN.withKey("many"), "a", "b", "c");
-    accept(PLAIN.withKey("few"), "x", "y");
-    begin(0, "a", "x", "b");
-    assertViolates("take turns", () -> begin(0, "c"));
+    enqueue(PLAIN.withKey("many"), "a", "b", "c");
+    enqueue(PLAIN.withKey("few"), "x", "y");
+    dispatch(0, "a", "x", "b");
+    assertViolates("take turns", () -> dispatch(0, "c"));
   }
 
   @Test
   void higherPriorityGoesFirstUnlessItsKeyIsAtItsLimit() {
     model.put(QueueLimits.NONE.withRunningPerKey(1));
-    accept(PLAIN, "a", "b");
-    accept(PLAIN.withKey("k").withPriority(1), "x", "y");
-    begin(0, "x", "a");
+    enqueue(PLAIN, "a", "b");
+    enqueue(PLAIN.withKey("k").withPriority(1), "x", "y");
+    dispatch(0, "x", "a");
     model.ends("x", false);
-    assertViolates("better priority", () -> begin(0, "b"));
+    assertViolates("better priority", () -> dispatch(0, "b"));
   }
 
   private void grantNinePermitsAheadOf(String id) {
-    accept(PLAIN.withPriority(9), id);
-    accept(PLAIN, "1", "2", "3", "4", "5", "6", "7", "8", "9", "10");
-    begin(0, "1", "2", "3", "4", "5", "6", "7", "8", "9");
+    enqueue(PLAIN.withPriority(9), id);
+    enqueue(PLAIN, "1", "2", "3", "4", "5", "6", "7", "8", "9", "10");
+    dispatch(0, "1", "2", "3", "4", "5", "6", "7", "8", "9");
   }
 
   @Test
   void everyTenthPermitGoesToTheOldestWaiter() {
     grantNinePermitsAheadOf("old");
-    begin(0, "old", "10");
+    dispatch(0, "old", "10");
     assertThat(violations).isEmpty();
   }
 
   @Test
   void grantingTheTenthPermitByPriorityIsDetected() {
     grantNinePermitsAheadOf("old");
-    assertViolates("every tenth permit", () -> begin(0, "10"));
+    assertViolates("every tenth permit", () -> dispatch(0, "10"));
   }
 
   @Test
   void aDeduplicationKeyIsHeldOnlyWhileItsWorkflowIsQueued() {
     QueueEntry entry = PLAIN.withDeduplicationKey("cart");
-    accept(entry, "a");
+    enqueue(entry, "a");
     model.refusesAsDuplicate("b", entry);
-    begin(0, "a");
+    dispatch(0, "a");
     assertViolates("to be free", () -> model.refusesAsDuplicate("b", entry));
-    accept(entry, "b");
-    assertViolates("one workflow to wait", () -> accept(entry, "c"));
+    enqueue(entry, "b");
+    assertViolates("one workflow to wait", () -> enqueue(entry, "c"));
   }
 
   @Test
   void aPausedQueueAcceptsWorkflowsButStartsNone() {
     model.pause();
-    accept(PLAIN, "a", "b");
+    enqueue(PLAIN, "a", "b");
     model.settled();
-    assertViolates("paused", () -> begin(0, "a"));
+    assertViolates("paused", () -> dispatch(0, "a"));
     model.resume();
-    begin(0, "b");
+    dispatch(0, "b");
     assertThat(violations).isEmpty();
   }
 
   @Test
   void aDrainingQueueStartsWorkflowsButAcceptsNone() {
-    accept(PLAIN, "a");
+    enqueue(PLAIN, "a");
     model.drain();
-    begin(0, "a");
+    dispatch(0, "a");
     model.refusesAsDraining("b");
-    assertViolates("to accept nothing", () -> accept(PLAIN, "b"));
+    assertViolates("to accept nothing", () -> enqueue(PLAIN, "b"));
     model.resume();
     assertViolates("does not drain", () -> model.refusesAsDraining("c"));
   }
@@ -183,36 +183,36 @@ class QueueModelTest {
   @Test
   void aPurgeEndsTheCurrentlyQueuedWorkflows() {
     model.pause();
-    accept(PLAIN, "a");
+    enqueue(PLAIN, "a");
     model.purge("first");
     model.ends("a", true);
-    accept(PLAIN, "b");
+    enqueue(PLAIN, "b");
     model.purge("first");
     model.settled();
     model.purge("second");
     assertViolates("to end all queued workflows", model::settled);
     model.resume();
-    assertViolates("never to be dispatched", () -> begin(0, "b"));
+    assertViolates("never to be dispatched", () -> dispatch(0, "b"));
   }
 
   @Test
   void aStartIsRejectedOnlyWhileTheQueueIsFull() {
     model.put(QueueLimits.NONE.withWaiting(2));
-    accept(PLAIN, "a");
+    enqueue(PLAIN, "a");
     assertViolates("until 2 wait", () -> model.refusesAsFull("b"));
     assertViolates("neither full", () -> model.refuses("b"));
-    accept(PLAIN, "b");
+    enqueue(PLAIN, "b");
     model.refusesAsFull("c");
     model.enqueueChild("a/1", PLAIN);
     model.requeue("a");
-    assertViolates("2 to wait at most", () -> accept(PLAIN, "c"));
+    assertViolates("2 to wait at most", () -> enqueue(PLAIN, "c"));
   }
 
   @Test
   void aPermitIsReleasedForALongSleepButNotForAQueuedEffect() {
     model.put(QueueLimits.atMost(1));
-    accept(PLAIN, "a", "b");
-    begin(0, "a");
+    enqueue(PLAIN, "a", "b");
+    dispatch(0, "a");
     model.sleeps("a", Long.MAX_VALUE, false);
     model.put(QueueLimits.atMost(1).withLongSleep(Duration.ofSeconds(1)));
     model.sleeps("a", 999, false);
@@ -225,26 +225,26 @@ class QueueModelTest {
 
   @Test
   void aRestartKeepsARunningWorkflowsPermitAndRequeuesOthers() {
-    accept(PLAIN, "a", "b", "c");
-    begin(0, "a");
+    enqueue(PLAIN, "a", "b", "c");
+    dispatch(0, "a");
     model.restartWithoutQueueing("a");
     assertViolates("without waiting again", () -> model.requeue("a"));
     assertViolates("to wait for a permit", () -> model.restartWithoutQueueing("b"));
     model.ends("a", false);
     assertViolates("to wait for a permit", () -> model.restartWithoutQueueing("a"));
     model.requeue("b");
-    assertViolates("order of their starts", () -> begin(0, "b"));
+    assertViolates("order of their starts", () -> dispatch(0, "b"));
   }
 
   @Test
   void permitReuseStaysWithinOnePerKeyQueueAndIsBriefIfAnotherWaits() {
-    accept(PLAIN, "a", "b");
+    enqueue(PLAIN, "a", "b");
     model.allowReuse("a", PermitReuse.ONE_BATCH);
     model.put(QueueLimits.atMost(1));
-    begin(0, "a");
+    dispatch(0, "a");
     model.allowReuse(PermitReuse.ONE_BATCH);
     model.settled();
-    accept(PLAIN.withPriority(1), "c");
+    enqueue(PLAIN.withPriority(1), "c");
     assertViolates("to be short", model::settled);
     assertViolates("ahead of another subqueue", () -> model.allowReuse("c", PermitReuse.BRIEF));
   }

@@ -30,7 +30,7 @@ import net.jqwik.api.lifecycle.PerProperty;
 import net.jqwik.api.lifecycle.PropertyExecutionResult;
 
 /**
- * The standalone server under crashes and partitions, and the simulator's ability to expose a
+ * Tests the standalone Raft server under crashes and partitions, and that the simulator detects a
  * faulty state machine.
  */
 class ServerSimulationProperties {
@@ -68,7 +68,7 @@ class ServerSimulationProperties {
         .isNotEqualTo(simulation.seed(seed + 1).run(steps).fingerprint());
   }
 
-  /** Its snapshots leave out one counter. */
+  /** A faulty state machine whose snapshots leave out one counter. */
   private static final class LossyCounters extends Counters {
     @Override
     public void writeSnapshot(OutputStream out) throws IOException {
@@ -80,8 +80,8 @@ class ServerSimulationProperties {
   }
 
   /**
-   * Its restore keeps counters that already exist, which is harmless on a restart and wrong on a
-   * lagging follower.
+   * A faulty state machine whose restore keeps counters that already exist, which is harmless on a
+   * restart and wrong on a lagging follower.
    */
   private static final class MergingCounters extends Counters {
     @Override
@@ -175,7 +175,8 @@ class ServerSimulationProperties {
     steps.add(ServerStep.crash(2, Duration.ofMillis(10)));
     IntStream.range(0, 40).forEach(i -> steps.add(ServerStep.submit(1 + i / 3 % 2, KEY)));
     steps.add(ServerStep.read(1, KEY));
-    // A lost message can leave the servers idle while they write the decisive snapshot.
+    // Try several seeds: if a lost message leaves the servers idle while they write the snapshot,
+    // the shared state does not change and the bug stays hidden.
     assertThatThrownBy(
             () ->
                 IntStream.range(0, 10)

@@ -29,7 +29,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Behaviour of three production replicas that depends on time, on a virtual clock. */
+/**
+ * Tests the time-dependent behaviour of a three-member standalone Raft server, on a virtual clock.
+ */
 class ServerTimingTest {
   private static final byte[] KEY = {'k'};
 
@@ -82,7 +84,7 @@ class ServerTimingTest {
       SimulatedServer server =
           new SimulatedServer(
               world, network, servers, id, 3, () -> new SlowCounters(servers.get(id - 1)));
-      // The table holds five request IDs.
+      // The deduplication table holds five request IDs.
       server.options =
           new ReplicaOptions(server.options.electionTimeout(), Duration.ofSeconds(30), 1024, true);
       server.requestTimeout = Duration.ofSeconds(10);
@@ -127,17 +129,17 @@ class ServerTimingTest {
         : "unknown";
   }
 
-  private String withinASecond(CompletableFuture<byte[]> request) {
+  private String outcomeAfterOneSecond(CompletableFuture<byte[]> request) {
     advance(1_000);
     return outcome(request);
   }
 
   private String submit(String id) {
-    return withinASecond(follower().replica().submit(id.getBytes(UTF_8), KEY));
+    return outcomeAfterOneSecond(follower().replica().submit(id.getBytes(UTF_8), KEY));
   }
 
   @Test
-  void fullTableRejectsNewIdsUntilOldOnesExpireWhateverTheWallClockDoes() {
+  void fullRequestIdTableRejectsNewIdsUntilOldOnesExpireDespiteClockJumps() {
     start();
     assertThat(Stream.of("a", "b", "c", "d", "e", "f").map(this::submit))
         .containsExactly("1", "2", "3", "4", "5", "OVERLOADED");
@@ -150,7 +152,7 @@ class ServerTimingTest {
     advance(15_000);
     assertThat(Stream.of("f", "g", "h", "i", "j").map(this::submit))
         .containsExactly("6", "7", "8", "9", "OVERLOADED");
-    assertThat(submit("a")).as("the retry renewed it").isEqualTo("1");
+    assertThat(submit("a")).as("the retry renewed the request ID").isEqualTo("1");
   }
 
   @Test
@@ -240,7 +242,7 @@ class ServerTimingTest {
   void expiredReadsDoNotRun() {
     start();
     queryTime = Duration.ofSeconds(15);
-    withinASecond(follower().replica().read(KEY));
+    outcomeAfterOneSecond(follower().replica().read(KEY));
     CompletableFuture<byte[]> queued = follower().replica().read(KEY);
     advance(20_000);
     assertThat(outcome(queued)).isEqualTo("UNAVAILABLE");
@@ -263,7 +265,7 @@ class ServerTimingTest {
         .extracting(RaftMemberStatus::name)
         .containsExactly(stuck.replica().status().name());
     assertThat(outcome(stuck.replica().read(KEY))).isEqualTo("UNAVAILABLE");
-    assertThat(withinASecond(healthy.replica().submit(KEY))).isEqualTo("3");
+    assertThat(outcomeAfterOneSecond(healthy.replica().submit(KEY))).isEqualTo("3");
   }
 
   @Test
@@ -326,13 +328,13 @@ class ServerTimingTest {
     start();
     ServerReplica isolated = follower().replica();
     network.partition(List.of(servers.indexOf(follower()) + 1), Duration.ofSeconds(3).toNanos());
-    assertThat(withinASecond(leader().replica().submit(KEY))).isEqualTo("1");
+    assertThat(outcomeAfterOneSecond(leader().replica().submit(KEY))).isEqualTo("1");
     long sequence = leader().replica().appliedSequence();
     assertThat(contexts).extracting(CommandContext::sequence).containsExactly(sequence);
 
     CompletableFuture<byte[]> waiting = isolated.readLocal(KEY, sequence);
     CompletableFuture<byte[]> unreachable = isolated.readLocal(KEY, Long.MAX_VALUE);
-    assertThat(withinASecond(isolated.readLocal(KEY, 0))).isEqualTo("0");
+    assertThat(outcomeAfterOneSecond(isolated.readLocal(KEY, 0))).isEqualTo("0");
     assertThat(outcome(waiting)).isEqualTo("pending");
     advance(10_000);
     assertThat(outcome(waiting)).isEqualTo("1");

@@ -27,12 +27,12 @@ class BadNetworkClusterTest {
   /** How large the snapshot is: {@code -Draftoral.snapshot.megabytes=N}. */
   private static final int MEGABYTES = Integer.getInteger("raftoral.snapshot.megabytes", 6);
 
-  private static final int BALLAST = 5 * MEGABYTES;
+  private static final int PADDING_SIGNALS = 5 * MEGABYTES;
 
   /** A low bandwidth at which the transfer still ends within twenty seconds. */
-  private static final int SLOW_LINK = Math.max(3, MEGABYTES / 20) << 20;
+  private static final int SLOW_LINK_BYTES_PER_SECOND = Math.max(3, MEGABYTES / 20) << 20;
 
-  private static final int BALLAST_BYTES = 200_000;
+  private static final int PADDING_BYTES = 200_000;
 
   @TempDir private Path directory;
 
@@ -108,34 +108,37 @@ class BadNetworkClusterTest {
         RaftoralClient client = cluster.client(ProxiedCluster.WAIT_TIMEOUT)) {
       clients.awaitProgress(PROGRESS_CALLS);
       String leader = cluster.leader("");
-      String slow =
+      String slowFollower =
           ProxiedCluster.NAMES.stream()
               .filter(name -> !name.equals(leader))
               .findFirst()
               .orElseThrow();
-      cluster.silence(slow);
-      long applied = cluster.node(slow).status().appliedIndex();
+      cluster.silence(slowFollower);
+      long applied = cluster.node(slowFollower).status().appliedIndex();
       // Unread signals stay in the state, and make the snapshot large.
-      String ballast = "x".repeat(BALLAST_BYTES);
-      for (int i = 0; i < BALLAST; i++) {
-        client.handle("k0").signal("ballast", ballast);
+      String padding = "x".repeat(PADDING_BYTES);
+      for (int i = 0; i < PADDING_SIGNALS; i++) {
+        client.handle("k0").signal("ballast", padding);
       }
       await()
           .atMost(ProxiedCluster.WAIT_TIMEOUT)
-          .until(() -> measured(cluster, leader, m -> m.raft().firstIndex()) > applied + 1);
+          .until(() -> readMetric(cluster, leader, m -> m.raft().firstIndex()) > applied + 1);
 
       cluster.heal();
-      cluster.links(slow, link -> link.forward(Faults.rate(SLOW_LINK)));
-      await().atMost(ProxiedCluster.WAIT_TIMEOUT).until(() -> partsReceived(cluster, slow) > 5);
-      cluster.links(slow, FaultProxy::reset);
+      cluster.links(slowFollower, link -> link.forward(Faults.rate(SLOW_LINK_BYTES_PER_SECOND)));
       await()
           .atMost(ProxiedCluster.WAIT_TIMEOUT)
-          .until(() -> cluster.node(slow).status().appliedIndex() > applied + BALLAST);
-      assertThat(partsReceived(cluster, slow))
-          .isGreaterThan(BALLAST * (long) BALLAST_BYTES / (512 << 10));
+          .until(() -> partsReceived(cluster, slowFollower) > 5);
+      cluster.links(slowFollower, FaultProxy::reset);
+      await()
+          .atMost(ProxiedCluster.WAIT_TIMEOUT)
+          .until(
+              () -> cluster.node(slowFollower).status().appliedIndex() > applied + PADDING_SIGNALS);
+      assertThat(partsReceived(cluster, slowFollower))
+          .isGreaterThan(PADDING_SIGNALS * (long) PADDING_BYTES / (512 << 10));
       // The slow link caused backpressure instead of dropped messages.
       assertThat(
-              measured(
+              readMetric(
                   cluster,
                   leader,
                   m -> m.transport().messagesDropped().getOrDefault("queue_full", 0L)))
@@ -148,11 +151,11 @@ class BadNetworkClusterTest {
   }
 
   private static long partsReceived(ProxiedCluster cluster, String name) {
-    return measured(
+    return readMetric(
         cluster, name, m -> m.transport().messagesReceived().getOrDefault("snapshot_part", 0L));
   }
 
-  private static long measured(
+  private static long readMetric(
       ProxiedCluster cluster,
       String name,
       ToLongFunction<io.raftoral.workflow.node.Measurements> value) {

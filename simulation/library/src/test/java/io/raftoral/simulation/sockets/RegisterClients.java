@@ -30,7 +30,10 @@ final class RegisterClients implements AutoCloseable {
   private static final int THREADS = 4;
   private static final Duration TIMEOUT = Duration.ofMillis(1_500);
 
-  /** An update that adds {@code to}, or sets it if the register holds {@code expected}. */
+  /**
+   * An update that adds {@code to} to the register if {@code expected} is null, and is otherwise a
+   * compare-and-set from {@code expected} to {@code to}.
+   */
   record Change(@Nullable Long expected, long to) {}
 
   /** The register's new value, and whether the update succeeded. */
@@ -66,7 +69,7 @@ final class RegisterClients implements AutoCloseable {
   /** After an unknown outcome, a client continues under a new process number. */
   private final AtomicInteger processes = new AtomicInteger();
 
-  private final AtomicInteger answered = new AtomicInteger();
+  private final AtomicInteger successfulCalls = new AtomicInteger();
   private final List<Thread> threads = new ArrayList<>();
   private volatile boolean stopped;
 
@@ -115,7 +118,7 @@ final class RegisterClients implements AutoCloseable {
                   throw new IllegalStateException("unexpected operation");
             };
         history.add(new Operation<>(process, input, output, callNs, System.nanoTime()));
-        answered.incrementAndGet();
+        successfulCalls.incrementAndGet();
       } catch (RefusedException notApplied) {
         // A call without any effect is left out of the history.
       } catch (RaftoralException unknown) {
@@ -128,16 +131,16 @@ final class RegisterClients implements AutoCloseable {
   }
 
   private static Register.Output change(WorkflowHandle<Integer> register, Change change) {
-    ChangeResult held = register.update("change", ChangeResult.class, change);
-    return new Register.Output(held.value(), held.ok());
+    ChangeResult changeResult = register.update("change", ChangeResult.class, change);
+    return new Register.Output(changeResult.value(), changeResult.ok());
   }
 
   /** Waits until this many more calls have succeeded. */
   void awaitProgress(int calls) {
-    int from = answered.get();
+    int from = successfulCalls.get();
     await("calls answered")
         .atMost(ProxiedCluster.WAIT_TIMEOUT)
-        .until(() -> answered.get() >= from + calls);
+        .until(() -> successfulCalls.get() >= from + calls);
   }
 
   /** Stops the clients, and checks that their history is linearizable. */

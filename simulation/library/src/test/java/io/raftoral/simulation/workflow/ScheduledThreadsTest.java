@@ -17,39 +17,39 @@ class ScheduledThreadsTest {
   @Test
   void aMonitorHeldByAnExternalThreadDoesNotAffectScheduling() throws InterruptedException {
     Object monitor = new Object();
-    AtomicReference<Thread> inside = new AtomicReference<>();
+    AtomicReference<Thread> simulatedThread = new AtomicReference<>();
     CountDownLatch entered = new CountDownLatch(1);
-    Thread outside =
+    Thread externalThread =
         Thread.ofPlatform()
             .start(
                 () -> {
                   synchronized (monitor) {
                     entered.countDown();
-                    while (inside.get() == null
-                        || inside.get().getState() != Thread.State.BLOCKED) {
+                    while (simulatedThread.get() == null
+                        || simulatedThread.get().getState() != Thread.State.BLOCKED) {
                       Thread.onSpinWait();
                     }
                   }
                 });
     entered.await();
-    List<String> seen = new ArrayList<>();
+    List<String> events = new ArrayList<>();
     var _ =
         threads.spawn(
             "inside",
             () -> {
-              inside.set(Thread.currentThread());
+              simulatedThread.set(Thread.currentThread());
               synchronized (monitor) {
-                seen.add("entered");
+                events.add("entered");
               }
               threads.park();
-              seen.add("went on");
+              events.add("went on");
             });
 
     assertThat(turns).hasSize(1);
     turns.remove().run();
 
-    assertThat(seen).containsExactly("entered");
-    assertThat(turns).as("as if it had not waited").isEmpty();
-    outside.join();
+    assertThat(events).containsExactly("entered");
+    assertThat(turns).as("waiting for the monitor schedules no extra turn").isEmpty();
+    externalThread.join();
   }
 }

@@ -37,7 +37,7 @@ class StalledThreadTest {
 
   @Test
   void aTimedOutTestFailsAtTheStallAndRunsNothingFurther() {
-    AtomicBoolean over = new AtomicBoolean();
+    AtomicBoolean testFinished = new AtomicBoolean();
     Thread test = Thread.currentThread();
     WorkflowType<String, String> endless =
         WorkflowType.of(
@@ -47,7 +47,7 @@ class StalledThreadTest {
             String.class,
             (context, input) -> {
               test.interrupt();
-              while (!over.get()) {
+              while (!testFinished.get()) {
                 Thread.onSpinWait();
               }
               return "";
@@ -61,7 +61,7 @@ class StalledThreadTest {
       assertThat(Thread.interrupted()).isTrue();
       assertThatThrownBy(cluster::close).hasMessageContaining("loops or blocks at ");
     } finally {
-      over.set(true);
+      testFinished.set(true);
     }
   }
 }

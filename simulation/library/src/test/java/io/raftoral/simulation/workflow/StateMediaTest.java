@@ -9,6 +9,10 @@ import io.raftoral.storage.StorageException;
 import io.raftoral.storage.table.TableStateStore;
 import org.junit.jupiter.api.Test;
 
+/**
+ * Tests {@link StateMedia}, the simulated disk of a state store. A disk failure <i>explains</i> a
+ * node's crash only if the node could have observed that failure.
+ */
 class StateMediaTest {
   private final StateMedia media = new StateMedia();
 
