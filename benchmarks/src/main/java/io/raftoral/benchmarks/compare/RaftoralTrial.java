@@ -46,7 +46,12 @@ final class RaftoralTrial {
     Trial.main(arguments, RaftoralTrial::start);
   }
 
-  private static Workload start(TrialPlan plan) throws IOException, InterruptedException {
+  private static Workload start(TrialPlan plan)
+      throws IOException, InterruptedException, Trial.UnavailableException {
+    if (!plan.durable() && !plan.variant().equals(ASSIGNMENTS)) {
+      throw new Trial.UnavailableException(
+          "workflow nodes always sync their logs; omit --durable false");
+    }
     return switch (plan.variant()) {
       case ASSIGNMENTS ->
           MapCluster.start(

@@ -41,7 +41,7 @@ import org.openjdk.jmh.annotations.Warmup;
 /**
  * Applies committed checkpoints of 256-byte assignments to the journals of 64 runs, as a node does.
  * Includes decoding, protocol validation and one state store batch per entry. The score is the time
- * per checkpoint.
+ * per command, which holds {@code outcomes} checkpoints.
  */
 @State(Scope.Benchmark)
 @BenchmarkMode(Mode.AverageTime)

@@ -745,7 +745,7 @@ public interface RaftoralClient extends AutoCloseable {
    * Adds a node to the cluster. Then start the node with {@link NodeBuilder#join}; it becomes a
    * voter once it has caught up. Adding an existing member again has no effect.
    *
-   * @param name a name that no other node has ever used
+   * @param name a name that no current member has
    * @param address the {@code host:port} at which the other nodes reach it
    * @throws RefusedException with code {@code BAD_REQUEST} if the name or address is taken
    */

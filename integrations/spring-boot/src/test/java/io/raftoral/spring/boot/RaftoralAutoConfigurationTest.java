@@ -227,7 +227,9 @@ class RaftoralAutoConfigurationTest {
   void aPropertySourceThatListsAllPeersMayOverrideAddresses() {
     withEnvironmentPeers("N1").run(context -> assertThat(context).hasNotFailed());
     withEnvironmentPeers("N1", "N2")
-        .run(context -> assertThat(advice(context.getStartupFailure())).doesNotContain("places"));
+        .run(
+            context ->
+                assertThat(advice(context.getStartupFailure())).doesNotContain("property sources"));
   }
 
   /** The CLI reads this variable, so a shell may pass it to the application too. */
@@ -346,7 +348,7 @@ class RaftoralAutoConfigurationTest {
             context ->
                 assertThat(advice(context.getStartupFailure()))
                     .contains("n2")
-                    .doesNotContain("places"));
+                    .doesNotContain("property sources"));
   }
 
   @Test
