@@ -294,7 +294,7 @@ class QuarantineTest {
               false));
     }
 
-    assertThat(quarantined()).isOne();
+    assertThat(quarantinedRunCount()).isOne();
     assertThat(crashes).isEqualTo(3);
   }
 
