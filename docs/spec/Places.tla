@@ -92,7 +92,7 @@ AskPlace(i) ==
 Give(i) ==          \* in any order and at any time: keys, priorities, rates and pauses only choose
   /\ i \in waiting /\ (On("room") => Room)
   /\ waiting' = waiting \ {i} /\ has' = has \cup {i}
-  /\ \/ Tell(Msg("given", i)) /\ UNCHANGED late       \* either, whatever PROMPT_MS is
+  /\ \/ Tell(Msg("given", i)) /\ UNCHANGED late       \* either, whatever LATE_THRESHOLD_MS is
      \/ Tell(Msg("late", i)) /\ late' = late \cup {i}
   /\ UNCHANGED <<others, seen, sent, process, calls, leaps>>
 ReturnPlace(i) ==

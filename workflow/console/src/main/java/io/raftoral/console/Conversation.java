@@ -43,7 +43,7 @@ final class Conversation {
 
   private int total;
   private Tokens tokens = Tokens.NONE;
-  private @Nullable Cost cost;
+  private final Map<String, Cost> costByCurrency = new HashMap<>();
 
   /** The parsing state of one branch. */
   private static final class Branch {
@@ -165,7 +165,11 @@ final class Conversation {
         conversation.turns.stream().map(Turn::view).toList(),
         conversation.total,
         conversation.tokens,
-        conversation.cost);
+        conversation.totalCost());
+  }
+
+  private @Nullable Cost totalCost() {
+    return costByCurrency.size() == 1 ? costByCurrency.values().iterator().next() : null;
   }
 
   private Branch branch(String label) {
@@ -286,7 +290,7 @@ final class Conversation {
       turn.cost =
           new Cost(
               price.get("amount").asDecimal(BigDecimal.ZERO), price.path("currency").asString(""));
-      cost = turn.cost.plus(cost);
+      costByCurrency.merge(turn.cost.currency(), turn.cost, Cost::plus);
     }
     StringBuilder said = new StringBuilder();
     for (JsonNode message : answer.get("messages")) {
@@ -315,8 +319,8 @@ final class Conversation {
    *
    * @param total the number of model calls, including omitted ones
    * @param tokens the usage of all calls
-   * @param cost the total for calls with a price, in the latest call's currency; null if there are
-   *     none
+   * @param cost the total for calls with a price; null if there are none, or their currencies
+   *     differ
    */
   record ConversationView(List<TurnView> turns, int total, Tokens tokens, @Nullable Cost cost) {
 
@@ -357,10 +361,9 @@ final class Conversation {
     }
 
     record Cost(BigDecimal amount, String currency) {
-      Cost plus(@Nullable Cost before) {
-        return before != null && before.currency.equals(currency)
-            ? new Cost(amount.add(before.amount), currency)
-            : this;
+      /** Adds a cost in the same currency. */
+      Cost plus(Cost more) {
+        return new Cost(amount.add(more.amount), currency);
       }
     }
   }

@@ -1701,7 +1701,7 @@ components:
         total: {type: integer, description: "The total number of calls; more than `turns` if some were omitted"}
         tokens: {$ref: "#/components/schemas/Tokens"}
         cost:
-          description: The cost of all calls to models with a price, in the currency of the newest call; null if there is none
+          description: The cost of all calls to models with a price; null if there is none, or if their currencies differ
           oneOf: [{$ref: "#/components/schemas/Cost"}, {type: "null"}]
 
     Turn:

@@ -8,6 +8,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -138,6 +139,30 @@ class ConversationTest {
       MODEL_MAY_RESPOND.countDown();
       assertThat(console.client().handle("a/1", String.class).result()).isEqualTo("done");
       assertThat(console.get(path).json().at("/turns/2/state").asString()).isEqualTo("done");
+    }
+  }
+
+  @Test
+  void costsInDifferentCurrenciesHaveNoTotal(@TempDir Path directory) {
+    WorkflowType<String, String> agent =
+        WorkflowType.of(
+            "agent",
+            1,
+            String.class,
+            String.class,
+            (context, question) -> {
+              for (String currency : List.of("USD", "EUR", "USD", "USD")) {
+                Map<String, Object> response = new HashMap<>(modelResponse("yes", "", ""));
+                response.put("cost", Map.of("amount", 1, "currency", currency));
+                callModel(context, List.of(Map.of("role", "user", "text", question)), 0, response);
+              }
+              return "done";
+            });
+    try (TestConsole console = TestConsole.open(directory, List.of(agent))) {
+      assertThat(console.client().start(agent, "a", "sure?").result()).isEqualTo("done");
+      JsonNode conversation = console.get("/runs/a/conversation").json();
+      assertThat(conversation.at("/turns/1/cost/currency").asString()).isEqualTo("EUR");
+      assertThat(conversation.get("cost").isNull()).isTrue();
     }
   }
 }

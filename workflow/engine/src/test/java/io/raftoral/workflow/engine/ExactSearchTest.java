@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
@@ -30,6 +31,17 @@ class ExactSearchTest {
               (context, order) -> {
                 if (order.error().equals("later")) {
                   context.sleep(Duration.ofHours(1));
+                }
+                if (order.error().equals("retry")) {
+                  return context
+                      .<String>sideEffect(
+                          "pay",
+                          String.class,
+                          _ -> {
+                            throw new IllegalStateException("down");
+                          })
+                      .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(30)))
+                      .call();
                 }
                 throw new IllegalStateException(order.error());
               })
@@ -159,7 +171,19 @@ class ExactSearchTest {
     assertThat(ids(due.withText("LATER"))).hasSize(2);
     assertThat(ids(due.withIdPrefix("1"))).containsExactly("1");
     assertThat(ids(due.withText("never"))).isEmpty();
+    assertThat(ids(due.withFilter(RunFilter.ALL.withStuckFor(Duration.ZERO)))).isEmpty();
     assertThat(ids(due.withParent("0"))).isEmpty();
     assertThat(ids(due.withFailure("later"))).isEmpty();
+  }
+
+  @Test
+  void aSearchForDueRunsFindsThoseThatAreStuck() {
+    startFailingOrders(0, 2, List.of("later", "retry")::get);
+    cluster.advance(2_000);
+    RunSearch due = RunSearch.ALL.withDueBefore(Instant.parse("2200-01-01T00:00:00Z"));
+
+    assertThat(ids(due.withFilter(RunFilter.ALL.withStuckFor(Duration.ofSeconds(1)))))
+        .containsExactly("1");
+    assertThat(ids(due.withFilter(RunFilter.ALL.withStuckFor(Duration.ofHours(1))))).isEmpty();
   }
 }

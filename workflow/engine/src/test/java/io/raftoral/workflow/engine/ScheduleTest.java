@@ -661,4 +661,17 @@ class ScheduleTest {
     }
     throw new AssertionError("it was not refused");
   }
+
+  @Test
+  void aFailedScanIsRetried() {
+    TestCluster cluster = cluster(1);
+    ScanFaults faults = new ScanFaults(cluster);
+    create(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+    cluster.advance(MINUTE - 2_000);
+
+    faults.failFor(5_000);
+    assertThat(runs(cluster)).isEmpty();
+    cluster.advance(2_000);
+    assertThat(runs(cluster)).hasSize(1);
+  }
 }

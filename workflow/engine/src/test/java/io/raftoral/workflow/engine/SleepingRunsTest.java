@@ -223,4 +223,14 @@ class SleepingRunsTest {
     cluster.world.unblock();
     assertCompletes(cluster);
   }
+
+  @Test
+  void aFailedScanIsRetried() {
+    TestCluster cluster = started("lat");
+    ScanFaults faults = new ScanFaults(awaitAsleep(cluster));
+
+    faults.failFor(ProgramWorkflow.SLEEP.toMillis() + 5_000);
+    assertThat(cluster.engine(1).status().asleepRuns()).isEqualTo(1);
+    assertCompletes(cluster);
+  }
 }

@@ -10,6 +10,7 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotStaging;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.membership.ConfState;
+import io.raftoral.storage.StateStore;
 import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
 import io.raftoral.storage.table.TableStateStore;
@@ -40,6 +41,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -116,6 +118,9 @@ final class TestCluster {
     /** Replaces the configured codec and payload store at the next start. */
     @Nullable Envelopes envelopes;
 
+    /** Wraps the store at the next start. */
+    UnaryOperator<StateStore> storeWrapper = UnaryOperator.identity();
+
     boolean safeMode;
     ReplayCheck replayCheck = ReplayCheck.OFF;
 
@@ -159,7 +164,8 @@ final class TestCluster {
         group.quorum(true);
       }
       WorkflowEngine opened =
-          new WorkflowEngine(config, registered, store, runtime, new Recorder(), fingerprints);
+          new WorkflowEngine(
+              config, registered, storeWrapper.apply(store), runtime, new Recorder(), fingerprints);
       opened.peerChannel((to, request) -> sendToPeer(id, (int) to, request));
       engine = opened;
       delivered = opened.applied().index();
@@ -213,18 +219,13 @@ final class TestCluster {
     return of(size, config -> config, types);
   }
 
-  static TestCluster of(
-      int size,
-      java.util.function.UnaryOperator<EngineConfig> change,
-      WorkflowType<?, ?>... types) {
+  static TestCluster of(int size, UnaryOperator<EngineConfig> change, WorkflowType<?, ?>... types) {
     return unopened(size, change, types).open();
   }
 
   /** Returns a cluster that is not started yet, so that nodes can be configured individually. */
   static TestCluster unopened(
-      int size,
-      java.util.function.UnaryOperator<EngineConfig> change,
-      WorkflowType<?, ?>... types) {
+      int size, UnaryOperator<EngineConfig> change, WorkflowType<?, ?>... types) {
     TestCluster cluster = new TestCluster(List.of(types));
     cluster.template = change.apply(cluster.template);
     List<Long> voters = new ArrayList<>();

@@ -111,9 +111,19 @@ final class CompiledClasses implements ClassSource {
     }
   }
 
-  /** Loads the rule files from the output directory, the class path and the processor path. */
+  /**
+   * Loads the rule files from the output directory, the class path and the processor path. Earlier
+   * files take precedence, as they do at registration.
+   */
   KnownCalls rules() {
     Map<String, String> files = new LinkedHashMap<>();
+    for (StandardLocation place :
+        List.of(StandardLocation.CLASS_OUTPUT, StandardLocation.CLASS_PATH)) {
+      byte[] file = readFile(place, KnownCalls.FILE);
+      if (file != null) {
+        files.putIfAbsent(new String(file, StandardCharsets.UTF_8), KnownCalls.FILE);
+      }
+    }
     ClassLoader own = Objects.requireNonNull(CompiledClasses.class.getClassLoader());
     try {
       for (URL file : Collections.list(own.getResources(KnownCalls.FILE))) {
@@ -125,15 +135,8 @@ final class CompiledClasses implements ClassSource {
       throw new UncheckedIOException(
           "a file " + KnownCalls.FILE + " on the class path cannot be read", e);
     }
-    for (StandardLocation place :
-        List.of(StandardLocation.CLASS_PATH, StandardLocation.CLASS_OUTPUT)) {
-      byte[] file = readFile(place, KnownCalls.FILE);
-      if (file != null) {
-        files.putIfAbsent(new String(file, StandardCharsets.UTF_8), KnownCalls.FILE);
-      }
-    }
     KnownCalls rules = KnownCalls.SHIPPED;
-    for (Map.Entry<String, String> each : files.entrySet()) {
+    for (Map.Entry<String, String> each : List.copyOf(files.entrySet()).reversed()) {
       rules = rules.with(each.getKey(), each.getValue());
     }
     return rules;

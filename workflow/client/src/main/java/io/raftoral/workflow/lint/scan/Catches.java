@@ -93,8 +93,9 @@ final class Catches {
     }
   }
 
+  /** Returns the unqualified name for an internal class name or a class descriptor. */
   private static String simple(String name) {
-    return name.replaceAll("^\\[*L?|;$", "").replaceAll(".*/", "").replace('$', '.');
+    return name.replaceAll("^\\[*L(.*);$", "$1").replaceAll(".*/", "").replace('$', '.');
   }
 
   /** Whether a field of this type survives a JSON round trip, judging by its class file. */

@@ -74,4 +74,17 @@ class CatchLintTest {
         .satisfies(each -> assertThat(each.getKind()).isNotEqualTo(Diagnostic.Kind.ERROR));
     assertThat(directory.resolve("Shop.class")).exists();
   }
+
+  @Test
+  void aClassInTheDefaultPackageKeepsItsLeadingL() {
+    Program loan = new Program("Loan", "", SHOP.body());
+    List<String> options =
+        List.of("-processor", "io.raftoral.workflow.lint.javac.WorkflowProcessor");
+
+    assertThat(Programs.compile(directory, List.of(loan), options))
+        .anySatisfy(
+            each ->
+                assertThat(each.getMessage(Locale.ROOT))
+                    .contains("catch (Loan.Refused)", "in Loan.run", "a HttpResponse; catch"));
+  }
 }

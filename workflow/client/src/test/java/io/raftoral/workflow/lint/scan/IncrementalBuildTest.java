@@ -3,10 +3,19 @@ package io.raftoral.workflow.lint.scan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.lint.scan.Modules.Outcome;
+import java.io.File;
 import java.io.IOException;
+import java.io.StringWriter;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import javax.annotation.processing.Processor;
+import javax.tools.JavaCompiler;
+import javax.tools.StandardJavaFileManager;
+import javax.tools.ToolProvider;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -105,5 +114,44 @@ class IncrementalBuildTest {
     assertThat(shop.output())
         .contains("[clock] Codes.of() in Labels.label (Labels.java:1), called by Checkout.run");
     assertThat(shop.code()).isEqualTo(1);
+  }
+
+  @Test
+  void theEarliestRuleFileOnTheProcessorPathWins() throws Exception {
+    assertThat(compileAll().code()).isZero();
+    List<URL> processorPath = new ArrayList<>();
+    for (String rule : List.of("clock", "pure")) {
+      Path rules = directory.resolve(rule).resolve(KnownCalls.FILE);
+      Files.createDirectories(rules.getParent());
+      Files.writeString(rules, rule + " com.acme.orders.Labels#label");
+      processorPath.add(directory.resolve(rule).toUri().toURL());
+    }
+    String classPath = System.getProperty("java.class.path");
+    for (String entry : classPath.split(File.pathSeparator, -1)) {
+      processorPath.add(Path.of(entry).toUri().toURL());
+    }
+    JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
+    StringWriter output = new StringWriter();
+
+    // With -processorpath, javac would load the processor from this test's class loader.
+    try (URLClassLoader loader =
+            new URLClassLoader(
+                processorPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
+        StandardJavaFileManager files = compiler.getStandardFileManager(null, null, null)) {
+      List<String> options =
+          List.of(
+              "-d",
+              modules.classes("shop").toString(),
+              "-cp",
+              classPath + File.pathSeparator + modules.classes("orders"));
+      Path source = directory.resolve("shop/src/com/acme/shop/Checkout.java");
+      JavaCompiler.CompilationTask task =
+          compiler.getTask(output, files, null, options, null, files.getJavaFileObjects(source));
+      Class<?> processor = loader.loadClass("io.raftoral.workflow.lint.javac.WorkflowProcessor");
+      task.setProcessors(
+          List.of(processor.asSubclass(Processor.class).getConstructor().newInstance()));
+      assertThat(task.call()).isFalse();
+    }
+    assertThat(output.toString()).contains("[clock] Labels.label()");
   }
 }

@@ -47,6 +47,9 @@ public final class SleepingRuns implements SleepScheduler {
   /** The delay between scans of the index while it has due entries. */
   static final long RECHECK_MS = 200;
 
+  /** The delay before a failed scan is retried. */
+  private static final long RETRY_MS = 1_000;
+
   /**
    * The maximum number of runs put to sleep per batch, because busy runs compete with them for the
    * log and CPU.
@@ -277,13 +280,15 @@ public final class SleepingRuns implements SleepScheduler {
     try {
       proposeWakeups();
     } catch (RuntimeException failed) {
+      // The scan has reset the earliest wake time, which is now unknown.
+      lowerEarliestWake(Long.MIN_VALUE);
       checking.set(false);
       if (services.proposer().isLeader()) {
-        // The next write to the store fails too, and stops the node.
         LOG.warn(
-            "node {} could not scan for sleeping runs that are due",
+            "node {} could not scan for sleeping runs that are due; it tries again in a second",
             services.config().node(),
             failed);
+        scheduleCheck(RETRY_MS);
       }
     }
   }

@@ -130,7 +130,7 @@ public final class RunFinder {
     Instant now = Instant.ofEpochMilli(clock.nowMs());
     Instant dueBefore = search.dueBefore();
     if (dueBefore != null) {
-      RunMatches due = findDueBefore(dueBefore, search, matchers, changeFilter);
+      RunMatches due = findDueBefore(dueBefore, now, search, matchers, changeFilter);
       changeFilter.finishPage();
       return due;
     }
@@ -178,6 +178,7 @@ public final class RunFinder {
    */
   private RunMatches findDueBefore(
       Instant before,
+      Instant now,
       RunSearch search,
       List<VariableMatcher> matchers,
       ChangeIdFilter changeFilter) {
@@ -194,11 +195,14 @@ public final class RunFinder {
     Set<RunInfo> awake = reader.awakeRuns().keySet();
     awake.stream().limit(MAX_EXAMINED).forEach(candidates::add);
     List<RunMatches.Match> due = new ArrayList<>();
+    QueueDiagnosis diagnosis = newDiagnosis();
     for (RunInfo info : candidates) {
       RunHead head = reader.headOrNull(info.slot(), info.run());
       if (head == null
           || head.status().ended()
           || !matchesOpenRun(search, info, head)
+          || (filter.stuckFor() != null
+              && !isStuck(info.slot(), info.run(), filter.stuckFor(), now, diagnosis))
           || !matchesFilter(filter, matchers, info, head)
           || !changeFilter.evaluate(info)) {
         continue;

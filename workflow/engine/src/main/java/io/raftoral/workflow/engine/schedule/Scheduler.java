@@ -33,7 +33,7 @@ import org.slf4j.Logger;
  * due schedules in the state.
  */
 public final class Scheduler {
-  /** The delay before a due schedule is proposed again if its command was not applied. */
+  /** The delay before a failed scan, or a proposal that was not applied, is retried. */
   static final long RETRY_MS = 1_000;
 
   /** The maximum number of schedules examined per scan. */
@@ -166,8 +166,8 @@ public final class Scheduler {
       }
     } catch (RuntimeException failed) {
       if (proposer.isLeader(term)) {
-        // The next write to the store fails too, and stops the node.
-        LOG.warn("could not scan for due schedules", failed);
+        LOG.warn("could not scan for due schedules; trying again in a second", failed);
+        scheduleRescan(term, RETRY_MS);
       }
     }
     if (scanRequests.addAndGet(-servedRequests) > 0) {
@@ -197,6 +197,10 @@ public final class Scheduler {
       }
     }
     proposalTimesMs = pendingProposals;
+    scheduleRescan(term, rescanDelayMs);
+  }
+
+  private void scheduleRescan(long term, long rescanDelayMs) {
     if (alarm != null) {
       alarm.cancel();
     }
@@ -220,6 +224,8 @@ public final class Scheduler {
     if (capabilities.format() == Format.FIRST || checkedTerm == term && !haveZonesChanged()) {
       return;
     }
+    // If the scan fails, the next one must repeat the check.
+    checkedTerm = Proposer.PASSIVE;
     zones.clear();
     failingSchedules.clear();
     loggedMissingQueues.clear();
