@@ -123,7 +123,7 @@ class KeyReloadTest {
   }
 
   @Test
-  void eachOutageIsLoggedOnceAndNoKeyIsQuoted() throws IOException {
+  void eachOutageIsLoggedOnceAndNoKeyAppearsInTheLog() throws IOException {
     Path file = write("encrypt k1 " + K1 + "\n");
     AesGcm codec = AesGcm.withKeysIn(file);
     ByteArrayOutputStream log = new ByteArrayOutputStream();

@@ -191,7 +191,7 @@ class CompletionTest {
   }
 
   @Test
-  void completionsWithOneNameMayBeOpenTogether() {
+  void completionsWithTheSameNameMayBePendingConcurrently() {
     WorkflowHandle<String> run =
         start(
             (context, input) -> {

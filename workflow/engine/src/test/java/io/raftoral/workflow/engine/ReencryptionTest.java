@@ -284,7 +284,7 @@ class ReencryptionTest extends QueueScenarios {
   }
 
   @Test
-  void anInputWithUnknownPropertiesNeedsItsKeyToContinueAsNew() {
+  void continueAsNewNeedsTheKeyOfAnInputWithUnknownProperties() {
     TestCluster singleNode =
         continueWithoutTheInputsKey(Batch.class, "{\"number\":1,\"tenant\":\"a\"}");
     assertThat(singleNode.describe(1, "w").summary().status()).isEqualTo(RunStatus.RUNNING);

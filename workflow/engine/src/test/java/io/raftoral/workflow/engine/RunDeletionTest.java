@@ -109,7 +109,7 @@ class RunDeletionTest extends QueueScenarios {
   }
 
   @Test
-  void aRunThatHandedOnItsChildrenIsKeptUntilItsSuccessorIsDeleted() {
+  void aRunWhoseSuccessorInheritedItsChildrenIsKeptUntilThatSuccessorIsDeleted() {
     TestCluster testCluster = open(Format.NEWEST);
     accepted(testCluster, start("w", "hand on", null));
     long successor = latest(testCluster, "w");

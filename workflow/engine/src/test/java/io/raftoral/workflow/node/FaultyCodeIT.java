@@ -282,8 +282,8 @@ class FaultyCodeIT {
 
   @ParameterizedTest(name = "every node owns workflows: {0}")
   @ValueSource(booleans = {false, true})
-  void aNodeStarvedByHostThreadsReportsItHandsOffItsShareAndRecovers(boolean everyNodeOwns)
-      throws Exception {
+  void aNodeStarvedByHostThreadsReportsStarvationThenHandsOffItsRunsAndRecovers(
+      boolean everyNodeOwns) throws Exception {
     start(3, everyNodeOwns);
     String name = statuses().stream().filter(NodeStatus::active).findFirst().orElseThrow().node();
     for (int i = 0; i < SPINNING_THREADS; i++) {

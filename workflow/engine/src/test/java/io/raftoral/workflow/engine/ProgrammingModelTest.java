@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
  *
  * <p>{@link Scenarios#everywhere} repeats a scenario with each kind of fault at each step.
  */
-class ModelTest extends Scenarios {
+class ProgrammingModelTest extends Scenarios {
   private static Consumer<TestCluster> cancel(boolean terminate) {
     return testCluster -> {
       CompletableFuture<?> done =

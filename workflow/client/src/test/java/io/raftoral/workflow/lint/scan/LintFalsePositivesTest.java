@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
  * Measures the lint's false positives on the Raft core. The simulator shows that this code is
  * deterministic, so every finding is false.
  */
-class FalsePositivesTest {
+class LintFalsePositivesTest {
   /** The lint may report at most one false positive per this many executable lines. */
   private static final int LINES_PER_FALSE_ALARM = 1_000;
 
