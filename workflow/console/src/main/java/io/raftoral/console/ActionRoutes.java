@@ -333,7 +333,7 @@ final class ActionRoutes {
   /**
    * The result of an action.
    *
-   * @param executeUnlessDryRun false for a dry run
+   * @param done false for a dry run
    * @param command the equivalent CLI command
    * @param answer the result of a query or update; otherwise null
    */
