@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  *     WorkflowType#withSearchable search attribute}
  * @param failure a substring of the error or reason of a run that ended without a result; see
  *     {@link #withFailure}
- * @param dueBefore selects open runs that are waiting for a time before this one, earliest first,
- *     up to one page. If the total is unknown, only 10,000 runs may have been examined
+ * @param dueBefore selects open runs that are waiting for a time before this one, earliest first
+ *     regardless of {@code order}. If the total is unknown, only 10,000 runs may have been examined
  * @param groupBy a search attribute, {@link #RELEASE} or {@link #VERSION}, by which matches are
  *     also counted; empty for no grouping
  */

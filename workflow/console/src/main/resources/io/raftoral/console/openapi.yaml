@@ -190,7 +190,7 @@ paths:
           in: query
           description: |
             Only open runs with a timer due before this time, such as the end of a sleep, a retry or a deadline. The earliest comes
-            first, and there is only one page. If the total is unknown, only 10,000 runs may have been examined.
+            first, regardless of `sort`. If the total is unknown, only 10,000 runs may have been examined.
           schema: {type: string, format: date-time}
         - name: groupBy
           in: query

@@ -18,7 +18,7 @@ public final class SearchConditions {
   /** Latest runs only, substrings of IDs and searchable values, errors, and version markers. */
   public static final int THIRD = 3;
 
-  /** Release 0.5.0: numbers in errors, which earlier releases ignore. */
+  /** Release 0.5.0: numbers in errors, and page tokens in searches for due runs. */
   public static final int FOURTH = 4;
 
   /** The highest level that this release supports. */
@@ -53,6 +53,11 @@ public final class SearchConditions {
             ? FIRST
             : THIRD,
         nodeLevel);
+    if (nodeLevel < FOURTH && search.dueBefore() != null && !search.filter().pageToken().isEmpty()) {
+      throw new RefusedException(
+          RefusedException.Code.UNAVAILABLE,
+          "the responding node runs an older release, which returns only the first page of due runs: upgrade it");
+    }
     if (nodeLevel < FOURTH && hasDigits(search.failure())) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,

@@ -168,12 +168,16 @@ final class ClusterReads {
 
   private static boolean needsAuthoritativeView(Request.Read request, Answer local) {
     return request instanceof Request.ListRuns list && list.filter().stuckFor() != null
+        || request instanceof Request.Search search && search.search().filter().stuckFor() != null
         || local instanceof Answer.Described described
             && described.description().summary().endedAt() == null;
   }
 
-  /** Whether the remote response comes from an older release that does not report activities. */
+  /** Whether the remote response comes from an older release that does not report activities, or may have ignored search conditions. */
   private static boolean isFromOlderRelease(Answer response, Answer local) {
+    if (response instanceof Answer.Matches matches) {
+      return matches.knows() < SearchConditions.NEWEST;
+    }
     return response instanceof Answer.Described remoteRun
         && local instanceof Answer.Described localRun
         && remoteRun.description().summary().endedAt() == null

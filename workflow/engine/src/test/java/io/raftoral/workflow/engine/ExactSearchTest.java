@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.ArrayList;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches;
@@ -174,6 +175,36 @@ class ExactSearchTest {
     assertThat(ids(due.withFilter(RunFilter.ALL.withStuckFor(Duration.ZERO)))).isEmpty();
     assertThat(ids(due.withParent("0"))).isEmpty();
     assertThat(ids(due.withFailure("later"))).isEmpty();
+  }
+
+  @Test
+  void pagesOfDueRunsContainEachRunOnceEvenIfDueTimesAreEqual() {
+    startFailingOrders(0, 5, _ -> "later");
+    List<String> found = new ArrayList<>();
+    String token = "";
+    do {
+      RunMatches page = search(pageOfDueRuns(token));
+      assertThat(page.total()).isEqualTo(5);
+      page.matches().forEach(match -> found.add(match.run().workflowId()));
+      token = page.nextPageToken();
+      cluster.advance(30_000); // The runs are unloaded between pages.
+    } while (!token.isEmpty());
+
+    assertThat(found).containsExactly("0", "1", "2", "3", "4");
+  }
+
+  @Test
+  void aPageOfDueRunsIsRejectedIfItsTokenIsInvalidOrTheNodeWouldIgnoreIt() {
+    startFailingOrders(0, 3, _ -> "later");
+    for (String invalid : List.of("1.2", "due.1", "due.x.1", "due.1.2.3")) {
+      assertThatThrownBy(() -> search(pageOfDueRuns(invalid))).hasMessageContaining("is not a page token");
+    }
+    RunSearch second = pageOfDueRuns(search(pageOfDueRuns("")).nextPageToken());
+    assertThatThrownBy(() -> SearchConditions.check(second, SearchConditions.THIRD)).hasMessageContaining("older release");
+  }
+
+  private static RunSearch pageOfDueRuns(String token) {
+    return RunSearch.ALL.withDueBefore(Instant.parse("2200-01-01T00:00:00Z")).withFilter(RunFilter.ALL.withPageSize(2).withPageToken(token));
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.workflow.RunMatches;
 import io.raftoral.proto.Roster;
 import io.raftoral.raft.driver.ImageView;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
@@ -35,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A replica whose behaviour the test controls. */
 final class FakeReplica implements Replica {
+  /** The result of every search. */
+  static final RunMatches NO_MATCHES = new RunMatches(List.of(), "", 0, 0, new RunMatches.IndexState(true, 0));
+
   volatile RoleChange role = new RoleChange(1, 0, false);
   volatile Supplier<CompletableFuture<Answer>> onStart =
       () -> CompletableFuture.completedFuture(new Answer.Started(1));
@@ -151,7 +155,8 @@ final class FakeReplica implements Replica {
       case Request.Query query -> Answer.unknown(query.workflowId());
       case Request.AskQueues _ -> new Answer.Queues(List.of());
       case Request.AskSchedules _ -> new Answer.Schedules(List.of());
-      case Request.Search _, Request.AskStatistics _, Request.AskTypes _ ->
+      case Request.Search _ -> new Answer.Matches(NO_MATCHES);
+      case Request.AskStatistics _, Request.AskTypes _ ->
           throw new UnsupportedOperationException("no index");
     };
   }

@@ -3,6 +3,9 @@ package io.raftoral.workflow.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.workflow.wire.SearchConditions;
+import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.RunMatches;
 import io.raftoral.transport.RequestFailedException.Reason;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RunDescription;
@@ -71,6 +74,25 @@ class ReadRequestsTest extends RequestServerFixture {
     others.add(() -> bytes(none));
     assertThat(ask(new Request.ListRuns(RunFilter.ALL.withStuckFor(Duration.ZERO)), LONG))
         .isEqualTo(none);
+  }
+
+  @Test
+  void theLeaderAnswersSearchesForStuckRunsUnlessItIsOlderOrUnreachable() throws Exception {
+    replica.role = FOLLOWS_N2;
+    Request stuck = new Request.Search(RunSearch.ALL.withFilter(RunFilter.ALL.withStuckFor(Duration.ZERO)));
+    RunSummary run = new RunSummary("id", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 7);
+    RunMatches onLeader = new RunMatches(List.of(new RunMatches.Match(run, "")), "", 1, 1, new RunMatches.IndexState(true, 1));
+    Answer local = new Answer.Matches(FakeReplica.NO_MATCHES);
+
+    others.add(() -> bytes(new Answer.Matches(onLeader)));
+    assertThat(ask(new Request.Search(RunSearch.ALL), LONG)).isEqualTo(local);
+    assertThat(ask(stuck, LONG)).isEqualTo(new Answer.Matches(onLeader));
+
+    others.add(() -> bytes(new Answer.Matches(onLeader, SearchConditions.THIRD)));
+    assertThat(ask(stuck, LONG)).isEqualTo(local);
+
+    others.add(() -> failed(Reason.UNREACHABLE, false));
+    assertThat(ask(stuck, LONG)).isEqualTo(local);
   }
 
   @Test

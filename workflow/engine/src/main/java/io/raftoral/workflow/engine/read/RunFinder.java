@@ -183,6 +183,7 @@ public final class RunFinder {
       List<VariableMatcher> matchers,
       ChangeIdFilter changeFilter) {
     RunFilter filter = search.filter();
+    DueCursor after = DueCursor.parse(filter.pageToken());
     List<RunInfo> candidates = new ArrayList<>();
     List<DueIndex.SleepingRun> sleepingRuns =
         reader.dueIndex().runsToWake(before.toEpochMilli(), MAX_EXAMINED);
@@ -223,17 +224,19 @@ public final class RunFinder {
                           "",
                           searchable.values(info))));
     }
-    due.sort(
-        Comparator.comparing(
-            match ->
-                Objects.requireNonNull(Objects.requireNonNull(match.run().activity()).until())));
+    List<RunMatches.Match> remaining =
+        due.stream()
+            .filter(match -> DueCursor.of(match).compareTo(after) > 0)
+            .sorted(Comparator.comparing(DueCursor::of))
+            .toList();
+    List<RunMatches.Match> page = remaining.subList(0, Math.min(filter.pageSize(), remaining.size()));
     boolean hasExactTotal =
         sleepingRuns.size() < MAX_EXAMINED
             && awake.size() <= MAX_EXAMINED
             && search.groupBy().isEmpty();
     return new RunMatches(
-        due.subList(0, Math.min(filter.pageSize(), due.size())),
-        "",
+        page,
+        page.size() < remaining.size() ? DueCursor.of(page.getLast()).token() : "",
         hasExactTotal ? due.size() : RunMatches.UNKNOWN,
         candidates.size(),
         index.state());
