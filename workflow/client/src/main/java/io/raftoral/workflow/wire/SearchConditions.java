@@ -53,7 +53,9 @@ public final class SearchConditions {
             ? FIRST
             : THIRD,
         nodeLevel);
-    if (nodeLevel < FOURTH && search.dueBefore() != null && !search.filter().pageToken().isEmpty()) {
+    if (nodeLevel < FOURTH
+        && search.dueBefore() != null
+        && !search.filter().pageToken().isEmpty()) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
           "the responding node runs an older release, which returns only the first page of due runs: upgrade it");

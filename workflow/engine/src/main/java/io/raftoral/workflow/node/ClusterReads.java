@@ -173,7 +173,10 @@ final class ClusterReads {
             && described.description().summary().endedAt() == null;
   }
 
-  /** Whether the remote response comes from an older release that does not report activities, or may have ignored search conditions. */
+  /**
+   * Whether the remote response comes from an older release that does not report activities, or may
+   * have ignored search conditions.
+   */
   private static boolean isFromOlderRelease(Answer response, Answer local) {
     if (response instanceof Answer.Matches matches) {
       return matches.knows() < SearchConditions.NEWEST;

@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.util.ArrayList;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches;
@@ -15,6 +14,7 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.SearchConditions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
@@ -197,14 +197,18 @@ class ExactSearchTest {
   void aPageOfDueRunsIsRejectedIfItsTokenIsInvalidOrTheNodeWouldIgnoreIt() {
     startFailingOrders(0, 3, _ -> "later");
     for (String invalid : List.of("1.2", "due.1", "due.x.1", "due.1.2.3")) {
-      assertThatThrownBy(() -> search(pageOfDueRuns(invalid))).hasMessageContaining("is not a page token");
+      assertThatThrownBy(() -> search(pageOfDueRuns(invalid)))
+          .hasMessageContaining("is not a page token");
     }
     RunSearch second = pageOfDueRuns(search(pageOfDueRuns("")).nextPageToken());
-    assertThatThrownBy(() -> SearchConditions.check(second, SearchConditions.THIRD)).hasMessageContaining("older release");
+    assertThatThrownBy(() -> SearchConditions.check(second, SearchConditions.THIRD))
+        .hasMessageContaining("older release");
   }
 
   private static RunSearch pageOfDueRuns(String token) {
-    return RunSearch.ALL.withDueBefore(Instant.parse("2200-01-01T00:00:00Z")).withFilter(RunFilter.ALL.withPageSize(2).withPageToken(token));
+    return RunSearch.ALL
+        .withDueBefore(Instant.parse("2200-01-01T00:00:00Z"))
+        .withFilter(RunFilter.ALL.withPageSize(2).withPageToken(token));
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.node;
 
-import io.raftoral.workflow.RunMatches;
 import io.raftoral.proto.Roster;
 import io.raftoral.raft.driver.ImageView;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
@@ -11,6 +10,7 @@ import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 /** A replica whose behaviour the test controls. */
 final class FakeReplica implements Replica {
   /** The result of every search. */
-  static final RunMatches NO_MATCHES = new RunMatches(List.of(), "", 0, 0, new RunMatches.IndexState(true, 0));
+  static final RunMatches NO_MATCHES =
+      new RunMatches(List.of(), "", 0, 0, new RunMatches.IndexState(true, 0));
 
   volatile RoleChange role = new RoleChange(1, 0, false);
   volatile Supplier<CompletableFuture<Answer>> onStart =

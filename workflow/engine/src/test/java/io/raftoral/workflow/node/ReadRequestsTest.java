@@ -3,15 +3,14 @@ package io.raftoral.workflow.node;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.workflow.wire.SearchConditions;
-import io.raftoral.workflow.RunSearch;
-import io.raftoral.workflow.RunMatches;
 import io.raftoral.transport.RequestFailedException.Reason;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.client.ClientCodec;
@@ -24,6 +23,7 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.SearchConditions;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -79,9 +79,12 @@ class ReadRequestsTest extends RequestServerFixture {
   @Test
   void theLeaderAnswersSearchesForStuckRunsUnlessItIsOlderOrUnreachable() throws Exception {
     replica.role = FOLLOWS_N2;
-    Request stuck = new Request.Search(RunSearch.ALL.withFilter(RunFilter.ALL.withStuckFor(Duration.ZERO)));
+    Request stuck =
+        new Request.Search(RunSearch.ALL.withFilter(RunFilter.ALL.withStuckFor(Duration.ZERO)));
     RunSummary run = new RunSummary("id", 1, "t", 1, RunStatus.RUNNING, Instant.EPOCH, null, 7);
-    RunMatches onLeader = new RunMatches(List.of(new RunMatches.Match(run, "")), "", 1, 1, new RunMatches.IndexState(true, 1));
+    RunMatches onLeader =
+        new RunMatches(
+            List.of(new RunMatches.Match(run, "")), "", 1, 1, new RunMatches.IndexState(true, 1));
     Answer local = new Answer.Matches(FakeReplica.NO_MATCHES);
 
     others.add(() -> bytes(new Answer.Matches(onLeader)));

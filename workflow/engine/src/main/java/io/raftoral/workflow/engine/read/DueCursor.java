@@ -10,7 +10,8 @@ record DueCursor(long dueMs, long run) implements Comparable<DueCursor> {
   /** Returns the position of a match, whose activity must have a due time. */
   static DueCursor of(RunMatches.Match match) {
     RunActivity activity = Objects.requireNonNull(match.run().activity());
-    return new DueCursor(Objects.requireNonNull(activity.until()).toEpochMilli(), match.run().run());
+    return new DueCursor(
+        Objects.requireNonNull(activity.until()).toEpochMilli(), match.run().run());
   }
 
   /** Decodes a page token. The empty token precedes every run. */

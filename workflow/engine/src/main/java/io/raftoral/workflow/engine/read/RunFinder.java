@@ -229,7 +229,8 @@ public final class RunFinder {
             .filter(match -> DueCursor.of(match).compareTo(after) > 0)
             .sorted(Comparator.comparing(DueCursor::of))
             .toList();
-    List<RunMatches.Match> page = remaining.subList(0, Math.min(filter.pageSize(), remaining.size()));
+    List<RunMatches.Match> page =
+        remaining.subList(0, Math.min(filter.pageSize(), remaining.size()));
     boolean hasExactTotal =
         sleepingRuns.size() < MAX_EXAMINED
             && awake.size() <= MAX_EXAMINED
