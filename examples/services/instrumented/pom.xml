@@ -15,6 +15,7 @@
     <version.raftoral>0.5.0</version.raftoral>
     <version.opentelemetry>2.34.0</version.opentelemetry>
     <argLine/>
+    <java.executable>java</java.executable>
   </properties>
 
   <dependencies>
@@ -25,6 +26,12 @@
   </dependencies>
 
   <profiles>
+    <profile>
+      <!-- No toolchain is selected if Maven runs on JDK 25, and the java on the PATH may be older. -->
+      <id>maven-jdk</id>
+      <activation><jdk>[25,)</jdk></activation>
+      <properties><java.executable>${java.home}/bin/java</java.executable></properties>
+    </profile>
     <profile>
       <id>coverage</id>
       <build>
@@ -40,7 +47,7 @@
                 <phase>process-classes</phase>
                 <goals><goal>exec</goal></goals>
                 <configuration>
-                  <executable>java</executable>
+                  <executable>${java.executable}</executable>
                   <arguments>
                     <argument>-cp</argument>
                     <classpath/>
