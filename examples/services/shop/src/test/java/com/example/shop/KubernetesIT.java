@@ -19,8 +19,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Runs a majority of the pods of {@code kubernetes.yaml} as processes. The service must support the
- * manifest's settings and probes, and the first pods must not wait for the last one.
+ * Runs the pods of {@code kubernetes.yaml} as processes. The service must support the manifest's
+ * settings and probes. Bootstrapping needs all pods, and a majority must suffice afterwards.
  */
 class KubernetesIT {
   @TempDir private Path directory;
@@ -67,14 +67,17 @@ class KubernetesIT {
     JsonNode container = pods.at("/spec/template/spec/containers/0");
     int count = pods.at("/spec/replicas").intValue();
     List<Integer> ports = Instance.freePorts(2 * count + 1);
-    int majority = count / 2 + 1;
     List<Instance> instances = new ArrayList<>();
     try (HttpClient http = HttpClient.newHttpClient()) {
-      for (int i = 0; i < majority; i++) {
+      for (int i = 0; i < count; i++) {
         Map<String, String> environment =
             environment(container.path("env"), "shop-" + i, ports.subList(count, 2 * count));
         instances.add(Instance.start(PackagedIT.JAR, directory, ports.get(i), environment));
       }
+      for (Instance pod : instances) {
+        assertProbes(http, pod, container);
+      }
+      instances.removeLast().stop();
       for (Instance pod : instances) {
         assertProbes(http, pod, container);
       }
