@@ -300,14 +300,57 @@ public record WorkflowType<I, O extends @Nullable Object>(
         exceptions);
   }
 
-  /** Returns a copy whose new runs use the given scheduler. Open runs keep theirs. */
+  /**
+   * Returns a copy whose new runs follow the given edition of the workflow semantics. Open runs
+   * keep theirs. New workflows should use edition 2; edition 1 is the behavior of releases before
+   * 0.6.0.
+   *
+   * @throws ConfigurationException if the edition is neither 1 nor 2, or if it is 2 and the type
+   *     declares a {@linkplain #withScheduling scheduler}
+   */
+  public WorkflowType<I, O> withEdition(int edition) {
+    if (edition != 1 && edition != 2) {
+      throw new ConfigurationException(
+          "workflow type " + name + ": edition must be 1 or 2, but is " + edition);
+    }
+    return withDeclarations(declarations().scheduling, edition);
+  }
+
+  /** Returns the {@linkplain #withEdition edition} of new runs, which is 1 if none is declared. */
+  public int edition() {
+    return declaresEdition() ? declarations().edition : 1;
+  }
+
+  /** Returns whether the {@linkplain #withEdition edition} is declared, rather than the default. */
+  public boolean declaresEdition() {
+    return declarations().edition != 0;
+  }
+
+  /**
+   * Returns a copy of an edition 1 type whose new runs use the given scheduler. Open runs keep
+   * theirs.
+   *
+   * @throws ConfigurationException in {@linkplain #withEdition edition} 2, which has one scheduler
+   */
   public WorkflowType<I, O> withScheduling(Scheduling scheduling) {
+    return withDeclarations(scheduling, declarations().edition);
+  }
+
+  private WorkflowType<I, O> withDeclarations(Scheduling scheduling, int edition) {
+    boolean automatic = scheduling == Scheduling.AUTOMATIC;
+    if (edition == 2 && !automatic) {
+      throw new ConfigurationException(
+          "workflow type "
+              + name
+              + " declares a scheduler, but edition 2 is always cooperative: remove"
+              + " withScheduling(…). Open runs keep their scheduler");
+    }
     return new WorkflowType<>(
         name,
         version,
         inputClass,
         resultClass,
-        scheduling == Scheduling.AUTOMATIC ? code() : new ScheduledCode<>(code(), scheduling),
+        automatic && edition == 0 ? code() : new DeclaredCode<>(code(), scheduling, edition),
         standby,
         queries,
         inputType,
@@ -317,25 +360,32 @@ public record WorkflowType<I, O extends @Nullable Object>(
         suspendOn);
   }
 
-  /** Returns the {@linkplain #withScheduling declared} scheduler. */
+  /**
+   * Returns the {@linkplain #withScheduling declared} scheduler, or {@link Scheduling#COOPERATIVE}
+   * in edition 2.
+   */
   public Scheduling scheduling() {
-    return code instanceof ScheduledCode<I, O> declared
-        ? declared.scheduling
-        : Scheduling.AUTOMATIC;
+    return edition() == 2 ? Scheduling.COOPERATIVE : declarations().scheduling;
+  }
+
+  private DeclaredCode<I, O> declarations() {
+    return code instanceof DeclaredCode<I, O> declared
+        ? declared
+        : new DeclaredCode<>(code, Scheduling.AUTOMATIC, 0);
   }
 
   /** Returns the workflow's code. */
   @Override
   public WorkflowCode<I, O> code() {
-    return code instanceof ScheduledCode<I, O> declared ? declared.code : code;
+    return code instanceof DeclaredCode<I, O> declared ? declared.code : code;
   }
 
   /**
-   * Wraps the workflow code to store its declared scheduler. Adding a component to {@code
-   * WorkflowType} instead would break applications that use record patterns on it.
+   * Wraps the workflow code to store its declared scheduler and edition. Adding a component to
+   * {@code WorkflowType} instead would break applications that use record patterns on it.
    */
-  private record ScheduledCode<I, O extends @Nullable Object>(
-      WorkflowCode<I, O> code, Scheduling scheduling) implements WorkflowCode<I, O> {
+  private record DeclaredCode<I, O extends @Nullable Object>(
+      WorkflowCode<I, O> code, Scheduling scheduling, int edition) implements WorkflowCode<I, O> {
     @Override
     public O run(WorkflowContext context, I input) throws Exception {
       return code.run(context, input);

@@ -98,16 +98,20 @@ final class WorkflowClass {
   /** The workflow in the plain API, run by {@code code}. */
   WorkflowType<Object, Object> plain(WorkflowCode<Object, Object> code) {
     DistributedWorkflow annotation = type.getAnnotation(DistributedWorkflow.class);
-    return WorkflowType.of(
-            shape.name(),
-            shape.version(),
-            TypeRef.<Object>of(arguments.inputType()),
-            TypeRef.<Object>of(returned.plainType()),
-            code)
-        .withRunsOn(annotation == null ? WorkflowType.EVERY_NODE : annotation.runsOn())
-        .withSearchable(annotation == null ? new String[0] : annotation.searchable())
-        .withScheduling(annotation == null ? Scheduling.AUTOMATIC : annotation.scheduling())
-        .withSuspendOn(annotation == null ? List.of() : List.of(annotation.suspendOn()));
+    WorkflowType<Object, Object> plain =
+        WorkflowType.of(
+                shape.name(),
+                shape.version(),
+                TypeRef.<Object>of(arguments.inputType()),
+                TypeRef.<Object>of(returned.plainType()),
+                code)
+            .withRunsOn(annotation == null ? WorkflowType.EVERY_NODE : annotation.runsOn())
+            .withSearchable(annotation == null ? new String[0] : annotation.searchable())
+            .withScheduling(annotation == null ? Scheduling.AUTOMATIC : annotation.scheduling())
+            .withSuspendOn(annotation == null ? List.of() : List.of(annotation.suspendOn()));
+    return annotation == null || annotation.edition() == 0
+        ? plain
+        : plain.withEdition(annotation.edition());
   }
 
   /** Finds a method by its owner, name and descriptor. */

@@ -35,6 +35,13 @@ public @interface DistributedWorkflow {
   int version() default 1;
 
   /**
+   * The edition of the workflow semantics that new runs follow: 1 or 2. New workflows should use 2.
+   * A type that declares none uses edition 1. See {@link
+   * io.raftoral.workflow.WorkflowType#withEdition}.
+   */
+  int edition() default 0;
+
+  /**
    * Selects the nodes that must be able to run this workflow. The default is all members. {@code
    * "*"} selects the nodes on which it is registered, and any other string selects the nodes with
    * that {@linkplain io.raftoral.workflow.NodeBuilder#label label}. See {@link
@@ -56,6 +63,9 @@ public @interface DistributedWorkflow {
    */
   Class<? extends Throwable>[] suspendOn() default {};
 
-  /** How the branches and handlers of new runs are scheduled. Open runs keep their scheduler. */
+  /**
+   * How the branches and handlers of new edition 1 runs are scheduled. Open runs keep their
+   * scheduler. Edition 2 is always cooperative, and does not allow this element.
+   */
   Scheduling scheduling() default Scheduling.AUTOMATIC;
 }

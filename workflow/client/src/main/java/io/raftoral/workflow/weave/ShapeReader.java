@@ -60,6 +60,12 @@ public final class ShapeReader {
     return Annotated.has(model, "DistributedWorkflow");
   }
 
+  /** Returns the edition that a workflow class declares, or 0. */
+  public static int declaredEdition(ClassModel model) {
+    Annotation annotation = Annotated.find(model, "DistributedWorkflow");
+    return annotation == null ? 0 : Annotated.number(annotation, "edition", 0);
+  }
+
   private WorkflowShape read() {
     Annotation annotation = Annotated.find(model, "DistributedWorkflow");
     String name = className;
@@ -70,6 +76,7 @@ public final class ShapeReader {
       String declaredName = Annotated.string(annotation, "name", "");
       name = declaredName.isEmpty() ? className : declaredName;
       version = Annotated.number(annotation, "version", 1);
+      checkEdition(annotation);
     }
     if (!NAME.matcher(name).matches()) {
       problem(
@@ -107,6 +114,22 @@ public final class ShapeReader {
         .flatMap(method -> EffectChecks.limitKeys(owner, method).stream())
         .distinct()
         .toList();
+  }
+
+  private void checkEdition(Annotation annotation) {
+    int edition = declaredEdition(model);
+    if (edition < 0 || edition > 2) {
+      problem(model, "", className + ": edition must be 1 or 2, but is " + edition);
+    }
+    if (edition == 2
+        && !Annotated.constant(annotation, "scheduling", "AUTOMATIC").equals("AUTOMATIC")) {
+      problem(
+          model,
+          "",
+          className
+              + " declares a scheduler, but edition 2 is always cooperative: remove \"scheduling\"."
+              + " Open runs keep their scheduler");
+    }
   }
 
   private void checkKind() {
