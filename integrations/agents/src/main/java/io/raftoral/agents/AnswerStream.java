@@ -1,6 +1,7 @@
 package io.raftoral.agents;
 
 import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
@@ -12,6 +13,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators.AbstractSpliterator;
 import java.util.function.Consumer;
@@ -32,6 +36,9 @@ public final class AnswerStream {
   /** The polling interval, which is about how often a node replicates streamed text. */
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
+  /** The last page of a journal is read again whenever it has grown, so pages are small. */
+  private static final int PAGE_SIZE = 100;
+
   private final RaftoralClient client;
   private final String id;
   private final Deque<AnswerPart> parts = new ArrayDeque<>();
@@ -39,8 +46,14 @@ public final class AnswerStream {
   /** The run being followed, which a later run with the same ID may replace. */
   private long run;
 
-  /** The journal position of the last response emitted. */
+  /** The journal position of the last entry read. */
   private long lastPosition;
+
+  /** The token of the history page at which reading continues. */
+  private String pageToken = "";
+
+  /** The branch paths that the handlers of the main branch's messages have, if they exist. */
+  private final Set<String> handlerBranches = new HashSet<>();
 
   /** The ID of the call being streamed; empty if there is none. */
   private String call = "";
@@ -56,7 +69,8 @@ public final class AnswerStream {
   /**
    * Returns a stream of a run's model responses, starting with those already recorded. The stream
    * follows the run through continue-as-new, and ends when the last run ends. It covers only the
-   * model calls of the main branch.
+   * model calls of the main branch and its signal and update handlers, not those in parallel
+   * branches.
    *
    * <p>The text parts up to an {@link AnswerPart.Kind#END} form one response. Discard the text of
    * an unfinished response when an {@link AnswerPart.Kind#ANEW} arrives, or when the stream ends
@@ -103,9 +117,17 @@ public final class AnswerStream {
     RunDescription newest;
     try {
       newest = client.describe(id);
-      if (run != 0 && run != newest.summary().run()) {
-        emitRecordedResponses(client.describe(id, run));
+      if (run != newest.summary().run()) {
+        if (run != 0 && !emitRecordedResponses(client.describe(id, run))) {
+          return;
+        }
+        run = newest.summary().run();
         lastPosition = 0;
+        pageToken = run + ".";
+        handlerBranches.clear();
+      }
+      if (!emitRecordedResponses(newest)) {
+        return;
       }
     } catch (RefusedException refused) {
       if (refused.retryable()) {
@@ -113,8 +135,6 @@ public final class AnswerStream {
       }
       throw refused;
     }
-    run = newest.summary().run();
-    emitRecordedResponses(newest);
     ended = newest.summary().endedAt() != null;
     for (RunActivity activity : newest.activities()) {
       JsonNode part = activity.reported() == null ? null : read(activity.reported());
@@ -130,22 +150,45 @@ public final class AnswerStream {
     }
   }
 
-  private void emitRecordedResponses(RunDescription description) {
-    for (RunDescription.Checkpoint each : description.journal()) {
-      if (each.position() > lastPosition
-          && each.kind().equals("effect")
-          && each.name().equals(ModelCalls.EFFECT)) {
-        // Skip failures, which are not JSON. They are retried or thrown to the workflow.
-        if (each.value().startsWith("{")) {
-          JsonNode answer = read(each.value());
-          emitCompleteResponse(
-              answer == null
-                  ? fetchFullResponse(description.summary().run(), each.position())
-                  : answer);
-        } else if (each.value().startsWith("\"")) {
-          emitReferencedResponse(each.value());
+  /**
+   * Emits the next responses up to the end of the described journal, and returns whether it has
+   * reached that end. It reads the history, because a description does not name an entry's branch.
+   */
+  private boolean emitRecordedResponses(RunDescription description) {
+    List<RunDescription.Checkpoint> journal = description.journal();
+    long endPosition = journal.isEmpty() ? 0 : journal.getLast().position();
+    while (lastPosition < endPosition && parts.isEmpty()) {
+      HistoryPage page = client.history(id, pageToken, PAGE_SIZE);
+      for (HistoryEntry entry : page.entries()) {
+        if (entry.position() > lastPosition) {
+          onEntry(entry);
+          lastPosition = entry.position();
         }
-        lastPosition = each.position();
+        // With the THREADS scheduler, other branches follow, and have their own positions.
+        if (lastPosition >= endPosition) {
+          return true;
+        }
+      }
+      if (page.nextPageToken().isEmpty()) {
+        return true;
+      }
+      pageToken = page.nextPageToken();
+    }
+    return lastPosition >= endPosition;
+  }
+
+  private void onEntry(HistoryEntry entry) {
+    if (!entry.branch().isEmpty() && !handlerBranches.contains(entry.branch())) {
+      return;
+    }
+    if (entry.kind().equals("signal") || entry.kind().equals("update")) {
+      handlerBranches.add(entry.branch() + entry.position() + ".0.");
+    } else if (entry.kind().equals("effect") && entry.name().equals(ModelCalls.EFFECT)) {
+      if (entry.value().startsWith("\"")) {
+        emitReferencedResponse(entry.value());
+      } else {
+        // This skips failures, which are not JSON. They are retried or thrown to the workflow.
+        emitCompleteResponse(read(entry.value()));
       }
     }
   }
@@ -200,20 +243,9 @@ public final class AnswerStream {
     call = "";
   }
 
-  /** Fetches a response that is too long for a run description. */
-  private @Nullable JsonNode fetchFullResponse(long runNumber, long position) {
-    try (Stream<HistoryEntry> journal = client.history(id, runNumber)) {
-      return journal
-          .filter(each -> each.branch().isEmpty() && each.position() == position)
-          .findFirst()
-          .map(each -> read(each.value()))
-          .orElse(null);
-    }
-  }
-
   /**
-   * Emits a response that is in the payload store, for which a run description contains only a
-   * quoted reference.
+   * Emits a response that is in the payload store, for which the history contains only a quoted
+   * reference.
    */
   private void emitReferencedResponse(String quotedReference) {
     byte[] reference = quotedReference.replace("\"", "").getBytes(StandardCharsets.UTF_8);
