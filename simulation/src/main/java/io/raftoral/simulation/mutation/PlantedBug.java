@@ -464,7 +464,7 @@ public enum PlantedBug {
       new CallAnswers(Names.REPLICA + "BranchTurn", "resume", "mayResume", 1)),
   RESTART_CHANGES_SCHEDULER(
       "a restart that copies entries gets the scheduler of new runs",
-      new CallAnswers(Names.ENGINE + "state.apply.Starts", "isCooperative", "allMatch", 1)),
+      new CallAnswers(Names.ENGINE + "state.apply.Starts", "rulesOfRestart", "allMatch", 1)),
   REPLAY_USES_DEPLOYED_LIMIT(
       "replay ignores the recorded concurrency limit of a fork",
       new CallAnswers(Names.OPERATION + "CooperativeFork", "run", "atOnce", 0)),

@@ -20,4 +20,12 @@ public interface ExceptionRebuilder {
 
   /** Returns whether this build has a class of that name. */
   boolean hasClass(String name);
+
+  /**
+   * Describes a workflow field or an argument that the finished body has changed; null if there is
+   * none.
+   */
+  default @Nullable String unrecordedWrite() {
+    return null;
+  }
 }

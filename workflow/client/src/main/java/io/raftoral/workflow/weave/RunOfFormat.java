@@ -11,6 +11,12 @@ public interface RunOfFormat extends WorkflowContext {
   /** One of {@link io.raftoral.workflow.wire.Format}. */
   int format();
 
+  /** Returns the edition in which the run started, which may be older than the code's. */
+  int edition();
+
+  /** Whether the run's journal was started in format 6 or later. */
+  boolean hasCorrections();
+
   /**
    * Called before the code receives an exception that was rebuilt from a side effect's recorded
    * failure.
@@ -35,4 +41,10 @@ public interface RunOfFormat extends WorkflowContext {
 
   /** Called when an annotated workflow has assigned a field. */
   default void onFieldAssigned(String name) {}
+
+  /**
+   * Reports a problem of the workflow's code. Workflow code may call this on any replica; it takes
+   * no journal position. The message must contain no payload values.
+   */
+  void report(String problem);
 }

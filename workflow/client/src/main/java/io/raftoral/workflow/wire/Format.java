@@ -10,8 +10,8 @@ package io.raftoral.workflow.wire;
  * any later state, because dropping unknown fields would make it diverge.
  *
  * <p>A new field or kind of command needs a new format, and its proposer must first call the
- * engine's {@code ClusterCapabilities.require}. A run keeps the format in which it started, because
- * replicas compare its output with the journal byte by byte.
+ * engine's {@code ClusterCapabilities.requireFormat}. A run keeps the format in which it started,
+ * because replicas compare its output with the journal byte by byte.
  */
 public final class Format {
   /** Release 0.1.0. */
@@ -29,8 +29,11 @@ public final class Format {
   /** Release 0.5.0. Commands that need this format have version 6. */
   public static final int FIFTH = 5;
 
+  /** Release 0.6.0. Commands that need this format have version 7. */
+  public static final int SIXTH = 6;
+
   /** The newest format that this release supports. */
-  public static final int NEWEST = FIFTH;
+  public static final int NEWEST = SIXTH;
 
   /**
    * Nodes announce their newest format among their workflow types, since release 0.1.0 replicates

@@ -7,11 +7,13 @@ import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.lint.scan.CodeAnalysis;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.Shapes;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
 import java.util.List;
@@ -21,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -199,6 +202,18 @@ public final class WorkflowTypes {
     return cooperative;
   }
 
+  /** Returns the {@link TypeTrait} entries that a node with this newest format announces. */
+  public Stream<TypeVersion> traitAnnouncements(int format) {
+    return Stream.concat(
+        cooperative.stream().map(TypeTrait.COOPERATIVE::announcement),
+        registered().stream()
+            .filter(type -> type.edition() >= 2 && FormatFeature.EDITIONS.isIn(format))
+            .map(
+                type ->
+                    TypeTrait.EDITION_2.announcement(
+                        new TypeVersion(type.name(), type.version()))));
+  }
+
   /**
    * Reports a run that has the {@code THREADS} scheduler, if its code asks for {@code COOPERATIVE}.
    */
@@ -220,6 +235,9 @@ public final class WorkflowTypes {
   }
 
   private static boolean isCooperative(WorkflowType<?, ?> type) {
+    if (type.edition() >= 2) {
+      return true;
+    }
     return type.scheduling() == Scheduling.AUTOMATIC
         ? CodeAnalysis.of(type).threadsReason() == null
         : type.scheduling() == Scheduling.COOPERATIVE;

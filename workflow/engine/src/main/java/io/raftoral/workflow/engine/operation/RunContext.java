@@ -614,6 +614,21 @@ public final class RunContext implements RunOfFormat {
   }
 
   @Override
+  public int edition() {
+    return info.rules().edition();
+  }
+
+  @Override
+  public boolean hasCorrections() {
+    return info.rules().hasCorrections();
+  }
+
+  @Override
+  public void report(String problem) {
+    services.capabilities().types().warnOnce(info, problem);
+  }
+
+  @Override
   public void onFailureRebuilt(Throwable rebuilt) {
     suspension().exempt(incarnation.host(), rebuilt);
   }

@@ -24,7 +24,6 @@ import io.raftoral.workflow.engine.request.RequestErrors;
 import io.raftoral.workflow.engine.request.StrictJson;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
-import io.raftoral.workflow.engine.state.model.CooperativeTypes;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -566,9 +565,7 @@ public final class EngineViews {
       announcements = Stream.concat(announcements, deployments().announcement().stream());
     }
     if (config.format() >= Format.FIFTH) {
-      announcements =
-          Stream.concat(
-              announcements, types.cooperative().stream().map(CooperativeTypes::announcement));
+      announcements = Stream.concat(announcements, types.traitAnnouncements(config.format()));
       announcements = Stream.concat(announcements, deployments().schemas().announcement().stream());
       announcements = Stream.concat(announcements, capabilities.exporterAnnouncements());
     }

@@ -4,9 +4,9 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.engine.state.codec.RolloutCodec;
 import io.raftoral.workflow.engine.state.model.Build;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
-import io.raftoral.workflow.engine.state.model.CooperativeTypes;
 import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.Rollouts;
+import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.Format;
 import java.util.List;
@@ -60,7 +60,7 @@ public final class DeploymentState {
     schemas.load();
     writer.nodes().forEach(this::remember);
     configuration = writer.meta.applied().confState();
-    updateCooperativeTypes();
+    updateTypeTraits();
     byte[] stored = writer.get(writer.keys.rollouts());
     snapshot =
         new Snapshot(
@@ -80,7 +80,7 @@ public final class DeploymentState {
   }
 
   void update() {
-    updateCooperativeTypes();
+    updateTypeTraits();
     List<Member> members = members();
     Rollouts before = snapshot.rollouts;
     Rollouts after = before;
@@ -105,10 +105,11 @@ public final class DeploymentState {
     snapshot = new Snapshot(members, after, schemas.snapshot(members));
   }
 
-  private void updateCooperativeTypes() {
-    writer.cooperativeTypes =
-        CooperativeTypes.agreedBy(
-            announcements.values().stream().filter(each -> isMember(each.node())).toList());
+  private void updateTypeTraits() {
+    List<NodeTypes> members =
+        announcements.values().stream().filter(each -> isMember(each.node())).toList();
+    writer.cooperativeTypes = TypeTrait.COOPERATIVE.agreedBy(members);
+    writer.edition2Types = TypeTrait.EDITION_2.agreedBy(members);
   }
 
   private void remember(NodeTypes node) {

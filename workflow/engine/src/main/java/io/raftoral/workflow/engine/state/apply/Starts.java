@@ -15,6 +15,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.model.RunRules;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
@@ -95,7 +96,7 @@ final class Starts {
   }
 
   private RunInfo createRun(Command.Start start, @Nullable QueueEntry queue, boolean hasMessage) {
-    boolean cooperative = writer.isCooperative(start.type(), start.version());
+    RunRules rules = writer.rulesFor(start.type(), start.version());
     RunInfo.Origin origin =
         RunInfo.Origin.CLIENT
             .withHeaders(start.headers())
@@ -110,7 +111,7 @@ final class Starts {
               start.version(),
               start.input(),
               origin.withQueued(queued),
-              cooperative,
+              rules,
               hasMessage);
       queues.enqueue(run, queued);
       return run.info;
@@ -123,7 +124,7 @@ final class Starts {
                 start.version(),
                 start.input(),
                 origin,
-                cooperative,
+                rules,
                 hasMessage)
             .info;
     writer.events.add(new Applied.Started(info, true, writer.entryTerm));
@@ -234,7 +235,7 @@ final class Starts {
             version,
             input,
             origin,
-            writer.isCooperative(info.type(), version),
+            writer.rulesFor(info.type(), version),
             run.asks().pending() > 0);
     writer.events.add(new Applied.Started(next.info, true, writer.entryTerm));
     signals.transferToContinuation(run, next, ended.reencrypted().signals());
@@ -311,7 +312,7 @@ final class Starts {
             r.version(),
             input,
             origin,
-            isCooperative(r, source),
+            rulesOfRestart(r, source),
             source.hasStartMessage());
     for (Command.Restart.BranchPrefix prefix : r.prefixes()) {
       copyJournalPrefix(run, prefix);
@@ -332,14 +333,11 @@ final class Starts {
     }
   }
 
-  /**
-   * Whether the new run uses the cooperative scheduler. Copied entries can only be replayed by the
-   * scheduler that wrote them.
-   */
-  private boolean isCooperative(Command.Restart r, RunInfo source) {
+  /** Copied entries can only be replayed under the rules that wrote them. */
+  private RunRules rulesOfRestart(Command.Restart r, RunInfo source) {
     return r.prefixes().stream().allMatch(prefix -> prefix.outcomes().isEmpty())
-        ? writer.isCooperative(source.type(), r.version())
-        : source.cooperative();
+        ? writer.rulesFor(source.type(), r.version())
+        : source.rules();
   }
 
   private void copyJournalPrefix(OpenRun run, Command.Restart.BranchPrefix prefix) {

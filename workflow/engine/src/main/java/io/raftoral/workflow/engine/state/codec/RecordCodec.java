@@ -21,6 +21,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.model.RunRules;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
@@ -151,6 +152,7 @@ public final class RecordCodec {
             .setInput(UnsafeByteOperations.unsafeWrap(info.input()))
             .setStartedMs(info.startedMs())
             .setCooperative(info.cooperative())
+            .setEdition(info.rules().recordedEdition())
             .setHasStartMessage(info.hasStartMessage());
     RunInfo.Origin origin = info.origin();
     if (origin.deadlineMs() != RunInfo.Origin.NO_DEADLINE) {
@@ -228,7 +230,7 @@ public final class RecordCodec {
             info.hasTimeoutMs() ? info.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE),
         Math.max(info.getFormat(), Format.FIRST),
         info.getOwnerSlot() == 0 ? slot : info.getOwnerSlot(),
-        info.getCooperative(),
+        new RunRules(info.getCooperative(), info.getEdition()),
         info.getHasStartMessage());
   }
 

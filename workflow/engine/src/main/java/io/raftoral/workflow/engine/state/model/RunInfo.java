@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  *     values
  * @param ownerSlot the {@link OwnerTable} slot whose owner executes the run; equals {@code slot}
  *     unless the type had dedicated slots
- * @param cooperative whether its branches and handlers take turns and share the main journal
- * @param hasStartMessage whether it is cooperative and started with a pending signal or update
+ * @param rules its scheduler and edition
+ * @param hasStartMessage whether it is a cooperative run of edition 1 that started with a pending
+ *     signal or update
  * @param omittedInputBytes the size of the input if this is a copy {@linkplain #withoutLargeInput
  *     without it}, otherwise {@link #COMPLETE}
  */
@@ -38,7 +39,7 @@ public record RunInfo(
     Origin origin,
     int format,
     int ownerSlot,
-    boolean cooperative,
+    RunRules rules,
     boolean hasStartMessage,
     int omittedInputBytes) {
   private static final int COMPLETE = -1;
@@ -369,7 +370,7 @@ public record RunInfo(
       Origin origin,
       int format,
       int ownerSlot,
-      boolean cooperative,
+      RunRules rules,
       boolean hasStartMessage) {
     this(
         run,
@@ -382,7 +383,7 @@ public record RunInfo(
         origin,
         format,
         ownerSlot,
-        cooperative,
+        rules,
         hasStartMessage,
         COMPLETE);
   }
@@ -407,8 +408,13 @@ public record RunInfo(
         Origin.CLIENT,
         Format.FIRST,
         slot,
-        false,
+        new RunRules(false, RunRules.BEFORE_EDITIONS),
         false);
+  }
+
+  /** Whether its branches and handlers take turns and share the main journal. */
+  public boolean cooperative() {
+    return rules.cooperative();
   }
 
   /** Returns a copy with a deadline. The timeout of a queued run starts when it is dispatched. */
@@ -424,7 +430,7 @@ public record RunInfo(
         origin.withDeadlineMs(deadlineMs),
         format,
         ownerSlot,
-        cooperative,
+        rules,
         hasStartMessage,
         omittedInputBytes);
   }
@@ -449,7 +455,7 @@ public record RunInfo(
         origin.withoutStartInput(),
         format,
         ownerSlot,
-        cooperative,
+        rules,
         hasStartMessage,
         inputBytes());
   }

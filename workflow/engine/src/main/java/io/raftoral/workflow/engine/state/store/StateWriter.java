@@ -15,8 +15,10 @@ import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.model.RunRules;
 import io.raftoral.workflow.engine.state.store.WriteBuffer.Write;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.ByteBuffer;
@@ -142,6 +144,9 @@ public final class StateWriter extends StateReader {
 
   /** The types for which every member that has them selects the cooperative scheduler. */
   public Set<TypeVersion> cooperativeTypes = Set.of();
+
+  /** The types for which every member that has them declares edition 2. */
+  public Set<TypeVersion> edition2Types = Set.of();
 
   public StateWriter(KeyLayout keys, StateStore store, IdFilter ids) {
     super(keys, store, ids);
@@ -544,10 +549,13 @@ public final class StateWriter extends StateReader {
     cachedBytes -= run.estimatedBytes();
   }
 
-  /** Whether a run of this type that starts now uses the cooperative scheduler. */
-  public boolean isCooperative(String type, int version) {
-    return meta.format() >= Format.FIFTH
-        && cooperativeTypes.contains(new TypeVersion(type, version));
+  /** Returns the rules of a run of this type that starts now. */
+  public RunRules rulesFor(String type, int version) {
+    TypeVersion key = new TypeVersion(type, version);
+    int edition = edition2Types.contains(key) ? 2 : 1;
+    return new RunRules(
+        FormatFeature.COOPERATIVE_RUNS.isIn(meta.format()) && cooperativeTypes.contains(key),
+        FormatFeature.EDITIONS.isIn(meta.format()) ? edition : RunRules.BEFORE_EDITIONS);
   }
 
   /** Starts a run, which becomes the newest run of its workflow ID. */
@@ -561,17 +569,17 @@ public final class StateWriter extends StateReader {
   /** Creates a run without emitting its start event. */
   public OpenRun createRun(
       String workflowId, String type, int version, byte[] input, RunInfo.Origin origin) {
-    return createRun(workflowId, type, version, input, origin, isCooperative(type, version), false);
+    return createRun(workflowId, type, version, input, origin, rulesFor(type, version), false);
   }
 
-  /** Creates a run with the given scheduler, without emitting its start event. */
+  /** Creates a run with the given rules, without emitting its start event. */
   public OpenRun createRun(
       String workflowId,
       String type,
       int version,
       byte[] input,
       RunInfo.Origin origin,
-      boolean cooperative,
+      RunRules rules,
       boolean hasStartMessage) {
     int slot = KeyLayout.slot(workflowId);
     noteIdReused(slot, workflowId);
@@ -587,8 +595,8 @@ public final class StateWriter extends StateReader {
             origin,
             meta.format(),
             owners.slot(workflowId, type, version),
-            cooperative,
-            cooperative && hasStartMessage);
+            rules,
+            hasStartMessage && rules.cooperative() && !rules.isEdition2());
     meta = meta.withRunStarted();
     OpenRun run = cache(new OpenRun(info));
     markDirty(run);

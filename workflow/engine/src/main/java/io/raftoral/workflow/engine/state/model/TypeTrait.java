@@ -1,0 +1,40 @@
+package io.raftoral.workflow.engine.state.model;
+
+import io.raftoral.workflow.wire.TypeVersion;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * A property of a workflow type that determines the {@link RunRules} of its new runs. Each node
+ * announces the traits of its types, and a trait applies once all members that have the type agree.
+ */
+public enum TypeTrait {
+  COOPERATIVE("#cooperative "),
+  EDITION_2("#edition2 ");
+
+  private final String prefix;
+
+  TypeTrait(String prefix) {
+    this.prefix = prefix;
+  }
+
+  /** Returns the entry with which a node announces this trait for a type. */
+  public TypeVersion announcement(TypeVersion type) {
+    return new TypeVersion(prefix + type.type(), type.version());
+  }
+
+  /** Returns the types that have this trait on every member that has them. */
+  public Set<TypeVersion> agreedBy(List<Command.NodeTypes> members) {
+    Set<TypeVersion> agreed = new HashSet<>();
+    Set<TypeVersion> declined = new HashSet<>();
+    for (Command.NodeTypes member : members) {
+      Set<TypeVersion> entries = new HashSet<>(member.types());
+      for (TypeVersion type : member.types()) {
+        (entries.contains(announcement(type)) ? agreed : declined).add(type);
+      }
+    }
+    agreed.removeAll(declined);
+    return agreed;
+  }
+}
