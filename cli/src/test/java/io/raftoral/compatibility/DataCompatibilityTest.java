@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * FixtureProgram}, and {@link Fixtures} generates the data.
  */
 class DataCompatibilityTest {
-  @TempDir private Path directory;
+  @TempDir private Path root;
 
   static Iterable<Release> releases() {
     return Release.all();
@@ -30,10 +30,20 @@ class DataCompatibilityTest {
             release -> release.directories().stream().map(data -> Arguments.of(release, data)));
   }
 
+  /** Returns an empty data directory, with the release's payload store next to it if it has one. */
+  private Path prepareDataDirectory(Release release) throws IOException {
+    Path payloads = release.fixture("payloads.zip");
+    if (Files.exists(payloads)) {
+      Zip.extract(payloads, root.resolve("payloads"));
+    }
+    return Files.createDirectory(root.resolve("data"));
+  }
+
   @ParameterizedTest
   @MethodSource("directories")
   void anOldDataDirectoryOpensAndItsRunsFinishWithTheSameResults(Release release, String data)
       throws IOException {
+    Path directory = prepareDataDirectory(release);
     Zip.extract(release.fixture(data), directory);
 
     try (FixtureProgram program = new FixtureProgram(release);
@@ -47,6 +57,7 @@ class DataCompatibilityTest {
   @ParameterizedTest
   @MethodSource("releases")
   void anOldBackupIsRestoredAndItsRunsFinishWithTheSameResults(Release release) throws IOException {
+    Path directory = prepareDataDirectory(release);
     try (FixtureProgram program = new FixtureProgram(release)) {
       program.node(directory).restore(release.fixture("state.backup"));
       try (RaftoralNode node = program.node(directory).start()) {
@@ -58,6 +69,7 @@ class DataCompatibilityTest {
   @ParameterizedTest
   @MethodSource("releases")
   void anOldProgramRunsWithoutRecompiling(Release release) throws IOException {
+    Path directory = root.resolve("data");
     try (FixtureProgram program = new FixtureProgram(release);
         RaftoralNode node = program.node(directory).start()) {
       program.open(node.client(), "today ", 0);

@@ -28,7 +28,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class FormatFields {
   private static final List<Map<String, Set<Integer>>> BY_FORMAT =
-      List.of(read(Format.FIRST), read(Format.SECOND), read(Format.THIRD), read(Format.FOURTH));
+      List.of(
+          read(Format.FIRST),
+          read(Format.SECOND),
+          read(Format.THIRD),
+          read(Format.FOURTH),
+          read(Format.FIFTH));
 
   private FormatFields() {}
 
