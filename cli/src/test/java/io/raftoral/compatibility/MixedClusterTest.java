@@ -20,8 +20,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Tests rolling upgrades with open runs, in a cluster of processes that mixes a release with the
  * current code.
+ *
+ * <p>Each wait for a node has its own deadline. The overall timeout must allow for their sum: the
+ * longest test starts 15 JVMs, most of them one after another, which takes over ten minutes on half
+ * a core.
  */
-@Timeout(600)
+@Timeout(1800)
 @Order(1)
 @Execution(ExecutionMode.CONCURRENT)
 class MixedClusterTest {
