@@ -47,6 +47,8 @@
                 <exclude>io/raftoral/workflow/bytecode/PayloadScanner.java</exclude>
                 <exclude>io/raftoral/workflow/lint/javac/Comp*.java</exclude>
                 <exclude>io/raftoral/workflow/lint/scan/**</exclude>
+                <exclude>io/raftoral/workflow/analysis/**</exclude>
+                <exclude>io/raftoral/workflow/bytecode/SourceNames.java</exclude>
                 <exclude>io/raftoral/workflow/annotated/PlainValues.java</exclude>
                 <exclude>io/raftoral/workflow/annotated/Registration*.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Bridges.java</exclude>
@@ -65,6 +67,8 @@
                 <exclude>io/raftoral/workflow/weave/SpanAnnotations.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Twin.java</exclude>
                 <exclude>io/raftoral/workflow/weave/WeaveMain.java</exclude>
+                <exclude>io/raftoral/workflow/weave/ServiceCalls.java</exclude>
+                <exclude>io/raftoral/workflow/weave/WriteMonitor.java</exclude>
               </excludes>
             </configuration>
           </execution>
