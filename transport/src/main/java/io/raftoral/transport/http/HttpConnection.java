@@ -114,7 +114,14 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     if (timeout != null) {
       timeout.cancel(false);
     }
-    if (request.decoderResult().isFailure()) {
+    if (request.decoderResult().cause() instanceof TooLongHttpHeaderException) {
+      refuse(
+          ctx,
+          HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE,
+          "the request's headers exceed "
+              + limits.maxHeaderBytes()
+              + " bytes; let the proxy forward fewer groups or cookies");
+    } else if (request.decoderResult().isFailure()) {
       refuse(ctx, malformed(request.decoderResult()), "the request cannot be read");
     } else if (!request.uri().startsWith("/")) {
       refuse(ctx, HttpResponseStatus.BAD_REQUEST, "the request names no path");
@@ -136,7 +143,6 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
   private static HttpResponseStatus malformed(DecoderResult result) {
     return switch (result.cause()) {
       case TooLongHttpLineException ignored -> HttpResponseStatus.REQUEST_URI_TOO_LONG;
-      case TooLongHttpHeaderException ignored -> HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE;
       default -> HttpResponseStatus.BAD_REQUEST;
     };
   }

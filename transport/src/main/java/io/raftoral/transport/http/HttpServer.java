@@ -99,7 +99,8 @@ public final class HttpServer implements AutoCloseable {
         new Limits(
             4_096,
             16 << 10,
-            16 << 10,
+            // A single sign-on proxy sends a user's groups both in a header and in its cookies.
+            64 << 10,
             MAX_BODY_BYTES,
             Duration.ofSeconds(60),
             Duration.ofSeconds(30));

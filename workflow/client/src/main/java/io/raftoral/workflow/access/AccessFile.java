@@ -1,5 +1,6 @@
 package io.raftoral.workflow.access;
 
+import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RefusedException;
@@ -11,17 +12,27 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
  * An access file or a token file that is reloaded when it changes. An invalid update never leaves
  * the previous version in force, because the update may have revoked a credential. Thread-safe.
+ *
+ * <p>A file that is rewritten in place can be read at any length. Each line only grants, so missing
+ * lines are safe, but a cut line is not: {@code eng-oncall} becomes {@code eng}. A new last line
+ * without a line break is therefore withheld while it is the start of a known line. Otherwise, if
+ * it ends in a name, it is withheld until the file has settled.
  */
 public final class AccessFile implements AutoCloseable {
   private static final Logger LOG = QueuedLog.of(AccessFile.class);
   private static final long POLL_MS = 500;
   private static final int MAX_BYTES = 1 << 20;
+  private static final int MAX_WARNINGS = 10;
+
+  /** The number of polls without a change after which a file has settled: ten seconds. */
+  static final int SETTLE_POLLS = 20;
 
   private final Path file;
   private final boolean tokensOnly;
@@ -29,26 +40,40 @@ public final class AccessFile implements AutoCloseable {
   private volatile Version current;
 
   /** The result of the previous poll. */
-  private volatile Version polled;
+  @GuardedBy("this")
+  private Content polled;
+
+  @GuardedBy("this")
+  private long unchangedPolls = SETTLE_POLLS;
+
+  /** The last text that did not look like an unfinished write. */
+  @GuardedBy("this")
+  private String knownText;
+
+  /** One reading of the file. The text is empty after an error. */
+  private record Content(String text, @Nullable String error) {}
 
   /**
-   * One reading of the file.
+   * The rules in force.
    *
-   * @param id the hash of the content, or the read error
-   * @param policy null if the file is unreadable
-   * @param problem the read error or the first invalid line; null if there is none
+   * @param policy null if clients must try again later
    */
-  private record Version(String id, @Nullable AccessPolicy policy, @Nullable String problem) {}
+  private record Version(@Nullable AccessPolicy policy, List<String> warnings) {}
 
   private AccessFile(Path file, boolean tokensOnly) {
     this.file = file;
     this.tokensOnly = tokensOnly;
-    Version first = load(null);
-    if (first.problem() != null) {
-      throw new ConfigurationException(first.problem());
+    polled = load();
+    if (polled.error() != null) {
+      throw new ConfigurationException(polled.error());
     }
-    current = first;
-    polled = first;
+    knownText = polled.text();
+    AccessPolicy policy = new AccessPolicy(knownText, tokensOnly);
+    if (!policy.problems().isEmpty()) {
+      throw new ConfigurationException(name() + ", " + policy.problems().getFirst());
+    }
+    current = versionOf(policy);
+    warnings().forEach(warning -> LOG.warn("{}", warning));
   }
 
   /** Reads an access file, or throws {@link ConfigurationException}. */
@@ -87,48 +112,86 @@ public final class AccessFile implements AutoCloseable {
             });
   }
 
-  /** Applies a change once two consecutive polls agree, which skips half-written files. */
-  public void poll() {
-    Version previous = polled;
-    Version latest = load(previous);
+  /** Applies a change once two consecutive polls agree, and again when the file has settled. */
+  public synchronized void poll() {
+    Content latest = load();
+    unchangedPolls = latest.equals(polled) ? unchangedPolls + 1 : 0;
     polled = latest;
-    if (latest.id().equals(previous.id()) && !latest.id().equals(current.id())) {
-      current = latest;
-      if (latest.problem() == null) {
+    if (unchangedPolls != 1 && unchangedPolls != SETTLE_POLLS) {
+      return;
+    }
+    List<String> logged = warnings();
+    current = interpret(latest, unchangedPolls == SETTLE_POLLS);
+    if (unchangedPolls == 1 || !logged.equals(warnings())) {
+      AccessPolicy policy = current.policy();
+      if (policy != null && policy.problems().isEmpty()) {
         LOG.info("Reloaded {}", file);
+        warnings().forEach(warning -> LOG.warn("{}", warning));
+      } else {
+        warnings().forEach(warning -> LOG.error("{}", warning));
       }
-      warnings().forEach(warning -> LOG.error("{}", warning));
     }
   }
 
-  private Version load(@Nullable Version previous) {
-    String name = (tokensOnly ? "console tokens " : "access file ") + file;
+  @GuardedBy("this")
+  private Version interpret(Content content, boolean settled) {
+    String text = content.text();
+    if (content.error() != null) {
+      return new Version(
+          null, List.of(content.error() + "; its clients are refused until it is readable"));
+    }
+    if (text.isBlank() && !settled) {
+      return new Version(null, List.of(name() + " is empty; its clients are refused"));
+    }
+    String last =
+        text.substring(Math.max(text.lastIndexOf('\n'), text.lastIndexOf('\r')) + 1).strip();
+    List<String> knownLines = knownText.lines().map(String::strip).toList();
+    boolean isNew = !last.isEmpty() && !knownLines.contains(last);
+    boolean isCut = isNew && knownLines.stream().anyMatch(line -> line.startsWith(last));
+    if (!knownText.startsWith(text) && !isCut && (settled || !isNew)) {
+      knownText = text;
+    }
+    return versionOf(
+        new AccessPolicy(
+            text, tokensOnly, line -> isCut || isNew && !settled && line.endsInName()));
+  }
+
+  private Version versionOf(AccessPolicy policy) {
+    return new Version(
+        policy,
+        Stream.concat(
+                policy.problems().stream()
+                    .limit(1)
+                    .map(problem -> problem + "; invalid lines grant nothing"),
+                policy.warnings())
+            .limit(MAX_WARNINGS)
+            .map(warning -> name() + ", " + warning)
+            .toList());
+  }
+
+  private String name() {
+    return (tokensOnly ? "console tokens " : "access file ") + file;
+  }
+
+  private Content load() {
     try (InputStream in = Files.newInputStream(file)) {
       byte[] bytes = in.readNBytes(MAX_BYTES + 1);
       if (bytes.length > MAX_BYTES) {
         throw new IOException("it is larger than 1 MiB");
       }
-      String text = TextInput.decode(bytes);
-      String id = Grant.sha256(text);
-      if (previous != null && previous.id().equals(id)) {
-        return previous;
-      }
-      AccessPolicy policy = new AccessPolicy(text, tokensOnly);
-      List<String> problems = policy.problems();
-      return new Version(id, policy, problems.isEmpty() ? null : name + ", " + problems.getFirst());
+      return new Content(TextInput.decode(bytes), null);
+    } catch (TextInput.NotTextException binary) {
+      return new Content("", binary.in(name()));
     } catch (IOException e) {
-      String problem =
-          e instanceof TextInput.NotTextException binary
-              ? binary.in(name)
-              : name + " cannot be read: " + e;
-      return new Version(problem, null, problem);
+      return new Content("", name() + " cannot be read: " + e);
     }
   }
 
   /**
    * Returns the current policy without blocking.
    *
-   * @throws RefusedException with a retryable code while the file is unreadable
+   * @throws RefusedException with a retryable code while the file is unreadable, or has just been
+   *     emptied
    */
   public AccessPolicy policy() {
     AccessPolicy policy = current.policy();
@@ -148,15 +211,7 @@ public final class AccessFile implements AutoCloseable {
 
   /** Returns what an operator must fix in the file. */
   public List<String> warnings() {
-    Version version = current;
-    if (version.problem() == null) {
-      return List.of();
-    }
-    return List.of(
-        version.problem()
-            + (version.policy() == null
-                ? "; its clients are refused until it is readable"
-                : "; invalid lines grant nothing"));
+    return current.warnings();
   }
 
   @Override

@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -18,12 +20,26 @@ import org.jspecify.annotations.Nullable;
  * deny access. Immutable.
  */
 public final class AccessPolicy {
+  /** The grants by their literal keys, which take precedence. */
   private final Map<String, Grant> grants = new HashMap<>();
+
+  /** The grants by {@link AccessLine#spelledKey}, if only one line has that key. */
+  private final Map<String, Grant> spelled = new HashMap<>();
+
+  /** The valid lines, by line number. */
+  private final Map<Integer, AccessLine> parsed = new TreeMap<>();
+
   private final List<String> problems = new ArrayList<>();
+  private final Map<Integer, String> warnings = new TreeMap<>();
   private final String digest;
 
   /** Parses an access file, or a token file if {@code tokensOnly} is set. */
   AccessPolicy(String text, boolean tokensOnly) {
+    this(text, tokensOnly, line -> false);
+  }
+
+  /** Parses a file whose last line grants nothing if {@code isIncomplete} says so. */
+  AccessPolicy(String text, boolean tokensOnly, Predicate<AccessLine> isIncomplete) {
     Set<String> ambiguous = new HashSet<>();
     Set<String> normalized = new TreeSet<>();
     List<String> lines = text.lines().map(String::strip).toList();
@@ -34,7 +50,8 @@ public final class AccessPolicy {
       }
       normalized.add(line);
       try {
-        Grant grant = tokensOnly ? Grant.parseToken(line) : Grant.parse(line);
+        AccessLine valid = AccessLine.parse(line, tokensOnly);
+        Grant grant = valid.grant();
         Grant earlier = grants.put(grant.key(), grant);
         if (earlier != null && !(tokensOnly && mayReplace(earlier.caller(), grant.caller()))) {
           ambiguous.add(grant.key());
@@ -43,12 +60,62 @@ public final class AccessPolicy {
                   + grant.caller().credential()
                   + "; list all its roles on one line, such as starter,reader");
         }
+        parsed.put(
+            i + 1,
+            i == lines.size() - 1 && isIncomplete.test(valid)
+                ? new AccessLine(
+                    grant,
+                    null,
+                    "the line may be half written, and grants nothing yet; end it with a line break")
+                : valid);
       } catch (ConfigurationException invalid) {
-        problems.add("line " + (i + 1) + ": " + invalid.getMessage());
+        String advice =
+            line.matches("(?s).*[\u00a0\\p{Cf}].*")
+                ? "; the line has a non-breaking space or an invisible character"
+                : "";
+        problems.add("line " + (i + 1) + ": " + invalid.getMessage() + advice);
       }
     }
     grants.keySet().removeAll(ambiguous);
+    parsed.values().stream()
+        .filter(line -> line.spelledKey() == null)
+        .forEach(line -> grants.remove(line.grant().key()));
+    indexSpellings();
+    collectWarnings();
     digest = Grant.sha256(String.join("\n", normalized));
+  }
+
+  private void indexSpellings() {
+    Set<String> ambiguous = new HashSet<>();
+    parsed.forEach(
+        (number, line) -> {
+          Grant grant = grants.get(line.grant().key());
+          String key = line.spelledKey();
+          if (grant != null && key != null) {
+            Grant earlier = spelled.put(key, grant);
+            if (earlier != null && !earlier.equals(grant)) {
+              ambiguous.add(key);
+              warnings.put(
+                  number,
+                  "an earlier line has another spelling of this "
+                      + grant.caller().credential()
+                      + ", so both match only literally; merge them");
+            }
+          }
+        });
+    spelled.keySet().removeAll(ambiguous);
+  }
+
+  private void collectWarnings() {
+    boolean hasProxy = grants.values().stream().anyMatch(grant -> grant.proxy() != null);
+    parsed.forEach(
+        (number, line) -> {
+          if (line.warning() != null) {
+            warnings.put(number, line.warning());
+          } else if (line.needsProxy() && !hasProxy) {
+            warnings.put(number, "users and groups have no effect without a valid proxy line");
+          }
+        });
   }
 
   /**
@@ -73,16 +140,36 @@ public final class AccessPolicy {
 
   /** Returns the grant of a token, or null if the token is unknown. */
   public @Nullable Grant token(String token) {
-    return grants.get(Grant.key(Grant.TOKEN, token));
+    String key = Grant.key(Grant.TOKEN, token);
+    return grants.getOrDefault(key, spelled.get(key));
   }
 
-  /** Returns a user that a proxy has authenticated, with the roles of the user and its groups. */
+  private Stream<Grant> find(String kind, String name) {
+    return Stream.ofNullable(
+        grants.getOrDefault(
+            Grant.key(kind, name), spelled.get(Grant.key(kind, DirectoryNames.normalize(name)))));
+  }
+
+  /**
+   * Returns the grants for a comma-separated list of groups. Release 0.5.0 could match only one
+   * component of an LDAP name, up to any escaped comma, and lines that rely on this keep working.
+   */
+  private Stream<Grant> findGroups(String list) {
+    return Stream.concat(
+        DirectoryNames.groups(list).stream().flatMap(group -> find(Grant.GROUP, group)),
+        DirectoryNames.components(list).stream()
+            .map(component -> Grant.key(Grant.GROUP, component.split(",", 2)[0]))
+            .flatMap(key -> Stream.ofNullable(grants.get(key))));
+  }
+
+  /**
+   * Returns a user that a proxy has authenticated, with the roles of the user and its groups.
+   *
+   * @param groups the values of the groups header, each a comma-separated list
+   */
   public Caller user(String name, List<String> groups, String proxy) {
     Set<AccessRole> roles =
-        Stream.concat(
-                Stream.of(Grant.key(Grant.USER, name)),
-                groups.stream().map(group -> Grant.key(Grant.GROUP, group)))
-            .flatMap(key -> Stream.ofNullable(grants.get(key)))
+        Stream.concat(find(Grant.USER, name), groups.stream().flatMap(this::findGroups))
             .flatMap(grant -> grant.caller().roles().stream())
             .collect(Collectors.toUnmodifiableSet());
     return new Caller(name, "proxy " + proxy, roles, null);
@@ -96,8 +183,15 @@ public final class AccessPolicy {
     return digest;
   }
 
+  /** Whether the file has no valid line. */
   boolean isEmpty() {
-    return grants.isEmpty();
+    return parsed.isEmpty();
+  }
+
+  /** Describes the valid lines that are ambiguous or ineffective. */
+  Stream<String> warnings() {
+    return warnings.entrySet().stream()
+        .map(each -> "line " + each.getKey() + ": " + each.getValue());
   }
 
   List<String> problems() {

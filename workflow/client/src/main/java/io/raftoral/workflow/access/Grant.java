@@ -4,7 +4,6 @@ import io.raftoral.workflow.ConfigurationException;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -17,7 +16,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One line of an access file. Parse errors never quote the line, because any word may be a token.
+ * What one {@linkplain AccessLine line} of an access file allows.
  *
  * @param key the credential; see {@link #key(String, String)}
  * @param proxy the headers of a trusted proxy, which has no roles itself; null for other callers
@@ -27,9 +26,6 @@ public record Grant(String key, Caller caller, @Nullable ProxyHeaders proxy) {
   static final String TOKEN = "token";
   static final String USER = "user";
   static final String GROUP = "group";
-
-  /** Shorter tokens can be guessed. */
-  private static final int MIN_TOKEN_CHARACTERS = 20;
 
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,128}");
 
@@ -41,49 +37,8 @@ public record Grant(String key, Caller caller, @Nullable ProxyHeaders proxy) {
     return kind + " " + (kind.equals(TOKEN) ? sha256(value) : value);
   }
 
-  /** Parses a line of a token file, which omits the word "token". */
-  static Grant parseToken(String line) {
-    List<String> words = new ArrayList<>(List.of(line.split("\\s+")));
-    require(words.size() >= 3 && !words.getFirst().equals("proxy"), "write \"ROLE NAME TOKEN\"");
-    words.add(1, TOKEN);
-    return parse(String.join(" ", words));
-  }
-
-  /** Parses a line, or throws {@link ConfigurationException}. */
-  static Grant parse(String line) {
-    List<String> words = List.of(line.split("\\s+"));
-    require(
-        words.size() >= 3 && Set.of(CERTIFICATE, TOKEN, USER, GROUP).contains(words.get(1)),
-        "write \"ROLE KIND NAME\", where KIND is certificate, token, user or group");
-    String kind = words.get(1);
-    String name = words.get(2);
-    if (kind.equals(CERTIFICATE)) {
-      require(
-          NAME.matcher(name).matches(), "give one client name, without the urn:raftoral prefix");
-      return credential(key(kind, name), words, 3);
-    }
-    if (kind.equals(TOKEN)) {
-      require(
-          words.size() > 3 && !words.get(3).matches("(tasks|user-header|groups-header)=.*"),
-          "write the token after its name");
-      require(
-          words.get(3).length() >= MIN_TOKEN_CHARACTERS,
-          "a token needs at least "
-              + MIN_TOKEN_CHARACTERS
-              + " characters, such as openssl rand -hex 24 prints");
-      return credential(key(kind, words.get(3)), words, 4);
-    }
-    Set<AccessRole> roles = roles(words.getFirst());
-    require(!roles.contains(AccessRole.WORKER), "a worker needs a token or a certificate");
-    // Directories allow spaces in these names.
-    String fullName = line.split("\\s+", 3)[2];
-    require(
-        !fullName.contains(",") && !words.contains("#"),
-        "give one name per line, without a comment");
-    return new Grant(key(kind, fullName), new Caller(fullName, kind, roles, null), null);
-  }
-
-  private static Grant credential(String key, List<String> words, int firstOption) {
+  /** Creates the grant of a certificate or token from the words of its line. */
+  static Grant credential(String key, List<String> words, int firstOption) {
     Map<String, String> options = new HashMap<>();
     for (String option : words.subList(firstOption, words.size())) {
       String[] parts = option.split("=", 2);
@@ -116,11 +71,11 @@ public record Grant(String key, Caller caller, @Nullable ProxyHeaders proxy) {
     return new Grant(key, new Caller(words.get(2), words.get(1), roles, tasks), null);
   }
 
-  private static boolean areNames(List<String> names) {
+  static boolean areNames(List<String> names) {
     return names.stream().allMatch(NAME.asMatchPredicate());
   }
 
-  private static Set<AccessRole> roles(String list) {
+  static Set<AccessRole> roles(String list) {
     Set<AccessRole> roles = EnumSet.noneOf(AccessRole.class);
     for (String word : list.split(",", -1)) {
       roles.add(
@@ -135,7 +90,7 @@ public record Grant(String key, Caller caller, @Nullable ProxyHeaders proxy) {
     return Set.copyOf(roles);
   }
 
-  private static void require(boolean condition, String advice) {
+  static void require(boolean condition, String advice) {
     if (!condition) {
       throw new ConfigurationException(advice);
     }

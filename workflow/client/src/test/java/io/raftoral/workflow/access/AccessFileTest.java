@@ -58,7 +58,7 @@ class AccessFileTest {
             "operator,worker token gpu $ tasks=a",
             "worker group gpu",
             "reader group a,b",
-            "reader group a # b",
+            "reader group # b",
             "proxy user sso",
             "proxy,operator token sso $",
             "proxy token sso $ header=X")) {

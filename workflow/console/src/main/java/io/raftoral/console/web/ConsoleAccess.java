@@ -14,7 +14,6 @@ import java.security.cert.X509Certificate;
 import java.util.Base64;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,7 +109,7 @@ public record ConsoleAccess(
     String proxy = grant.caller().user();
     List<String> users = values(request, headers.user());
     // Several values mean that the proxy has appended to a header that the browser sent.
-    if (users.size() != 1 || users.getFirst().isEmpty()) {
+    if (users.size() != 1 || users.getFirst().isEmpty() || users.getFirst().contains(",")) {
       throw unauthenticated("proxy " + proxy + " must send exactly one user in " + headers.user());
     }
     return policy.user(users.getFirst(), values(request, headers.groups()), proxy);
@@ -120,7 +119,6 @@ public record ConsoleAccess(
   private static List<String> values(HttpRequest request, String header) {
     return request.headers().getOrDefault(header, List.of()).stream()
         .map(raw -> new String(raw.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8))
-        .flatMap(list -> Stream.of(list.split(",", -1)))
         .map(String::trim)
         .toList();
   }

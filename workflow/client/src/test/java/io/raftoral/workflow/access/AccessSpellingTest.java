@@ -1,0 +1,199 @@
+package io.raftoral.workflow.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests whom a line of the access file matches, and when it is reported. */
+class AccessSpellingTest {
+  private static final String SECRET = "0123456789abcdef0123";
+
+  private static AccessPolicy load(String lines) {
+    AccessPolicy policy = new AccessPolicy("proxy certificate sso\n" + lines, false);
+    assertThat(policy.problems()).as("%s", lines).isEmpty();
+    return policy;
+  }
+
+  private static boolean admits(AccessPolicy policy, String groups) {
+    return policy.user("nobody", List.of(groups), "sso").has(Permission.READ);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+      "Customer Support"        | a,Customer Support      | Customer                  | false
+      'Customer Support' #it's  | Customer Support        | customer support          | false
+      “Customer Support”        | Customer Support        | Support                   | false
+      "Team # 1" # a, "b"       | Team # 1                | Team                      | false
+      sre # on call, by night   | sre                     | on call                   | false
+      sre   #on call            | sre                     | SRE                       | false
+      Kim@Example.com #lead     | kim@example.COM         | \u212aim@example.com      | false
+      Team #1                   | Team #1                 | Team                      | true
+      sre // on call            | sre // on call          | sre                       | true
+      *                         | *                       | sre                       | true
+      ${ADMINS}                 | ${ADMINS}               | ADMINS                    | true
+      a@example.com b           | a@example.com b         | a@example.com             | true
+      CN=Admins                 | CN=Admins,OU=Wiki       | CN=Admins2,OU=Wiki        | true
+      "CN=Admins"               | CN=Admins               | CN=Admins,OU=Wiki         | false
+      CN=Admins, OU=Ops         | cn=admins,ou=ops        | CN=Admins,OU=Wiki         | false
+      CN=Ops\\, EU,DC=a         | CN=Ops\\, EU,DC=a       | CN=Ops\\, US,DC=a         | false
+      sre                       | CN=x,DC=a,sre           | CN=x\\,sre,DC=a           | false
+      """)
+  void aGroupMatchesWhatItSpells(String written, String member, String stranger, boolean warns) {
+    AccessPolicy policy = load("reader group " + written);
+    assertThat(admits(policy, member)).isTrue();
+    assertThat(admits(policy, stranger)).isFalse();
+    assertThat(policy.warnings()).hasSize(warns ? 1 : 0);
+  }
+
+  @Test
+  void anLdapGroupMatchesExactlyItsMembersInAnyList() {
+    List<String> groups =
+        new ArrayList<>(
+            List.of(
+                "CN=A,OU=Ops",
+                "CN=A,OU=Wiki",
+                "CN=B,OU=Ops",
+                "CN=A,OU=Ops,DC=x",
+                "CN=A,OU=Ops,DC=x,DC=y",
+                "CN=B,CN=A,OU=Ops,DC=x",
+                "CN=B\\,CN=A,OU=Ops",
+                "CN=A,CN=Users,DC=x",
+                "CN=Users,DC=x",
+                "cn=A,o=Shop,c=FR",
+                "A",
+                "Ops"));
+    Random random = new Random(1);
+    for (int i = 0; i < 200; i++) {
+      Collections.shuffle(groups, random);
+      List<String> own = groups.subList(0, random.nextInt(groups.size()));
+      for (String group : groups) {
+        assertThat(admits(load("reader group " + group), String.join(",", own)))
+            .as("%s in %s", group, own)
+            .isEqualTo(own.contains(group));
+      }
+    }
+  }
+
+  @Test
+  void everyKindOfLineTakesQuotesCommentsAndCapitals() {
+    AccessPolicy policy =
+        load(
+            "Starter, Reader\tCertificate \"shop\" #web\nworker token gpu '"
+                + SECRET
+                + "' tasks=a # b\nreader user Ada@Example.com");
+    assertThat(policy.certificate("shop").caller().has(Permission.UPDATE)).isTrue();
+    assertThat(policy.token(SECRET)).isNotNull();
+    assertThat(policy.user("ada@example.com", List.of(), "sso").has(Permission.READ)).isTrue();
+    assertThat(policy.warnings()).isEmpty();
+  }
+
+  @Test
+  void twoSpellingsOfOneUserKeepTheirOwnRoles() {
+    AccessPolicy policy = load("operator user Ada@example.com\nreader user ada@example.com");
+    assertThat(policy.user("Ada@example.com", List.of(), "sso").roles())
+        .containsExactly(AccessRole.OPERATOR);
+    assertThat(policy.user("ada@example.com", List.of(), "sso").roles())
+        .containsExactly(AccessRole.READER);
+    assertThat(policy.user("ADA@example.com", List.of(), "sso").roles()).isEmpty();
+    assertThat(policy.warnings()).singleElement().asString().contains("line 3", "merge");
+  }
+
+  @Test
+  void anErrorNamesANonBreakingSpace() {
+    assertThat(new AccessPolicy("reader\u00a0group a", false).problems())
+        .singleElement()
+        .asString()
+        .contains("non-breaking space");
+  }
+
+  @Test
+  void aGroupWithoutAProxyIsReported() {
+    assertThat(new AccessPolicy("reader group a", false).warnings())
+        .singleElement()
+        .asString()
+        .contains("proxy");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "${%s}",
+        "\"${%s}\"",
+        "ci-${%s:-none}",
+        "$%s",
+        "$(%s)",
+        "%%%s%%",
+        "{{.Values.%s}}",
+        "${{secrets.%s}}"
+      })
+  void anUnexpandedTokenLoadsAndGrantsNothing(String syntax) {
+    String token = syntax.formatted("RAFTORAL_OPERATOR_TOKEN");
+    for (AccessPolicy policy :
+        List.of(
+            load("operator token ci " + token),
+            load("proxy token ci " + token),
+            new AccessPolicy("operator ci " + token, true))) {
+      assertThat(policy.isEmpty()).isFalse();
+      assertThat(policy.token(token)).isNull();
+      assertThat(policy.token(token.replace("\"", ""))).isNull();
+      assertThat(policy.warnings()).singleElement().asString().contains("unexpanded");
+    }
+  }
+
+  /**
+   * Release 0.5.0 accepted any name without a comma or a separate #, and any long word as a token.
+   */
+  @Test
+  void anyLineLoadsOrIsReportedAndLiteralGrantsKeepWorking() {
+    List<String> pieces =
+        List.of(
+            "a", "B", " ", "\t", "#", "\"", "'", "“", "”", "@", "CN=", "dc=", "\\", ",", "$", "{",
+            "*", "\u00a0", "\u2028", "\u0085", "\ud800");
+    Random random = new Random(1);
+    for (int i = 0; i < 10_000; i++) {
+      String name =
+          String.join(
+                  "",
+                  random
+                      .ints(1 + random.nextInt(7), 0, pieces.size())
+                      .mapToObj(pieces::get)
+                      .toList())
+              .strip();
+      if (name.isEmpty() || name.contains(",") || List.of(name.split("\\s+")).contains("#")) {
+        AccessPolicy policy = new AccessPolicy("reader group " + name, false);
+        assertThat(policy.problems()).hasSize(policy.isEmpty() ? 1 : 0);
+        assertThat(admits(policy, "")).isFalse();
+        continue;
+      }
+      String word = name.replaceAll("\\s", "");
+      String token = word + SECRET + word;
+      AccessPolicy policy =
+          load(
+              "reader group "
+                  + name
+                  + "\nstarter user "
+                  + name
+                  + "\nreader token "
+                  + word
+                  + " "
+                  + token);
+      assertThat(policy.user(name, List.of("CN=x," + name), "sso").roles())
+          .as("%s", name)
+          .hasSize(2);
+      assertThat(admits(policy, "")).isFalse();
+      assertThat(policy.token(token)).as("%s", token).isNotNull();
+      assertThat(policy.warnings()).noneMatch(warning -> warning.contains(SECRET));
+    }
+  }
+}
