@@ -183,3 +183,25 @@ class WorkerTest(unittest.TestCase):
         self.console.script("take", problem(401, "UNAUTHORIZED"))
         self.worker.task("t")(str)
         self.assertRaises(Rejected, self.worker.run)
+
+    def test_a_short_denial_loses_neither_the_task_nor_the_worker(self) -> None:
+        def handler(task: Task) -> bool:
+            task.report(1)
+            self.other.next("heartbeat")
+            self.console.script("take", (400, {"code": "BAD_REQUEST", "detail": "web is not authorized: no role"}))
+            return task.cancelled
+
+        self.console.script("heartbeat", problem(403, "FORBIDDEN"))
+        self.other.script("result", problem(401, "UNAUTHENTICATED"))
+        self.start(handler)
+        self.assertEqual(self.console.next("result").body, {"value": False})
+        self.assertEqual(self.other.next("take").body["max"], 1)
+
+    def test_a_revoked_token_ends_the_worker(self) -> None:
+        self.console.script("take", (200, {"executions": []}), problem(401, "UNAUTHENTICATED"))
+        self.other.script("take", problem(401, "UNAUTHENTICATED"))
+        self.worker.task("t")(str)
+        with patch("raftoral._consoles.time") as clock:
+            clock.monotonic.side_effect = [100, 130]
+            self.assertRaises(Rejected, self.worker.run)
+        self.assertEqual(self.other.order, ["take"])

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import http.client
+import re
 import ssl
+import time
 import urllib.parse
 from collections.abc import Mapping, Sequence
 from typing import Any
@@ -19,9 +21,15 @@ def path(*segments: str) -> str:
 
 
 class Consoles:
-    """Sends each request to one console, and moves on to the next console after an error. Thread-safe."""
+    """Sends each request to one console, and moves on to the next console after an error. Thread-safe.
 
-    def __init__(self, urls: str | Sequence[str], token: str | None, ca_file: str | None) -> None:
+    Once a request has succeeded, denials count as an outage for `denial_seconds`: an access file that is being
+    rewritten denies valid tokens.
+    """
+
+    def __init__(
+        self, urls: str | Sequence[str], token: str | None, ca_file: str | None, denial_seconds: float = 0
+    ) -> None:
         each = urls.split(",") if isinstance(urls, str) else urls
         self._urls = [urllib.parse.urlsplit(url.strip()) for url in each]
         if not self._urls or any(
@@ -36,6 +44,9 @@ class Consoles:
         secure = any(url.scheme == "https" for url in self._urls)
         self._tls = ssl.create_default_context(cafile=ca_file) if secure else None
         self._current = 0
+        self._denial_seconds = denial_seconds
+        self._accepted = False
+        self._denied_at: float | None = None
 
     def send(self, target: str, body: bytes | None, timeout: float, headers: Mapping[str, str] | None = None) -> Any:
         """Sends a POST, or a GET if there is no body. Raises `Rejected` or `Unavailable`."""
@@ -56,9 +67,10 @@ class Consoles:
             response = connection.getresponse()
             data = response.read()
             if response.status in (200, 202):
+                self._accepted, self._denied_at = True, None
                 return _json.decode(data)
             rejected = _problem(response.status, data)
-            if _is_final(rejected):
+            if _is_final(rejected) and not self._is_recent_denial(rejected):
                 raise rejected
             problem = str(rejected)
         except (OSError, http.client.HTTPException, ValueError) as error:
@@ -67,6 +79,14 @@ class Consoles:
             connection.close()
         self._current = (current + 1) % len(self._urls)
         raise Unavailable(f"{url.netloc}: {problem}")
+
+    def _is_recent_denial(self, problem: Rejected) -> bool:
+        # A separate console responds with 400 if the nodes deny its own certificate.
+        if problem.status not in (401, 403) and not re.match(r"status 400: [\w.-]+ is not authorized: ", str(problem)):
+            return False
+        now = time.monotonic()
+        denied_at = self._denied_at = self._denied_at or now
+        return self._accepted and now - denied_at < self._denial_seconds
 
 
 def _problem(status: int, data: bytes) -> Rejected:

@@ -23,6 +23,7 @@ from ._task import Task
 
 _POLL_SECONDS = 3  # A shutdown waits for the poll in flight.
 _REQUEST_SECONDS = 10
+_DENIAL_SECONDS = 30
 _STATUS_SECONDS = 2.0
 _CHECK_SECONDS = 0.1
 
@@ -47,7 +48,7 @@ class Worker:
             raise ValueError(f"the lease must be 1 to 600 seconds, but is {lease_seconds}")
         host = re.sub(r"[^\w.-]", "", socket.gethostname(), flags=re.ASCII)[:100]
         self.name = name or f"{host or 'worker'}-{secrets.token_hex(3)}"
-        self._consoles = Consoles(consoles, token, ca_file)
+        self._consoles = Consoles(consoles, token, ca_file, _DENIAL_SECONDS)
         self._concurrency = concurrency
         self._lease_seconds = lease_seconds
         self._handlers: dict[str, Handler] = {}

@@ -35,6 +35,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionFactory;
 import org.jspecify.annotations.Nullable;
@@ -182,6 +183,46 @@ class AccessControlIT {
                       .tasks()
                       .take("w", List.of("http"), 1, TIMEOUT, Duration.ofSeconds(10), () -> true))
           .hasMessageContaining("only for the tasks [java]");
+    }
+  }
+
+  @Test
+  void aJavaWorkerDeliversItsResultAfterADenial() throws Exception {
+    CountDownLatch started = new CountDownLatch(1);
+    CountDownLatch denied = new CountDownLatch(1);
+    try (RaftoralClient client = connect(NODES.getFirst(), "gpu");
+        Worker worker =
+            client
+                .worker()
+                .lease(TIMEOUT)
+                .handle(
+                    task("java"),
+                    (input, _) -> {
+                      started.countDown();
+                      denied.await();
+                      return input;
+                    })
+                .start()) {
+      var run = NODES.getLast().client().start(JOB, "denied", "java");
+      started.await();
+      for (RaftoralNode node : NODES) {
+        writeRules(node.name(), "# half written\n");
+      }
+      for (RaftoralNode node : NODES) {
+        eventually().until(() -> cli(node, "mia", "list").err().contains("not authorized"));
+      }
+      denied.countDown();
+      eventually().until(() -> worker.running() == 0);
+      assertThat(NODES.getLast().client().describe("denied").result()).isNull();
+      for (RaftoralNode node : NODES) {
+        writeRules(node.name(), RULES);
+        eventually().until(() -> cli(node, "mia", "list").exitCode() == 0);
+      }
+      assertThat(run.result(TIMEOUT)).isEqualTo("secret input");
+      for (String console : CONSOLES) {
+        eventually()
+            .until(() -> send(console, bearer("reader"), "/session", null).statusCode() == 200);
+      }
     }
   }
 

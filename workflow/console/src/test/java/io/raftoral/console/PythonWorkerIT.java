@@ -34,6 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs {@code examples/python} as real processes against three nodes, each with a console. Needs
@@ -222,6 +224,23 @@ class PythonWorkerIT {
     PythonProcess successor = startWorker(TOKEN);
     assertThat(next.result()).isEqualTo(3);
     assertThat(successor.log()).contains("Counting next from page 0, attempt 1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"'', 503", "'# half written', 401"})
+  void aWorkerKeepsItsTaskWhileTheTokenFileIsRewritten(String content, int status)
+      throws Exception {
+    PythonProcess worker = startWorker(TOKEN, Map.of("RAFTORAL_LEASE_SECONDS", "60"));
+    var book = client().start(COUNT, "book", 25);
+    worker.awaitLog("Counting book");
+    Path tokens = directory.resolve("tokens");
+    String complete = Files.readString(tokens);
+    Files.writeString(tokens, content);
+    worker.awaitLog("Cannot take tasks");
+    Files.writeString(tokens, complete);
+    assertThat(book.result()).isEqualTo(75);
+    assertThat(client().start(COUNT, "next", 1).result()).isEqualTo(3);
+    assertThat(worker.log()).contains("status " + status).doesNotContain("attempt 2");
   }
 
   @Test
