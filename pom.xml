@@ -44,11 +44,7 @@
     <module>workflow/engine</module>
     <module>workflow/console</module>
     <module>simulation/library</module>
-    <module>simulation</module>
     <module>integrations/transactions</module>
-    <module>benchmarks</module>
-    <module>examples</module>
-    <module>cli</module>
   </modules>
 
   <profiles>
@@ -65,8 +61,44 @@
         <module>integrations/spring-boot-starter-test</module>
         <module>integrations/spring-ai</module>
         <module>integrations/langchain4j</module>
+      </modules>
+    </profile>
+    <!-- The modules that are not published. -->
+    <profile>
+      <id>tools</id>
+      <activation><property><name>!libraries</name></property></activation>
+      <modules>
+        <module>simulation</module>
+        <module>benchmarks</module>
+        <module>examples</module>
+        <module>cli</module>
         <module>examples/services</module>
       </modules>
+    </profile>
+    <!-- ./mvnw install -Dlibraries: only the artifacts that applications depend on. -->
+    <profile>
+      <id>libraries</id>
+      <activation><property><name>libraries</name></property></activation>
+      <properties>
+        <compiler.checks>-XDchecks=none</compiler.checks>
+        <tests.compile.phase>none</tests.compile.phase>
+        <tests.run.phase>none</tests.run.phase>
+        <tests.package.phase>none</tests.package.phase>
+        <enforcer.skip>true</enforcer.skip>
+      </properties>
+    </profile>
+    <!-- The build that ./raftoral runs. -->
+    <profile>
+      <id>launcher</id>
+      <activation><property><name>launcher</name></property></activation>
+      <properties>
+        <compiler.checks>-XDchecks=none</compiler.checks>
+        <tests.compile.phase>none</tests.compile.phase>
+        <tests.run.phase>none</tests.run.phase>
+        <tests.package.phase>none</tests.package.phase>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.source.skip>true</maven.source.skip>
+      </properties>
     </profile>
     <!-- ./mvnw verify -Dall adds mixed-version clusters, storms, the standalone example projects, the linter on
          tests, Javadoc and more seeds. -->
@@ -97,7 +129,7 @@
         </pluginManagement>
       </build>
     </profile>
-    <!-- For .ci/run, after -Dquick: the slow tests except .ci/long-tests, and the tutorial. .ci/lint runs the
+    <!-- For .ci/run, after -Dquick: the tests that it does not exclude, and the tutorial. .ci/lint runs the
          linter, and `.ci/nightly all` the remaining tests. -->
     <profile>
       <id>ci</id>
@@ -114,16 +146,13 @@
               <artifactId>maven-surefire-plugin</artifactId>
               <configuration>
                 <excludes combine.self="override"/>
-                <includes combine.self="override"/>
-                <includesFile>${maven.multiModuleProjectDirectory}/.ci/slow-tests</includesFile>
-                <excludesFile>${maven.multiModuleProjectDirectory}/.ci/long-tests</excludesFile>
               </configuration>
             </plugin>
           </plugins>
         </pluginManagement>
       </build>
     </profile>
-    <!-- ./mvnw verify -Dquick: without the linter, which takes three quarters of the compiler's time, and without .ci/slow-tests. -->
+    <!-- ./mvnw verify -Dquick: without the linter, which takes three quarters of the compiler's time, and with only .ci/quick-tests. -->
     <profile>
       <id>quick</id>
       <activation><property><name>quick</name></property></activation>
@@ -137,7 +166,8 @@
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-surefire-plugin</artifactId>
               <configuration>
-                <excludesFile>${maven.multiModuleProjectDirectory}/.ci/slow-tests</excludesFile>
+                <includes combine.self="override"/>
+                <includesFile>${maven.multiModuleProjectDirectory}/.ci/quick-tests</includesFile>
               </configuration>
             </plugin>
           </plugins>
@@ -250,6 +280,13 @@
       <!-- ./mvnw -Pproperties -Draftoral.tries=5000: runs only the jqwik cluster properties. -->
       <id>properties</id>
       <properties>
+        <!-- The simulation module enables its own tests again. -->
+        <compiler.checks>-XDchecks=none</compiler.checks>
+        <tests.compile.phase>none</tests.compile.phase>
+        <tests.run.phase>none</tests.run.phase>
+        <tests.package.phase>none</tests.package.phase>
+        <enforcer.skip>true</enforcer.skip>
+        <maven.source.skip>true</maven.source.skip>
         <test>ElectionProperties,PartitionProperties,FailoverProperties,WorkflowProperties</test>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <surefire.patience>0</surefire.patience>
@@ -257,7 +294,27 @@
         <jqwik.only-failures>false</jqwik.only-failures>
       </properties>
       <build>
-        <defaultGoal>test</defaultGoal>
+        <defaultGoal>package</defaultGoal>
+      </build>
+    </profile>
+    <profile>
+      <!-- For .ci/previous-release, which fills this directory with the previous release's compiled tests. -->
+      <id>previous-release</id>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-surefire-plugin</artifactId>
+              <configuration>
+                <testClassesDirectory>${project.build.directory}/previous-release/test-classes</testClassesDirectory>
+                <reportsDirectory>${project.build.directory}/previous-release/reports</reportsDirectory>
+                <additionalClasspathElements>${project.build.testOutputDirectory}</additionalClasspathElements>
+                <excludesFile>${maven.multiModuleProjectDirectory}/.ci/repository-tests</excludesFile>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
       </build>
     </profile>
   </profiles>
@@ -314,6 +371,10 @@
     <!-- Test JVMs are short-lived, so C1 and the serial collector cost least. The sizes avoid full collections while classes load. -->
     <surefire.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:MetaspaceSize=256m -XX:+UseSerialGC</surefire.jvm>
     <surefire.extra/>
+    <!-- Builds without tests set these to "none". Unlike skipping the tests, that also avoids downloading their dependencies. -->
+    <tests.compile.phase>test-compile</tests.compile.phase>
+    <tests.run.phase>test</tests.run.phase>
+    <tests.package.phase>package</tests.package.phase>
     <invoker.skip>true</invoker.skip>
     <surefire.patience>1200</surefire.patience>
     <!-- The number of test classes that run concurrently in one JVM. Most of them mainly wait for clusters. -->
@@ -480,6 +541,7 @@
             </execution>
             <execution>
               <id>default-testCompile</id>
+              <phase>${tests.compile.phase}</phase>
               <configuration><compilerArgs combine.children="append"><arg>${compiler.checks.tests}</arg></compilerArgs></configuration>
             </execution>
             <execution>
@@ -505,6 +567,9 @@
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.6</version>
+          <executions>
+            <execution><id>default-test</id><phase>${tests.run.phase}</phase></execution>
+          </executions>
           <configuration>
             <!-- Surefire silently skips classes that match no pattern. -->
             <includes>

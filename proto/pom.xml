@@ -45,6 +45,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
+            <phase>${tests.package.phase}</phase>
             <goals><goal>test-jar</goal></goals>
           </execution>
         </executions>

@@ -22,4 +22,13 @@
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>test</scope></dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <id>properties</id>
+      <properties>
+        <tests.compile.phase>test-compile</tests.compile.phase>
+        <tests.run.phase>test</tests.run.phase>
+      </properties>
+    </profile>
+  </profiles>
 </project>
