@@ -3,6 +3,7 @@ package io.raftoral.simulation.junit;
 import io.raftoral.simulation.junit.Disaster.Moment;
 import io.raftoral.simulation.junit.Session.Step;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunDescription.Checkpoint;
@@ -10,8 +11,12 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -28,9 +33,13 @@ import org.jspecify.annotations.Nullable;
  *     .survives(Disaster.COLD_RESTART);
  * }</pre>
  *
- * <p>The {@code with…} methods return a modified copy.
+ * <p>{@link #survivesRequests} and {@link #survivesCancellation} inject client requests instead of
+ * a fault. The {@code with…} methods return a modified copy.
  */
 public final class EveryStep<I, O extends @Nullable Object> {
+  /** A run that takes no step for this long in Raft time has no timer, and needs a request. */
+  private static final Duration STALL_TIME = Duration.ofMinutes(1);
+
   private final VirtualCluster cluster;
   private final WorkflowType<I, O> type;
   private final String id;
@@ -38,7 +47,8 @@ public final class EveryStep<I, O extends @Nullable Object> {
   private final StartOptions options;
   private final Consumer<RaftoralClient> requests;
   private final LaterRequests laterRequests;
-  private final Consumer<RunDescription> check;
+  private final @Nullable Consumer<RunDescription> check;
+  private final Set<String> ignoredEffects;
 
   EveryStep(
       VirtualCluster cluster,
@@ -48,7 +58,8 @@ public final class EveryStep<I, O extends @Nullable Object> {
       StartOptions options,
       Consumer<RaftoralClient> requests,
       LaterRequests laterRequests,
-      Consumer<RunDescription> check) {
+      @Nullable Consumer<RunDescription> check,
+      Set<String> ignoredEffects) {
     this.cluster = cluster;
     this.type = type;
     this.id = id;
@@ -57,11 +68,13 @@ public final class EveryStep<I, O extends @Nullable Object> {
     this.requests = requests;
     this.laterRequests = laterRequests;
     this.check = check;
+    this.ignoredEffects = ignoredEffects;
   }
 
   /** Returns a copy that starts each run with the given options. */
   public EveryStep<I, O> withOptions(StartOptions changed) {
-    return new EveryStep<>(cluster, type, id, input, changed, requests, laterRequests, check);
+    return new EveryStep<>(
+        cluster, type, id, input, changed, requests, laterRequests, check, ignoredEffects);
   }
 
   /**
@@ -71,7 +84,8 @@ public final class EveryStep<I, O extends @Nullable Object> {
    * otherwise it has already passed those steps when the fault is injected.
    */
   public EveryStep<I, O> withRequests(Consumer<RaftoralClient> changed) {
-    return new EveryStep<>(cluster, type, id, input, options, changed, laterRequests, check);
+    return new EveryStep<>(
+        cluster, type, id, input, options, changed, laterRequests, check, ignoredEffects);
   }
 
   /**
@@ -92,7 +106,15 @@ public final class EveryStep<I, O extends @Nullable Object> {
           "requests cannot be sent before the start, but these are to be sent after " + time);
     }
     return new EveryStep<>(
-        cluster, type, id, input, options, requests, laterRequests.with(time, sent), check);
+        cluster,
+        type,
+        id,
+        input,
+        options,
+        requests,
+        laterRequests.with(time, sent),
+        check,
+        ignoredEffects);
   }
 
   /**
@@ -100,13 +122,100 @@ public final class EveryStep<I, O extends @Nullable Object> {
    * the run or its side effects are wrong.
    */
   public EveryStep<I, O> withCheck(Consumer<RunDescription> changed) {
-    return new EveryStep<>(cluster, type, id, input, options, requests, laterRequests, changed);
+    return new EveryStep<>(
+        cluster, type, id, input, options, requests, laterRequests, changed, ignoredEffects);
+  }
+
+  /**
+   * Returns a copy that lets a fault change the arguments of these side effects or tasks, in
+   * addition to those named earlier. Use it for arguments that depend on time or on random values.
+   */
+  public EveryStep<I, O> ignoringArgumentsOf(String... effects) {
+    Set<String> ignored = new HashSet<>(ignoredEffects);
+    ignored.addAll(List.of(effects));
+    return new EveryStep<>(
+        cluster, type, id, input, options, requests, laterRequests, check, ignored);
+  }
+
+  /**
+   * Asserts that the workflow handles client requests, such as signals, whenever they arrive. For
+   * each step, it sends them after the commit, during the following wait, just before the next step
+   * is proposed, and while that step is replicated, each time on a fresh cluster.
+   *
+   * <p>Every run must end, and pass the {@linkplain #withCheck check}. Without a check, it must not
+   * fail, unless the run without these requests fails with the same exception type. If a request is
+   * refused because the run has ended, the rest of {@code injected} is skipped.
+   *
+   * @throws AssertionError with the step, the moment and the journal of the first run that is wrong
+   */
+  public void survivesRequests(Consumer<RaftoralClient> injected) {
+    injectRequests("the requests arrive", injected);
+  }
+
+  /**
+   * Cancels the workflow at each of its steps, and checks the runs like {@link #survivesRequests}.
+   */
+  public void survivesCancellation() {
+    injectRequests("it is cancelled", client -> client.cancel(id, "cancelled by the test"));
+  }
+
+  private void injectRequests(String event, Consumer<RaftoralClient> injected) {
+    Session first = open(Session.SNAPSHOT_ENTRIES);
+    List<InjectionPoints.Point> points = findPoints(first);
+    RunDescription baseline = cluster.describe(id);
+    List<Step> steps = first.steps(first.control().active());
+    for (InjectionPoints.Point point : points) {
+      String when =
+          "when "
+              + event
+              + " at "
+              + description(steps, point.step(), baseline)
+              + ", "
+              + point.phase().description;
+      Session session = open(Session.SNAPSHOT_ENTRIES);
+      try {
+        LaterRequests.Playback playback = start(session);
+        playback.await(() -> point.isReached(session));
+        session.await("step " + point.step(), () -> point.isReached(session));
+        send(injected);
+        finish(session, playback);
+      } catch (AssertionError | RaftoralException runFailure) {
+        throw failureOf(when, runFailure);
+      }
+      RunDescription run = cluster.describe(id);
+      if (check == null
+          && run.summary().status() == RunStatus.FAILED
+          && !Objects.equals(run.failureType(), baseline.failureType())) {
+        throw new AssertionError(
+            failure(when, run)
+                + "\n"
+                + describeOutcome(run)
+                + "\nif that is expected, check the outcome with withCheck(…)");
+      }
+      verify(when, run);
+    }
+  }
+
+  /** Runs the workflow until it ends, or until it waits for the requests that will be injected. */
+  private List<InjectionPoints.Point> findPoints(Session session) {
+    InjectionPoints points = new InjectionPoints(session);
+    LaterRequests.Playback playback = start(session);
+    CompletableFuture<?> end = cluster.engine(session.awaitUpToDateOwner(id)).waits().awaitEnd(id);
+    BooleanSupplier ended =
+        () -> {
+          points.observe();
+          return end.isDone();
+        };
+    playback.await(ended);
+    session.awaitEnd(id, () -> ended.getAsBoolean() || points.hasStalledFor(STALL_TIME));
+    return points.points();
   }
 
   /**
    * Asserts that the workflow survives the given fault at each of its steps. Every run must end
-   * like the fault-free run, with the same journal on all nodes. This method closes the current
-   * cluster, and leaves the last cluster that it creates open.
+   * like the fault-free run, with the same journal on all nodes. In edition 2, {@code @SideEffect}
+   * methods and tasks must also get the {@linkplain #ignoringArgumentsOf same arguments}. This
+   * method closes the current cluster, and leaves the last cluster that it creates open.
    *
    * @throws AssertionError if a run ends differently; the message gives the step, what was recorded
    *     there, and the difference
@@ -139,18 +248,30 @@ public final class EveryStep<I, O extends @Nullable Object> {
         try {
           run = replay(step, disaster, moment);
         } catch (AssertionError runFailure) {
-          int leader = cluster.session().control().active();
-          throw new AssertionError(
-              (leader == 0 ? title(when) : failure(when, cluster.describe(leader, id)))
-                  + "\n"
-                  + runFailure.getMessage(),
-              runFailure);
+          throw failureOf(when, runFailure);
         }
         if (run != null) {
           verify(when, run, baseline);
+          String difference =
+              cluster
+                  .session()
+                  .effectArguments()
+                  .differenceFrom(first.effectArguments(), ignoredEffects);
+          if (difference != null) {
+            throw new AssertionError(failure(when, run) + "\n" + difference);
+          }
         }
       }
     }
+  }
+
+  private AssertionError failureOf(String when, Throwable cause) {
+    int leader = cluster.session().control().active();
+    return new AssertionError(
+        (leader == 0 ? title(when) : failure(when, cluster.describe(leader, id)))
+            + "\n"
+            + cause.getMessage(),
+        cause);
   }
 
   private String description(List<Step> steps, int number, RunDescription baseline) {
@@ -172,9 +293,15 @@ public final class EveryStep<I, O extends @Nullable Object> {
   }
 
   private Session open(Disaster disaster) {
-    cluster.close();
     // Compact after every entry, so that an offline node needs a snapshot.
-    cluster.open(disaster == Disaster.SNAPSHOT_CATCH_UP ? 1 : Session.SNAPSHOT_ENTRIES);
+    Session session = open(disaster == Disaster.SNAPSHOT_CATCH_UP ? 1 : Session.SNAPSHOT_ENTRIES);
+    session.recordEffectArguments();
+    return session;
+  }
+
+  private Session open(int snapshotEntries) {
+    cluster.close();
+    cluster.open(snapshotEntries);
     return cluster.session();
   }
 
@@ -248,6 +375,10 @@ public final class EveryStep<I, O extends @Nullable Object> {
       throw new AssertionError(
           failure(when, run) + "\nexpected: " + expected + "\nactual:   " + actual);
     }
+    verify(when, run);
+  }
+
+  private void verify(String when, RunDescription run) {
     for (int node = 1; node <= cluster.nodes().size(); node++) {
       List<Checkpoint> other = cluster.describe(node, id).journal();
       if (!other.equals(run.journal())) {
@@ -256,7 +387,9 @@ public final class EveryStep<I, O extends @Nullable Object> {
       }
     }
     try {
-      check.accept(run);
+      if (check != null) {
+        check.accept(run);
+      }
     } catch (RuntimeException | AssertionError checkFailure) {
       throw new AssertionError(failure(when, run) + "\n" + checkFailure.getMessage(), checkFailure);
     }

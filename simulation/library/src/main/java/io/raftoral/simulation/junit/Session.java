@@ -115,6 +115,7 @@ final class Session {
   private final Map<Integer, List<Step>> steps = new TreeMap<>();
   private final EffectCrashes effectCrashes = new EffectCrashes();
   private final Callers callers = new Callers();
+  private @Nullable EffectArguments effectArguments;
 
   private final Setup setup;
   private final UserErrors userErrors;
@@ -302,6 +303,14 @@ final class Session {
   /** Returns the steps that a node has applied, in order, including reapplied ones. */
   List<Step> steps(int node) {
     return steps.getOrDefault(node, List.of());
+  }
+
+  void recordEffectArguments() {
+    effectArguments = new EffectArguments();
+  }
+
+  EffectArguments effectArguments() {
+    return Objects.requireNonNull(effectArguments);
   }
 
   EffectCrashes effectCrashes() {
@@ -641,6 +650,9 @@ final class Session {
     public void recordWritten(
         int node, StateKey key, byte @Nullable [] before, byte @Nullable [] value) {
       effectCrashes.written(node, key, value);
+      if (effectArguments != null && value != null) {
+        effectArguments.recordWritten(key, value);
+      }
     }
 
     @Override

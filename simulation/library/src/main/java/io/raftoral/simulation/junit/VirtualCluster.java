@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -649,7 +650,15 @@ public class VirtualCluster implements AutoCloseable {
   public <I, O extends @Nullable Object> EveryStep<I, O> everyStepOf(
       WorkflowType<I, O> type, String id, I input) {
     return new EveryStep<>(
-        this, type, id, input, StartOptions.DEFAULT, client -> {}, LaterRequests.EMPTY, run -> {});
+        this,
+        type,
+        id,
+        input,
+        StartOptions.DEFAULT,
+        client -> {},
+        LaterRequests.EMPTY,
+        null,
+        Set.of());
   }
 
   /**
