@@ -15,7 +15,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.model.RunRules;
+import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
@@ -96,7 +96,7 @@ final class Starts {
   }
 
   private RunInfo createRun(Command.Start start, @Nullable QueueEntry queue, boolean hasMessage) {
-    RunRules rules = writer.rulesFor(start.type(), start.version());
+    ExecutionRules rules = writer.rulesFor(start.type(), start.version());
     RunInfo.Origin origin =
         RunInfo.Origin.CLIENT
             .withHeaders(start.headers())
@@ -334,7 +334,7 @@ final class Starts {
   }
 
   /** Copied entries can only be replayed under the rules that wrote them. */
-  private RunRules rulesOfRestart(Command.Restart r, RunInfo source) {
+  private ExecutionRules rulesOfRestart(Command.Restart r, RunInfo source) {
     return r.prefixes().stream().allMatch(prefix -> prefix.outcomes().isEmpty())
         ? writer.rulesFor(source.type(), r.version())
         : source.rules();

@@ -21,7 +21,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.model.RunRules;
+import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
@@ -230,7 +230,7 @@ public final class RecordCodec {
             info.hasTimeoutMs() ? info.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE),
         Math.max(info.getFormat(), Format.FIRST),
         info.getOwnerSlot() == 0 ? slot : info.getOwnerSlot(),
-        new RunRules(info.getCooperative(), info.getEdition()),
+        new ExecutionRules(info.getCooperative(), info.getEdition()),
         info.getHasStartMessage());
   }
 

@@ -39,7 +39,7 @@ public record RunInfo(
     Origin origin,
     int format,
     int ownerSlot,
-    RunRules rules,
+    ExecutionRules rules,
     boolean hasStartMessage,
     int omittedInputBytes) {
   private static final int COMPLETE = -1;
@@ -370,7 +370,7 @@ public record RunInfo(
       Origin origin,
       int format,
       int ownerSlot,
-      RunRules rules,
+      ExecutionRules rules,
       boolean hasStartMessage) {
     this(
         run,
@@ -408,7 +408,7 @@ public record RunInfo(
         Origin.CLIENT,
         Format.FIRST,
         slot,
-        new RunRules(false, RunRules.BEFORE_EDITIONS),
+        new ExecutionRules(false, ExecutionRules.BEFORE_EDITIONS),
         false);
   }
 

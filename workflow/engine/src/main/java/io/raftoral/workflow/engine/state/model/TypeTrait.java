@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A property of a workflow type that determines the {@link RunRules} of its new runs. Each node
+ * A property of a workflow type that determines the {@link ExecutionRules} of its new runs. Each node
  * announces the traits of its types, and a trait applies once all members that have the type agree.
  */
 public enum TypeTrait {

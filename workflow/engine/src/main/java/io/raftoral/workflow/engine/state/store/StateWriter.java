@@ -15,7 +15,7 @@ import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.model.RunRules;
+import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.engine.state.store.WriteBuffer.Write;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.FormatFeature;
@@ -550,12 +550,12 @@ public final class StateWriter extends StateReader {
   }
 
   /** Returns the rules of a run of this type that starts now. */
-  public RunRules rulesFor(String type, int version) {
+  public ExecutionRules rulesFor(String type, int version) {
     TypeVersion key = new TypeVersion(type, version);
     int edition = edition2Types.contains(key) ? 2 : 1;
-    return new RunRules(
+    return new ExecutionRules(
         FormatFeature.COOPERATIVE_RUNS.isIn(meta.format()) && cooperativeTypes.contains(key),
-        FormatFeature.EDITIONS.isIn(meta.format()) ? edition : RunRules.BEFORE_EDITIONS);
+        FormatFeature.EDITIONS.isIn(meta.format()) ? edition : ExecutionRules.BEFORE_EDITIONS);
   }
 
   /** Starts a run, which becomes the newest run of its workflow ID. */
@@ -579,7 +579,7 @@ public final class StateWriter extends StateReader {
       int version,
       byte[] input,
       RunInfo.Origin origin,
-      RunRules rules,
+      ExecutionRules rules,
       boolean hasStartMessage) {
     int slot = KeyLayout.slot(workflowId);
     noteIdReused(slot, workflowId);
