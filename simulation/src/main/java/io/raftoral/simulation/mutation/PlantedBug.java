@@ -93,7 +93,7 @@ public enum PlantedBug {
       new Skips(Names.REMOTE_BODY, "timeOut")),
   TASK_FAILURE_WRAPPED(
       "a worker's exception is recorded inside another one",
-      new BranchForced(Names.OPERATION + "RunContext", "logFailure", 0, true)),
+      new BranchForced(Names.OPERATION + "RunEnvironment", "logFailure", 0, true)),
   TASK_NOT_WITHDRAWN(
       "a waiting task stays on the board when its attempt is discarded",
       new CallAnswers(Names.REMOTE_BODY, "close", "withdraw", 0)),

@@ -28,7 +28,7 @@ final class ChildWait implements Branch.AwaitedEvent {
 
   private static final long NOT_CANCELLED = 0;
 
-  private final RunContext context;
+  private final RunEnvironment context;
   private final StateReader reader;
   private final RunInfo parent;
   private final BranchScope scope;
@@ -36,7 +36,7 @@ final class ChildWait implements Branch.AwaitedEvent {
 
   private volatile long deadlineMs = RunHead.NEVER;
 
-  ChildWait(RunContext context, String id) {
+  ChildWait(RunEnvironment context, String id) {
     this.context = context;
     this.id = id;
     reader = context.services().reader();

@@ -1,20 +1,16 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.BranchJournal;
-import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Result;
 import java.time.Instant;
-import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -38,17 +34,7 @@ final class EffectRetries<T extends @Nullable Object> {
   }
 
   T call() {
-    BranchTurn turn = context.branch().turn();
-    if (turn != null) {
-      return turn.callEffect(this::runAttempts);
-    }
-    if (options.delivery() == Delivery.AT_MOST_ONCE && context.signals().canRunHandlers()) {
-      // The intent that is committed before an at-most-once effect refers to the next position,
-      // which a signal handled in the meantime would take. So the effect runs in a branch with its
-      // own journal.
-      return context.all(List.<Callable<T>>of(this::runAttempts)).getFirst();
-    }
-    return runAttempts();
+    return context.scheduler().<T>callEffect(options.delivery(), this::runAttempts);
   }
 
   private T runAttempts() {

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * outcome.
  */
 final class ExecutionRecorder {
-  private final RunContext context;
+  private final RunEnvironment context;
   private final RunServices services;
   private final String task;
   private final long position;
@@ -32,7 +32,7 @@ final class ExecutionRecorder {
   private final Set<String> permitHolders = new LinkedHashSet<>();
 
   ExecutionRecorder(
-      RunContext context,
+      RunEnvironment context,
       String task,
       long position,
       EffectPermits.@Nullable PermitRequest permit) {
@@ -45,7 +45,7 @@ final class ExecutionRecorder {
   }
 
   /** Continues with an existing record. */
-  ExecutionRecorder(RunContext context, ExecutionRecord adopted) {
+  ExecutionRecorder(RunEnvironment context, ExecutionRecord adopted) {
     this(context, adopted.task(), adopted.position(), null);
     if (adopted.permit() != ExecutionRecord.NO_PERMIT) {
       permitHolders.add(adopted.id());

@@ -28,8 +28,8 @@ final class Interception {
   }
 
   /** Runs the code of a branch inside the interceptors. */
-  static <T extends @Nullable Object> T runBranch(RunContext context, Callable<? extends T> code)
-      throws Exception {
+  static <T extends @Nullable Object> T runBranch(
+      RunEnvironment context, Callable<? extends T> code) throws Exception {
     if (context.services().config().interceptors().isEmpty()) {
       return code.call();
     }
@@ -141,7 +141,7 @@ final class Interception {
   }
 
   /** The view of a branch that interceptors receive. */
-  private record RunThread(RunContext context, Branch own) implements InterceptedRun {
+  private record RunThread(RunEnvironment context, Branch own) implements InterceptedRun {
     @Override
     public String workflowId() {
       return context.workflowId();

@@ -38,11 +38,11 @@ final class MessageSender {
    */
   private static final long FULL_INBOX_TIMEOUT_MS = 60_000;
 
-  private final RunContext context;
+  private final RunEnvironment context;
   private final String id;
   private final Predicate<RunInfo> isIntendedTarget;
 
-  MessageSender(RunContext context, String id, Predicate<RunInfo> isIntendedTarget) {
+  MessageSender(RunEnvironment context, String id, Predicate<RunInfo> isIntendedTarget) {
     RunInfo.checkId(id);
     this.context = context;
     this.id = id;
@@ -60,13 +60,13 @@ final class MessageSender {
   }
 
   void signal(String signal, Type type, @Nullable Object value) {
-    RunContext.checkName("signal", signal);
+    RunEnvironment.checkName("signal", signal);
     String what = "the value of signal " + signal + " for " + id;
     // Encoded as a client would, because the target may have another format than the sender.
     Payloads payloads = Payloads.ofRequests();
     byte[] json = payloads.encodeStable(what, type, value);
     if (context.checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
-      throw RunContext.toException(what, tooLarge);
+      throw RunEnvironment.toException(what, tooLarge);
     }
     send(signal, json, new TypedValue(payloads, type, value));
   }

@@ -33,7 +33,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   private static final Logger LOG = QueuedLog.of(ProgressReporter.class);
 
   private final ShortLock lock = ShortLock.outer();
-  private final RunContext context;
+  private final RunEnvironment context;
   private final Branch branch;
   private final Epoch epoch;
   private final long firstAttemptPosition;
@@ -69,7 +69,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
    * @param firstAttemptPosition the position of the effect's first attempt, which identifies the
    *     effect
    */
-  ProgressReporter(RunContext context, Branch branch, Epoch epoch, long firstAttemptPosition) {
+  ProgressReporter(RunEnvironment context, Branch branch, Epoch epoch, long firstAttemptPosition) {
     this.context = context;
     this.branch = branch;
     this.epoch = epoch;
@@ -236,7 +236,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
 
   @Override
   public boolean beginCommit(Duration grace) {
-    return branch.effects().beginCommit(this, RunContext.saturatedMs(grace));
+    return branch.effects().beginCommit(this, RunEnvironment.saturatedMs(grace));
   }
 
   @Override

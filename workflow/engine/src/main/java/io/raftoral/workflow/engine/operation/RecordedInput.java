@@ -26,7 +26,7 @@ record RecordedInput(@Nullable Object value) {
    * Encodes the input as JSON. An oversized input becomes a string with its prefix, and one that
    * cannot be encoded becomes a string with the reason.
    */
-  byte[] json(RunContext context, String effect) {
+  byte[] json(RunEnvironment context, String effect) {
     if (context.services().capabilities().format() < Format.THIRD) {
       return EffectDone.NO_INPUT;
     }
@@ -45,7 +45,7 @@ record RecordedInput(@Nullable Object value) {
     };
   }
 
-  private static byte[] encodeString(RunContext context, String text) {
+  private static byte[] encodeString(RunEnvironment context, String text) {
     byte[] json =
         context.payloads().encode("the input of an effect", String.class, Texts.storable(text));
     // Control characters take six bytes each in JSON, so the truncated string can still be too

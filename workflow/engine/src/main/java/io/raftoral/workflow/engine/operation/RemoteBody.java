@@ -69,7 +69,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     }
   }
 
-  private final RunContext context;
+  private final RunEnvironment context;
   private final Branch branch;
   private final TaskType<?, ?> type;
   private final Envelopes envelopes;
@@ -97,7 +97,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
    * @param sinceMs since when the attempt has waited, on the group's clock
    */
   RemoteBody(
-      RunContext context,
+      RunEnvironment context,
       TaskType<?, ?> type,
       byte[] input,
       long sinceMs,
@@ -123,7 +123,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
 
   /** Waits for an execution that the board has {@linkplain TaskBoard#adopt adopted}. */
   RemoteBody(
-      RunContext context,
+      RunEnvironment context,
       TaskType<?, ?> type,
       TaskBoard.Offer offer,
       ExecutionRecord record,

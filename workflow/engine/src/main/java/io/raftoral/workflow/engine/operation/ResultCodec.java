@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * and blocks the replica.
  */
 final class ResultCodec<T extends @Nullable Object> {
-  private final RunContext context;
+  private final RunEnvironment context;
   private final String kind;
   private final String name;
   private final Type type;
@@ -27,11 +27,11 @@ final class ResultCodec<T extends @Nullable Object> {
   private @Nullable Object verifiedValue;
 
   /** Creates the codec; {@code kind} and {@code name} identify the operation in messages. */
-  ResultCodec(RunContext context, String kind, String name, Type type) {
+  ResultCodec(RunEnvironment context, String kind, String name, Type type) {
     this(context, kind, name, type, false);
   }
 
-  ResultCodec(RunContext context, String kind, String name, Type type, boolean fromWorker) {
+  ResultCodec(RunEnvironment context, String kind, String name, Type type, boolean fromWorker) {
     this.fromWorker = fromWorker;
     this.context = context;
     this.kind = kind;
@@ -85,7 +85,7 @@ final class ResultCodec<T extends @Nullable Object> {
         }
         yield (T) decoded;
       }
-      case Result.Failure failure -> throw RunContext.toException(kind + " " + name, failure);
+      case Result.Failure failure -> throw RunEnvironment.toException(kind + " " + name, failure);
       // The wording is fixed: workflow code may store this message, and replays must reproduce it.
       case Result.Unknown _ ->
           throw new OutcomeUnknownException(

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.zip.CRC32C;
 
 /** Classifies the failures of a side effect, and applies its retry policy to them. */
-record RetryRules(RunContext context, EffectOptions<?> options) {
+record RetryRules(RunEnvironment context, EffectOptions<?> options) {
   /** The type of the failure recorded when a verifier has ruled out that the effect happened. */
   static final String RULED_OUT = "io.raftoral.workflow.RuledOut";
 
@@ -47,7 +47,7 @@ record RetryRules(RunContext context, EffectOptions<?> options) {
   /** Whether this build can recreate the exception for the workflow code. */
   boolean canRebuild(Result.Failure failure) {
     return options.body() instanceof ExceptionRebuilder rebuilder
-        && RunContext.toException("effect " + options.name(), failure)
+        && RunEnvironment.toException("effect " + options.name(), failure)
             instanceof SideEffectFailedException failed
         && rebuilder.canRebuild(failed, context.info().format());
   }

@@ -100,7 +100,8 @@ public final class RunCode implements RunProgram {
             + "; restart the node with a release that has it";
   }
 
-  boolean isCheck() {
+  @Override
+  public boolean isCheck() {
     return isCheck;
   }
 

@@ -5,46 +5,36 @@ import io.raftoral.workflow.Completion;
 import io.raftoral.workflow.ContinueOptions;
 import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectBody;
-import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.ParentClosePolicy;
-import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.Saga;
-import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchScope;
-import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.EffectLookahead;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
-import io.raftoral.workflow.engine.replica.Suspension;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
 import io.raftoral.workflow.engine.replica.YieldPoint;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.lint.scan.Initialization;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -63,16 +53,13 @@ import org.slf4j.Logger;
  * Implements the durable operations for one {@link Incarnation} of a run. Each operation applies to
  * the branch of the calling thread.
  */
-public final class RunContext implements RunOfFormat {
-  private static final int MAX_NAME_CHARS = 128;
+public final class RunContext extends RunEnvironment implements RunOfFormat {
 
-  private final Incarnation incarnation;
-  private final RunInfo info;
-  private final RunServices services;
+  private final BranchScheduler scheduler;
   private final SignalDispatcher signals;
   private final BranchWaits waits;
   private final StartMessages startMessages;
-  private final Payloads payloads;
+
   private final RunCounts counts;
   private volatile @Nullable Logger logger;
   private volatile @Nullable Object workflowObject;
@@ -81,34 +68,13 @@ public final class RunContext implements RunOfFormat {
   private final AtomicReference<@Nullable Children> children = new AtomicReference<>();
 
   public RunContext(Incarnation incarnation, RunHost host, RunServices services) {
-    this.incarnation = incarnation;
-    info = host.info();
-    this.services = services;
+    super(incarnation, host.info(), services);
+    scheduler = info.cooperative() ? new CooperativeScheduler(this) : new ThreadScheduler(this);
     signals = new SignalDispatcher(this);
     waits = new BranchWaits(this, signals);
     startMessages = new StartMessages(this);
-    payloads = Payloads.of(info.format());
+
     counts = new RunCounts(info.origin().counts());
-  }
-
-  @Override
-  public String workflowId() {
-    return info.workflowId();
-  }
-
-  @Override
-  public String workflowType() {
-    return info.type();
-  }
-
-  @Override
-  public int workflowVersion() {
-    return info.version();
-  }
-
-  @Override
-  public Map<String, String> headers() {
-    return info.origin().headers();
   }
 
   @Override
@@ -193,17 +159,6 @@ public final class RunContext implements RunOfFormat {
   @Override
   public void sleep(Duration duration) {
     waits.await(Operation.Purpose.TIMER, () -> false, setTimer(Math.max(0, saturatedMs(duration))));
-  }
-
-  /** Converts a duration to milliseconds, rounding up and saturating at {@code Long.MAX_VALUE}. */
-  static long saturatedMs(Duration duration) {
-    try {
-      long ms = duration.toMillis();
-      // Rounded up so that a timer never fires early.
-      return duration.equals(Duration.ofMillis(ms)) || ms < 0 ? ms : ms + 1;
-    } catch (ArithmeticException tooLong) {
-      return duration.isNegative() ? 0 : Long.MAX_VALUE;
-    }
   }
 
   /** Records a timer and returns its deadline on the group clock. */
@@ -296,8 +251,7 @@ public final class RunContext implements RunOfFormat {
 
   @Override
   public boolean handlersFinished() {
-    BranchTurn turn = branch().turn();
-    return turn == null || turn.areOtherHandlersFinished();
+    return scheduler.handlersFinished();
   }
 
   @Override
@@ -524,7 +478,7 @@ public final class RunContext implements RunOfFormat {
     checkName("effect", name);
     Branch branch = branch();
     branch.scope().checkNotNested();
-    if (branch.scope().runningHandler != null && !info.cooperative()) {
+    if (branch.scope().runningHandler != null && !scheduler.allowsStepsInHandlers()) {
       throw new IllegalStateException(
           "nextEffectIs was called in a handler, which cannot call side effects");
     }
@@ -550,16 +504,18 @@ public final class RunContext implements RunOfFormat {
   }
 
   private ForkJoin newForkJoin() {
-    if (!info.cooperative()) {
-      services.capabilities().types().warnIfDeclaredCooperative(info);
-    }
+
     startMessages.onYield();
-    return new ForkJoin(this);
+    return new ForkJoin(scheduler);
   }
 
   private Children children() {
     return Objects.requireNonNull(
         children.updateAndGet(existing -> existing == null ? new Children(this) : existing));
+  }
+
+  BranchScheduler scheduler() {
+    return scheduler;
   }
 
   HandlerBranches handlers() {
@@ -579,25 +535,6 @@ public final class RunContext implements RunOfFormat {
     return waits;
   }
 
-  /** Returns the payload codec for this run's format. */
-  Payloads payloads() {
-    return payloads;
-  }
-
-  /**
-   * Encodes a value as JSON. Returns a failure if the value is too large or cannot be serialized.
-   */
-  Result encodeResult(String what, Type type, @Nullable Object value) {
-    try {
-      return checkPayloadSize(
-          what, payloads.encode(what + " in " + info.workflowId(), type, value));
-    } catch (Throwable failed) {
-      // Includes errors from the value's own code: only the active replica sees them, so they must
-      // be recorded.
-      return toFailure(failed);
-    }
-  }
-
   @Override
   public void setWorkflowObject(Object workflow) {
     workflowObject = workflow;
@@ -606,11 +543,6 @@ public final class RunContext implements RunOfFormat {
   @Override
   public @Nullable Object workflowObject() {
     return workflowObject;
-  }
-
-  @Override
-  public int format() {
-    return info.format();
   }
 
   @Override
@@ -656,122 +588,8 @@ public final class RunContext implements RunOfFormat {
     return startMessages;
   }
 
-  Suspension suspension() {
-    return incarnation.host().code().suspension();
-  }
-
-  /**
-   * Converts a recorded failure to an exception. Limit and payload exceptions keep their type;
-   * others are wrapped.
-   */
-  static RuntimeException toException(String what, Result.Failure failure) {
-    if (failure.type().equals(LimitExceededException.class.getName())) {
-      return failure.explain(new LimitExceededException(failure.message()));
-    }
-    if (failure.type().equals(PayloadException.class.getName())) {
-      return failure.explain(new PayloadException(failure.message()));
-    }
-    return failure.explain(new SideEffectFailedException(what, failure.type(), failure.message()));
-  }
-
-  /** Converts an exception to the form that this run's journal stores. */
-  Result.Failure toFailure(Throwable thrown) {
-    return Result.Failure.of(thrown).keptIn(info.format());
-  }
-
-  /**
-   * Logs an exception that only this node sees, and converts it to the form that the journal
-   * stores.
-   */
-  Result.Failure logFailure(String what, Throwable thrown) {
-    Result.Failure failure =
-        thrown instanceof RemoteBody.WorkerFailure remote
-            ? remote.failure()
-            : Result.Failure.of(thrown);
-    services.logFailure(what + " of " + info.workflowId(), failure);
-    return failure.keptIn(info.format());
-  }
-
-  /** Wraps JSON as a value, or returns a failure if it exceeds the payload size limit. */
-  Result checkPayloadSize(String what, byte[] json) {
-    return checkPayloadSize(what, json, services.maxValueBytes(info));
-  }
-
-  Result checkPayloadSize(String what, byte[] json, int max) {
-    // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-    return json.length <= max
-        ? new Result.Value(json)
-        : toFailure(
-            new LimitExceededException(
-                what
-                    + " in "
-                    + info.workflowId()
-                    + " has "
-                    + json.length
-                    + " bytes as JSON, more than the "
-                    + max
-                    + " that a payload may have"));
-  }
-
-  /** Returns the JSON of a stored value, decrypting it if necessary. */
-  byte[] decrypt(String what, byte[] stored) {
-    return Envelopes.isSealed(stored) ? branch().open(what, stored) : stored;
-  }
-
   /** Returns whether a cancellation has been delivered to the current branch. */
   boolean wasCancelled() {
     return branch().scope().wasCancelled();
-  }
-
-  /** Returns the branch of the calling thread. */
-  public Branch branch() {
-    Branch branch = Branch.current();
-    if (branch == null || branch.incarnation() != incarnation) {
-      throw new IllegalStateException(
-          "the context of "
-              + info.workflowId()
-              + " was used on "
-              + Thread.currentThread().getName()
-              + "; workflow code has to stay on its own thread");
-    }
-    BranchTurn turn = branch.turn();
-    if (turn != null) {
-      turn.checkOwnCode();
-    }
-    return branch;
-  }
-
-  RunServices services() {
-    return services;
-  }
-
-  RunInfo info() {
-    return info;
-  }
-
-  static void checkName(String what, String name) {
-    if (name.isEmpty() || name.length() > MAX_NAME_CHARS) {
-      throw new IllegalArgumentException(
-          what
-              + " name must have 1 to "
-              + MAX_NAME_CHARS
-              + " characters, but has "
-              + name.length());
-    }
-    if (hasSurrogates(name) && !StandardCharsets.UTF_8.newEncoder().canEncode(name)) {
-      // The wording is fixed: workflow code may store this message, and replays must reproduce it.
-      throw new IllegalArgumentException(
-          what + " name \"" + name + "\" holds half of a surrogate pair");
-    }
-  }
-
-  /** Fast path: every operation's name is checked, and almost none contains surrogates. */
-  private static boolean hasSurrogates(String name) {
-    for (int i = 0; i < name.length(); i++) {
-      if (Character.isSurrogate(name.charAt(i))) {
-        return true;
-      }
-    }
-    return false;
   }
 }

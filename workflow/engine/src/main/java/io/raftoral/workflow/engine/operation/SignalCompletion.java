@@ -65,7 +65,7 @@ final class SignalCompletion<T> implements Completion<T> {
     BranchPath branch = context.branch().path();
     Delivered earlierDelivery = delivered;
     if (earlierDelivery != null
-        && (context.info().cooperative() || earlierDelivery.branch().equals(branch))) {
+        && (context.scheduler().sharesState() || earlierDelivery.branch().equals(branch))) {
       return Optional.of(read(earlierDelivery.response()));
     }
     long deadlineMs =

@@ -90,7 +90,7 @@ final class SignalDispatcher {
               + context.info().workflowId()
               + " has a handler already");
     }
-    context.branch().enableTurns();
+    context.scheduler().prepareForHandlers();
     scope.registerHandler(name, handler);
     if (context.workflowObject() == null) {
       context.startMessages().decide();
@@ -104,11 +104,7 @@ final class SignalDispatcher {
     if (!received.decodeError().isEmpty()) {
       return;
     }
-    if (context.branch().turn() == null) {
-      runHandler(entry);
-    } else {
-      context.handlers().start(entry.name(), () -> runHandler(entry));
-    }
+    context.scheduler().startHandler(entry.name(), () -> runHandler(entry));
   }
 
   private void runHandler(InboxEntry entry) {

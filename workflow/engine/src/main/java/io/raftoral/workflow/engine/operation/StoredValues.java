@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Some checks apply only in the <i>replay check</i>, in which a new build replays the stored
  * runs before it takes work.
  */
-record StoredValues(RunContext context) {
+record StoredValues(RunEnvironment context) {
   /**
    * Checks the run's input. The replay check also checks the pending messages in the inbox, which a
    * replay would otherwise never decode.
@@ -148,7 +148,7 @@ record StoredValues(RunContext context) {
   }
 
   private boolean isCheck() {
-    return context.branch().incarnation().host().code() instanceof RunCode code && code.isCheck();
+    return context.branch().incarnation().host().code().isCheck();
   }
 
   /**

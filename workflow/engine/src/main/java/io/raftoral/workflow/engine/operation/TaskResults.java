@@ -19,7 +19,7 @@ final class TaskResults {
    * Rejects a decodable result whose data would not reach the workflow, and logs a suspicious one
    * that may be correct.
    */
-  static void check(RunContext context, TaskType<?, ?> type, byte[] input, byte[] result) {
+  static void check(RunEnvironment context, TaskType<?, ?> type, byte[] input, byte[] result) {
     // A result that uses another build's property names is not rejected. It is recorded, and blocks
     // the run until the code is fixed.
     if (!isRenamed(context, type, result)
@@ -39,7 +39,7 @@ final class TaskResults {
   }
 
   /** Returns whether a result has a property under the name that another build gives it. */
-  static boolean isRenamed(RunContext context, TaskType<?, ?> type, byte[] result) {
+  static boolean isRenamed(RunEnvironment context, TaskType<?, ?> type, byte[] result) {
     return context
             .services()
             .capabilities()
@@ -55,7 +55,7 @@ final class TaskResults {
    * GatewayFailures} adds. Before format 4 the wrapper is kept: every replica computes the retry
    * backoff, and older releases need the wrapper to do so.
    */
-  static Result.Failure toRecord(RunContext context, Result.Failure failure) {
+  static Result.Failure toRecord(RunEnvironment context, Result.Failure failure) {
     return context.services().capabilities().format() >= Format.FOURTH
         ? GatewayFailures.unwrap(failure)
         : failure;

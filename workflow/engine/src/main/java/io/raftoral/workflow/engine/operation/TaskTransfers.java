@@ -22,7 +22,7 @@ final class TaskTransfers {
 
   private static final long RESULT_GRACE_MS = TimeUnit.DAYS.toMillis(30);
 
-  private final RunContext context;
+  private final RunEnvironment context;
   private final Branch branch;
   private final BranchTransfers transfers;
   private final Envelopes envelopes;
@@ -35,7 +35,7 @@ final class TaskTransfers {
    * Uploads a large input before the task is offered to workers, so that an outage of the payload
    * store does not consume the task's retry attempts.
    */
-  TaskTransfers(RunContext context, byte[] inputJson) {
+  TaskTransfers(RunEnvironment context, byte[] inputJson) {
     this.context = context;
     this.inputJson = inputJson;
     branch = context.branch();

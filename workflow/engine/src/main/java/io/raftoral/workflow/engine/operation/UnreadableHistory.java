@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param what names the data, such as "the result of effect charge"
  * @param reason why it cannot be read; may contain values
  */
-record UnreadableHistory(RunContext context, String what, @Nullable String reason) {
+record UnreadableHistory(RunEnvironment context, String what, @Nullable String reason) {
   /** Blocks the replica, and returns the error with which the caller must unwind. */
   Incarnation.ThreadDiscarded block() {
     return context.branch().journal().blocker().block(problem());

@@ -23,7 +23,7 @@ final class UpdateValidation {
 
   /** Returns the failure with which the update is answered, or null if its handler must run. */
   static Result.@Nullable Failure rejection(
-      RunContext context, String requestId, Runnable validator) {
+      RunEnvironment context, String requestId, Runnable validator) {
     Result.Failure validatorFailure = null;
     try {
       // The validator also runs during replay, because existing workflows may change state in a

@@ -92,7 +92,7 @@ public final class Variable<T extends @Nullable Object>
   @Override
   public T get() {
     Branch reader = Branch.current();
-    if (!context.info().cooperative()
+    if (!context.scheduler().sharesState()
         && reader != null
         && reader != owner
         && !owner.isFinished()
@@ -105,7 +105,7 @@ public final class Variable<T extends @Nullable Object>
   @Override
   public void set(T newValue) {
     Branch writer = context.branch();
-    if (writer != owner && !context.info().cooperative()) {
+    if (writer != owner && !context.scheduler().sharesState()) {
       throw wrongBranchException("assigned");
     }
     String what = "variable " + name;

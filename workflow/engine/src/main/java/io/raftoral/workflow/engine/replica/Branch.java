@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * again whenever it is woken. Code that changes anything a condition depends on marks the thread as
  * woken under the same lock, so no wakeup is lost.
  */
-public final class Branch implements LingerBuffer.Sender {
+public final class Branch implements LingerBuffer.Sender, EffectCaller {
   /** The idle deadline of a thread that is not waiting for an external event. */
   public static final long NOT_IDLE = -1;
 
@@ -248,7 +248,7 @@ public final class Branch implements LingerBuffer.Sender {
 
   /** Starts the scheduler of a cooperative run. Sequential code without handlers never needs it. */
   public void enableTurns() {
-    if (turn == null && host.info().cooperative()) {
+    if (turn == null) {
       try (ShortLock _ = host.hold()) {
         BranchTurn first = new BranchTurn(new Turns(this), this, null);
         var _ = first.turns().tryTake(first);
@@ -681,7 +681,7 @@ public final class Branch implements LingerBuffer.Sender {
   boolean deferWakeup() {
     if (!wakeupDeferred && services.shadowWakeups().isEnabled()) {
       wakeupDeferred = true;
-      services.shadowWakeups().add(this);
+      services.shadowWakeups().add(this::catchUp);
     }
     return wakeupDeferred;
   }
@@ -695,14 +695,25 @@ public final class Branch implements LingerBuffer.Sender {
   }
 
   /** Delivers the deferred wakeup, so that the thread reads the entries that have accumulated. */
-  void catchUp() {
+  private void catchUp() {
     try (ShortLock _ = host.hold()) {
       wakeupDeferred = false;
       wakeUp();
     }
   }
 
+  @Override
+  public int ownerSlot() {
+    return host.info().ownerSlot();
+  }
+
+  @Override
+  public void onLeaseLost() {
+    effects.onLeaseLost();
+  }
+
   /** Wakes the thread if it is parked. */
+  @Override
   public void wakeUp() {
     try (ShortLock lock = host.hold()) {
       EngineRuntime.EngineThread waiting = takeParked();

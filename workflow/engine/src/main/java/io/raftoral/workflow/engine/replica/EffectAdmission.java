@@ -39,7 +39,7 @@ public final class EffectAdmission {
 
   /** Branches waiting to start an effect in {@link #transferredEpoch}. */
   @GuardedBy("lock")
-  private final Set<Branch> blockedByTransfer = new LinkedHashSet<>();
+  private final Set<EffectCaller> blockedByTransfer = new LinkedHashSet<>();
 
   @GuardedBy("lock")
   private boolean stopped;
@@ -73,7 +73,7 @@ public final class EffectAdmission {
    *
    * @param epoch the epoch in which the effect would run
    */
-  boolean tryStart(Branch branch, Epoch epoch) {
+  boolean tryStart(EffectCaller branch, Epoch epoch) {
     lock.lock();
     try {
       if (stopped) {
@@ -91,7 +91,7 @@ public final class EffectAdmission {
       }
       // Checked after the lease, with the latest strategy: a change of the owner table can make a
       // lease valid before this run has learned that it belongs to another process.
-      if (!ownership.execution().leaseCovers(EffectRegistry.slotOf(branch), epoch)) {
+      if (!ownership.execution().leaseCovers(branch.ownerSlot(), epoch)) {
         return false;
       }
       effects.addRunning(branch, runtime.nanoTime());
@@ -122,12 +122,12 @@ public final class EffectAdmission {
   }
 
   /** Returns whether the branch may propose the intent of an at-most-once effect. */
-  boolean admitsAtMostOnce(Branch branch) {
+  boolean admitsAtMostOnce(EffectCaller branch) {
     return !drainingAtMostOnce && !handoffBarrier.blocks(branch);
   }
 
   /** Unregisters a branch whose effect has ended or that no longer waits to start one. */
-  void unregister(Branch branch) {
+  void unregister(EffectCaller branch) {
     lock.lock();
     try {
       effects.remove(branch);
@@ -143,7 +143,7 @@ public final class EffectAdmission {
    * and may arrive after the transfer was aborted.
    */
   public void stopForLeadershipTransfer(long term) {
-    List<Branch> toInterrupt;
+    List<EffectCaller> toInterrupt;
     lock.lock();
     try {
       transferredEpoch = Epoch.ofTerm(term);
@@ -151,7 +151,7 @@ public final class EffectAdmission {
     } finally {
       lock.unlock();
     }
-    toInterrupt.forEach(branch -> branch.effects().onLeaseLost());
+    toInterrupt.forEach(EffectCaller::onLeaseLost);
   }
 
   /**
@@ -159,7 +159,7 @@ public final class EffectAdmission {
    * have owners.
    */
   public void onOwnershipChanged() {
-    List<Branch> toWake;
+    List<EffectCaller> toWake;
     lock.lock();
     try {
       toWake = List.copyOf(blockedByTransfer);
@@ -167,7 +167,7 @@ public final class EffectAdmission {
     } finally {
       lock.unlock();
     }
-    toWake.forEach(Branch::wakeUp);
+    toWake.forEach(EffectCaller::wakeUp);
   }
 
   /**
@@ -190,7 +190,7 @@ public final class EffectAdmission {
 
   /** Interrupts all effects and prevents new ones from starting. */
   public void stop() {
-    List<Branch> toInterrupt;
+    List<EffectCaller> toInterrupt;
     lock.lock();
     try {
       stopped = true;
@@ -198,7 +198,7 @@ public final class EffectAdmission {
     } finally {
       lock.unlock();
     }
-    toInterrupt.forEach(branch -> branch.effects().onLeaseLost());
+    toInterrupt.forEach(EffectCaller::onLeaseLost);
   }
 
   /** Returns the number of running effects. */

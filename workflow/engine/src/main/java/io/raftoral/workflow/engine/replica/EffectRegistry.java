@@ -13,25 +13,20 @@ import java.util.Set;
  */
 final class EffectRegistry {
   /** The start time of each branch's running effect, oldest first. */
-  private final Map<Branch, Long> running = new LinkedHashMap<>();
+  private final Map<EffectCaller, Long> running = new LinkedHashMap<>();
 
   /** Branches waiting for a lease or for a slot handoff, in arrival order. */
-  private final Set<Branch> waiting = new LinkedHashSet<>();
+  private final Set<EffectCaller> waiting = new LinkedHashSet<>();
 
-  /** Returns the slot that determines the owner of a branch's run. */
-  static int slotOf(Branch branch) {
-    return branch.incarnation().host().info().ownerSlot();
-  }
-
-  void addRunning(Branch branch, long startNanos) {
+  void addRunning(EffectCaller branch, long startNanos) {
     running.put(branch, startNanos);
   }
 
-  void addWaiting(Branch branch) {
+  void addWaiting(EffectCaller branch) {
     waiting.add(branch);
   }
 
-  void remove(Branch branch) {
+  void remove(EffectCaller branch) {
     running.remove(branch);
     waiting.remove(branch);
   }
@@ -45,7 +40,7 @@ final class EffectRegistry {
   }
 
   boolean hasRunningIn(int slot) {
-    return running.keySet().stream().anyMatch(branch -> slotOf(branch) == slot);
+    return running.keySet().stream().anyMatch(branch -> branch.ownerSlot() == slot);
   }
 
   int runningCount() {
@@ -53,13 +48,13 @@ final class EffectRegistry {
   }
 
   /** Returns a copy of the branches with a running effect, oldest effect first. */
-  List<Branch> runningBranches() {
+  List<EffectCaller> runningBranches() {
     return List.copyOf(running.keySet());
   }
 
   /** Removes and returns the waiting branches. */
-  List<Branch> takeWaiting() {
-    List<Branch> taken = List.copyOf(waiting);
+  List<EffectCaller> takeWaiting() {
+    List<EffectCaller> taken = List.copyOf(waiting);
     waiting.clear();
     return taken;
   }
@@ -72,17 +67,17 @@ final class EffectRegistry {
   /** Returns the slots with an effect that has been running for at least {@code minAgeNanos}. */
   BitSet longRunningSlots(long nowNanos, long minAgeNanos) {
     BitSet slots = new BitSet();
-    for (Map.Entry<Branch, Long> effect : running.entrySet()) {
+    for (Map.Entry<EffectCaller, Long> effect : running.entrySet()) {
       if (nowNanos - effect.getValue() < minAgeNanos) {
         break;
       }
-      slots.set(slotOf(effect.getKey()));
+      slots.set(effect.getKey().ownerSlot());
     }
     return slots;
   }
 
   /** Removes the slots with a running effect from {@code slots}. */
   void removeBusySlots(BitSet slots) {
-    running.keySet().forEach(branch -> slots.clear(slotOf(branch)));
+    running.keySet().forEach(branch -> slots.clear(branch.ownerSlot()));
   }
 }

@@ -66,8 +66,8 @@ public final class HandoffBarrier {
   }
 
   /** Returns whether no effect may start in the branch's slot. */
-  boolean blocks(Branch branch) {
-    return blocks(EffectRegistry.slotOf(branch));
+  boolean blocks(EffectCaller branch) {
+    return blocks(branch.ownerSlot());
   }
 
   boolean blocks(int slot) {
@@ -154,10 +154,10 @@ public final class HandoffBarrier {
    *
    * @return true if the slot was marked, so the branch must not start its effect
    */
-  boolean tryMarkReady(Branch branch) {
+  boolean tryMarkReady(EffectCaller branch) {
     lock.lock();
     try {
-      int slot = EffectRegistry.slotOf(branch);
+      int slot = branch.ownerSlot();
       if (!pendingSlots.get(slot)
           || runtime.nanoTime() - deadlineNanos > 0
           || runtime.nanoTime() - notBeforeNanos < 0

@@ -139,9 +139,9 @@ final class LeaseMonitor {
   }
 
   private void check() {
-    List<Branch> toInterrupt = new ArrayList<>();
+    List<EffectCaller> toInterrupt = new ArrayList<>();
     List<Renewal> renewals = new ArrayList<>();
-    List<Branch> toWake;
+    List<EffectCaller> toWake;
     BitSet longRunning;
     Epoch epoch;
     lock.lock();
@@ -151,13 +151,13 @@ final class LeaseMonitor {
       long remainingNanos = leaseLeftNanos();
       toWake = remainingNanos > 0 ? effects.takeWaiting() : List.of();
       OwnerLease.Grace grace = ownership.lease().grace();
-      List<Branch> withGrace = new ArrayList<>();
-      List<Branch> withoutGrace = new ArrayList<>();
+      List<EffectCaller> withGrace = new ArrayList<>();
+      List<EffectCaller> withoutGrace = new ArrayList<>();
       long extendedNanos =
           Math.max(remainingNanos, nanosUntil(ownership.lease().extensionExpiryNanos()));
       if (extendedNanos <= RENEW_BEFORE_EXPIRY_NANOS) {
-        for (Branch branch : effects.runningBranches()) {
-          (grace.slots().get(EffectRegistry.slotOf(branch)) ? withGrace : withoutGrace).add(branch);
+        for (EffectCaller branch : effects.runningBranches()) {
+          (grace.slots().get(branch.ownerSlot()) ? withGrace : withoutGrace).add(branch);
         }
       }
       leaseExpiry.check(extendedNanos, withoutGrace, renewals, toInterrupt);
@@ -171,8 +171,8 @@ final class LeaseMonitor {
       ownership.reportLongRunning(longRunning);
     }
     renewals.forEach(renewal -> ownership.execution().renewLease(epoch, renewal::complete));
-    toInterrupt.forEach(branch -> branch.effects().onLeaseLost());
-    toWake.forEach(Branch::wakeUp);
+    toInterrupt.forEach(EffectCaller::onLeaseLost);
+    toWake.forEach(EffectCaller::wakeUp);
   }
 
   @GuardedBy("lock")
@@ -212,9 +212,9 @@ final class LeaseMonitor {
      */
     void check(
         long remainingNanos,
-        List<Branch> dependents,
+        List<EffectCaller> dependents,
         List<Renewal> renewals,
-        List<Branch> toInterrupt) {
+        List<EffectCaller> toInterrupt) {
       if (remainingNanos > RENEW_BEFORE_EXPIRY_NANOS || dependents.isEmpty()) {
         renewal = null;
       } else if (renewal == null || renewal.confirmed) {

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Guarded by the run's lock, unless a method says otherwise.
  */
-public final class Residency {
+public final class Residency implements RunMemory.Resident {
   /** The estimated size of a branch's thread with its stack and journal. */
   static final long BRANCH_BYTES = 4 << 10;
 
@@ -237,7 +237,8 @@ public final class Residency {
    * Evicts the run if that is safe now. Returns whether its memory is free, or about to be. Takes
    * the run's lock.
    */
-  boolean tryEvict() {
+  @Override
+  public boolean tryEvict() {
     try (ShortLock _ = host.hold()) {
       Incarnation incarnation = host.incarnation();
       if (incarnation == null) {
@@ -380,6 +381,7 @@ public final class Residency {
   }
 
   /** Loads the run after memory was reserved for it. Takes the run's lock. */
+  @Override
   public void load() {
     try (ShortLock _ = host.hold()) {
       host.load();

@@ -169,7 +169,7 @@ public final class RunMemory {
 
   /** The memory of one run. Its methods are called with the run's lock held. */
   final class Account {
-    private final Residency residency;
+    private final Resident resident;
     private final TypeUsage type;
     private Stage stage = Stage.CLOSED;
     private long descriptor;
@@ -183,8 +183,8 @@ public final class RunMemory {
     /** The value of {@link #bytes} when the run was loaded. */
     private long reservedBytes;
 
-    private Account(Residency residency, TypeUsage type, long bytes) {
-      this.residency = residency;
+    private Account(Resident resident, TypeUsage type, long bytes) {
+      this.resident = resident;
       this.type = type;
       this.bytes = bytes;
     }
@@ -382,13 +382,11 @@ public final class RunMemory {
    * @param loadedSizeBytes the size of the run when its code begins
    */
   Account open(
-      Residency residency, String workflowType, long descriptorSizeBytes, long loadedSizeBytes) {
+      Resident resident, String workflowType, long descriptorSizeBytes, long loadedSizeBytes) {
     try (ShortLock _ = lock.hold()) {
       Account account =
           new Account(
-              residency,
-              types.computeIfAbsent(workflowType, _ -> new TypeUsage()),
-              loadedSizeBytes);
+              resident, types.computeIfAbsent(workflowType, _ -> new TypeUsage()), loadedSizeBytes);
       account.moveTo(Stage.UNLOADED);
       account.chargeDescriptor(descriptorSizeBytes);
       return account;
@@ -534,7 +532,7 @@ public final class RunMemory {
     }
     evict();
     List<Account> admitted = admit();
-    admitted.forEach(account -> account.residency.load());
+    admitted.forEach(account -> account.resident.load());
     boolean isShort;
     try (ShortLock _ = lock.hold()) {
       isShort = isMemoryShort();
@@ -581,7 +579,7 @@ public final class RunMemory {
         bytes = candidate.bytes;
         candidates.addLast(candidate);
       }
-      evictedBytes += candidate.residency.tryEvict() ? bytes : 0;
+      evictedBytes += candidate.resident.tryEvict() ? bytes : 0;
     }
     return evictedBytes;
   }
@@ -613,5 +611,14 @@ public final class RunMemory {
       }
     }
     return admitted;
+  }
+
+  /** A run as the budget sees it. */
+  interface Resident {
+    /** Builds the run's threads, for which memory is now reserved. */
+    void load();
+
+    /** Drops the run's threads if that is possible now. */
+    boolean tryEvict();
   }
 }

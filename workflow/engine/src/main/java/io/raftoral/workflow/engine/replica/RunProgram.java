@@ -13,6 +13,9 @@ public interface RunProgram {
   /** Returns an error message if the type is not registered on this node, otherwise null. */
   @Nullable String missingCodeMessage();
 
+  /** Whether the code runs for the replay check of a new build. */
+  boolean isCheck();
+
   /** A hash of the code, by which nodes detect whether they run the same release. */
   int fingerprint();
 

@@ -25,7 +25,7 @@ public final class ShadowWakeups {
   private final int baseDelayMs;
 
   @GuardedBy("this")
-  private List<Branch> pending = new ArrayList<>();
+  private List<Runnable> pending = new ArrayList<>();
 
   @GuardedBy("this")
   private int lastBatchSize;
@@ -40,13 +40,13 @@ public final class ShadowWakeups {
     return baseDelayMs > 0;
   }
 
-  /** Adds a branch to the next batch of wakeups. */
-  void add(Branch branch) {
+  /** Adds a wakeup to the next batch. */
+  void add(Runnable wakeup) {
     boolean first;
     long delayFactor;
     synchronized (this) {
       first = pending.isEmpty();
-      pending.add(branch);
+      pending.add(wakeup);
       delayFactor = Math.min(MAX_DELAY_FACTOR, 1 + lastBatchSize / THREADS_PER_DELAY_STEP);
     }
     if (first) {
@@ -55,12 +55,12 @@ public final class ShadowWakeups {
   }
 
   private void wakeAll() {
-    List<Branch> all;
+    List<Runnable> all;
     synchronized (this) {
       all = pending;
       lastBatchSize = all.size();
       pending = new ArrayList<>();
     }
-    all.forEach(Branch::catchUp);
+    all.forEach(Runnable::run);
   }
 }

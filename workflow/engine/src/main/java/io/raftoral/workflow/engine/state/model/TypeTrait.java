@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A property of a workflow type that determines the {@link ExecutionRules} of its new runs. Each node
- * announces the traits of its types, and a trait applies once all members that have the type agree.
+ * A property of a workflow type that determines the {@link ExecutionRules} of its new runs. Each
+ * node announces the traits of its types, and a trait applies once all members that have the type
+ * agree.
  */
 public enum TypeTrait {
   COOPERATIVE("#cooperative "),

@@ -1,0 +1,53 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.engine.replica.BranchTurn;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The {@code COOPERATIVE} scheduler: branches and handlers take turns and share one journal. A
+ * branch has no {@link BranchTurn} until the run forks or registers a handler.
+ */
+record CooperativeScheduler(RunContext context) implements BranchScheduler {
+  @Override
+  public <T extends @Nullable Object> List<T> fork(
+      Outcome.Join join, List<? extends Callable<? extends T>> branches, int maxConcurrency) {
+    return new CooperativeFork<T>(context, join, branches).run(maxConcurrency);
+  }
+
+  @Override
+  public void prepareForHandlers() {
+    context.branch().enableTurns();
+  }
+
+  @Override
+  public void startHandler(String name, Runnable handler) {
+    context.handlers().start(name, handler);
+  }
+
+  @Override
+  public boolean handlersFinished() {
+    BranchTurn turn = context.branch().turn();
+    return turn == null || turn.areOtherHandlersFinished();
+  }
+
+  @Override
+  public <T extends @Nullable Object> T callEffect(Delivery delivery, Supplier<T> attempts) {
+    BranchTurn turn = context.branch().turn();
+    return turn == null ? attempts.get() : turn.callEffect(attempts);
+  }
+
+  @Override
+  public boolean sharesState() {
+    return true;
+  }
+
+  @Override
+  public boolean allowsStepsInHandlers() {
+    return true;
+  }
+}

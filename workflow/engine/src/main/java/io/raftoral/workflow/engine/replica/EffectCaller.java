@@ -1,0 +1,15 @@
+package io.raftoral.workflow.engine.replica;
+
+/**
+ * A branch that runs a side effect or waits to start one, as the node's admission control sees it.
+ */
+interface EffectCaller {
+  /** Returns the slot that determines the owner of the branch's run. */
+  int ownerSlot();
+
+  /** Lets a waiting branch try again. */
+  void wakeUp();
+
+  /** Interrupts the running effect, if there is one. */
+  void onLeaseLost();
+}
