@@ -123,4 +123,15 @@ class PackageLayeringTest {
             "io.raftoral.transport..")
         .check(workflow);
   }
+
+  @Test
+  void neitherTheEngineNorTheAnalysisDependsOnTheLint() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("io.raftoral.workflow.engine..", "io.raftoral.workflow.analysis..")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage("io.raftoral.workflow.lint..")
+        .check(workflow);
+  }
 }

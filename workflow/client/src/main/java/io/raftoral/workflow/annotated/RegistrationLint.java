@@ -2,16 +2,16 @@ package io.raftoral.workflow.annotated;
 
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.analysis.Application;
+import io.raftoral.workflow.analysis.PlainCode;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.Severity;
-import io.raftoral.workflow.lint.scan.Application;
 import io.raftoral.workflow.lint.scan.Finding;
 import io.raftoral.workflow.lint.scan.KnownCalls;
 import io.raftoral.workflow.lint.scan.LostValues;
 import io.raftoral.workflow.lint.scan.PayloadTypes;
-import io.raftoral.workflow.lint.scan.PlainCode;
 import io.raftoral.workflow.lint.scan.Scan;
 import io.raftoral.workflow.lint.scan.StateLint;
 import java.io.IOException;

@@ -4,6 +4,7 @@ import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.FieldModel;
 import java.lang.classfile.MethodModel;
+import java.lang.constant.ClassDesc;
 import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,7 +25,12 @@ public final class ClassIndex {
   }
 
   /** A method, and the class that declares it. */
-  public record Declared(ClassModel owner, MethodModel method) {}
+  public record Declared(ClassModel owner, MethodModel method) {
+    /** Identifies the method by its class, name and descriptor. */
+    public String key() {
+      return name(owner) + "." + method.methodName() + method.methodType().stringValue();
+    }
+  }
 
   /** The class of this name (with slashes), or null if there is no such file. */
   public @Nullable ClassModel find(String name) {
@@ -40,6 +46,14 @@ public final class ClassIndex {
   /** The name of a class, with slashes. */
   public static String name(ClassModel model) {
     return model.thisClass().asInternalName();
+  }
+
+  /** The name of a class with slashes, or the descriptor of an array or primitive type. */
+  public static String internal(ClassDesc type) {
+    String descriptor = type.descriptorString();
+    return descriptor.startsWith("L")
+        ? descriptor.substring(1, descriptor.length() - 1)
+        : descriptor;
   }
 
   /** The superclass's name, or null if it has none. */

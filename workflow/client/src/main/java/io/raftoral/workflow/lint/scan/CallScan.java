@@ -183,7 +183,7 @@ final class CallScan {
   /** Analyzes a string concatenation, including its implicit {@code toString()} calls. */
   Value concatenate(MethodTypeDesc type, List<Value> values) {
     for (int i = 0; i < values.size(); i++) {
-      scanToString(ReturnedValues.typed(values.get(i), MethodScan.internal(type.parameterType(i))));
+      scanToString(ReturnedValues.typed(values.get(i), ClassIndex.internal(type.parameterType(i))));
     }
     return results.concatenated(type, values);
   }
@@ -464,7 +464,7 @@ final class CallScan {
       @Nullable Nondeterminism each,
       Frame frame) {
     DirectMethodHandleDesc target = lambda.target();
-    String owner = MethodScan.internal(target.owner());
+    String owner = ClassIndex.internal(target.owner());
     if (target.methodName().startsWith("lambda$")) {
       Declared callee = scan.index().resolve(owner, target.methodName(), target.lookupDescriptor());
       return callee == null

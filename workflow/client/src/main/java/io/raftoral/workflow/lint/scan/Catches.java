@@ -3,6 +3,7 @@ package io.raftoral.workflow.lint.scan;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.PlatformValues;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
@@ -44,7 +45,7 @@ final class Catches {
    */
   void afterCall(Visit visit, MethodCall call, int line, List<String> caught) {
     Declared callee = index.resolve(call.owner(), call.name(), call.descriptor());
-    if (callee != null && (scan.isEffect(callee) || effectCallers.contains(Scan.key(callee)))) {
+    if (callee != null && (scan.isEffect(callee) || effectCallers.contains(callee.key()))) {
       effectCallers.add(visit.key());
       caught.forEach(exception -> checkCaughtType(visit.in(), exception, line, callee));
     }
@@ -77,7 +78,7 @@ final class Catches {
                       + "(…) in "
                       + simple(ClassIndex.name(in.owner()))
                       + "."
-                      + Suppressions.sourceMethodName(in.method())
+                      + SourceNames.method(in.method())
                       + ": side effect exceptions are rebuilt from the journal, which cannot store field "
                       + field.fieldName()
                       + " of "

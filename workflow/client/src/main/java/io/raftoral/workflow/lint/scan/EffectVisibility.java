@@ -78,14 +78,14 @@ final class EffectVisibility {
     }
     AssignedField found =
         assignedFields.get(ClassIndex.name(ClassIndex.ownerOf(field)) + "." + field.fieldName());
-    return found == null || found.in.contains(Scan.key(reader)) ? null : found.effect;
+    return found == null || found.in.contains(reader.key()) ? null : found.effect;
   }
 
   /** Follows an effect's body through the workflow's own methods. */
   private void collect(Declared in, String effect, Set<String> seen) {
     if (!index.isSubtype(workflow, ClassIndex.name(in.owner()))
         || in.method().code().isEmpty()
-        || !seen.add(Scan.key(in))) {
+        || !seen.add(in.key())) {
       return;
     }
     for (var element : in.method().code().get()) {
@@ -97,7 +97,7 @@ final class EffectVisibility {
             assignedFields
                 .computeIfAbsent(key, any -> new AssignedField(effect, new HashSet<>()))
                 .in
-                .add(Scan.key(in));
+                .add(in.key());
           }
         }
         case InvokeInstruction call ->
@@ -111,7 +111,7 @@ final class EffectVisibility {
           for (var argument : dynamic.bootstrapArgs()) {
             if (argument instanceof DirectMethodHandleDesc handle) {
               follow(
-                  MethodScan.internal(handle.owner()),
+                  ClassIndex.internal(handle.owner()),
                   handle.methodName(),
                   handle.lookupDescriptor(),
                   effect,

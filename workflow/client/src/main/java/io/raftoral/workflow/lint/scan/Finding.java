@@ -1,6 +1,6 @@
 package io.raftoral.workflow.lint.scan;
 
-import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import org.jspecify.annotations.Nullable;
 
@@ -75,10 +75,6 @@ public record Finding(
   }
 
   String where() {
-    String name = ClassIndex.shown(owner);
-    String simple = name.substring(name.lastIndexOf('.') + 1).replace('$', '.');
-    // A lambda in a field initializer has no enclosing method to name.
-    return (method.startsWith("<") ? simple : simple + "." + method)
-        + (file.isEmpty() ? "" : " (" + file + (line > 0 ? ":" + line : "") + ")");
+    return SourceNames.position(owner, method, file, line);
   }
 }

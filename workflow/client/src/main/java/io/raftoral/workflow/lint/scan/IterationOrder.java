@@ -377,7 +377,7 @@ final class IterationOrder {
       case "partitioningBy" ->
           new Known.Collects(null, false, call.arguments().size() == 1 ? list : inner);
       case "toCollection" -> {
-        String resultType = last == null ? "" : MethodScan.internal(last.target().owner());
+        String resultType = last == null ? "" : ClassIndex.internal(last.target().owner());
         yield HASHED.contains(resultType)
             ? new Known.Collects(
                 new Nondeterminism(Degree.BAG, MethodCall.shown(resultType), false), true, null)
@@ -408,7 +408,7 @@ final class IterationOrder {
     }
     String resultType =
         last.target().kind() == DirectMethodHandleDesc.Kind.CONSTRUCTOR
-            ? MethodScan.internal(last.target().owner())
+            ? ClassIndex.internal(last.target().owner())
             : last.target().lookupDescriptor().replaceAll(".*\\)L?|;$", "");
     return resultType.equals("java/util/List") || INSERTION_ORDERED.matcher(resultType).matches()
         ? new Known.Collects(nondeterminism.as(Degree.SEQUENCE).warnOnly(), true, null)

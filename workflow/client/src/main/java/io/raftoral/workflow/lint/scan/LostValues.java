@@ -2,6 +2,7 @@ package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
@@ -105,7 +106,7 @@ public final class LostValues {
           ClassIndex.name(checkedClass),
           line,
           called,
-          called + "(…) in " + simple(checkedClass) + "." + Suppressions.sourceMethodName(method),
+          called + "(…) in " + simple(checkedClass) + "." + SourceNames.method(method),
           problem);
     }
   }

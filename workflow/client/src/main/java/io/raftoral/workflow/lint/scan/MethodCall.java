@@ -1,5 +1,6 @@
 package io.raftoral.workflow.lint.scan;
 
+import io.raftoral.workflow.bytecode.SourceNames;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -8,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param receiver null for a static method
  */
-record MethodCall(String owner, String name, String descriptor, @Nullable Value receiver, List<Value> arguments) {
+record MethodCall(
+    String owner, String name, String descriptor, @Nullable Value receiver, List<Value> arguments) {
   Value argument(int index) {
     return index < arguments.size() ? arguments.get(index) : Value.ANY;
   }
@@ -27,11 +29,11 @@ record MethodCall(String owner, String name, String descriptor, @Nullable Value 
   }
 
   String shown() {
-    return name.equals("<init>") ? "new " + shown(owner) + "()" : shown(owner) + "." + name + "()";
+    return SourceNames.call(owner, name);
   }
 
   /** A class's simple name. */
   static String shown(String owner) {
-    return owner.substring(owner.lastIndexOf('/') + 1).replace('$', '.');
+    return SourceNames.type(owner);
   }
 }

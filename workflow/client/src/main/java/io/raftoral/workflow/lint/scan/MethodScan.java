@@ -135,7 +135,9 @@ final class MethodScan {
     int receiver = ClassIndex.isStatic(method) ? 0 : 1;
     for (int i = 0; i < types.size() + receiver; i++) {
       String type =
-          i < receiver ? ClassIndex.name(visit.in().owner()) : internal(types.get(i - receiver));
+          i < receiver
+              ? ClassIndex.name(visit.in().owner())
+              : ClassIndex.internal(types.get(i - receiver));
       int size = i < receiver ? 1 : TypeKind.from(types.get(i - receiver)).slotSize();
       Value value = i < parameters.size() ? parameters.get(i) : Value.known(size == 2);
       slots.put(slot, i);
@@ -267,7 +269,7 @@ final class MethodScan {
       case TypeCheckInstruction check -> {
         int origin = state.origin(0);
         Value value = state.pop();
-        String type = internal(check.type().asSymbol());
+        String type = ClassIndex.internal(check.type().asSymbol());
         state.push(
             check.opcode() == Opcode.INSTANCEOF
                 ? Value.ANY.at(value.place())
@@ -285,7 +287,7 @@ final class MethodScan {
       }
       case NewMultiArrayInstruction array -> {
         state.pop(array.dimensions());
-        state.push(Value.ANY.typed(internal(array.arrayType().asSymbol())));
+        state.push(Value.ANY.typed(ClassIndex.internal(array.arrayType().asSymbol())));
       }
       case FieldInstruction field -> field(state, field);
       case InvokeInstruction invoke -> invoke(state, invoke);
@@ -715,10 +717,10 @@ final class MethodScan {
                   visit.key() + "@" + index,
                   handle,
                   captured.stream().map(Value::outside).toList(),
-                  internal(type.returnType()),
+                  ClassIndex.internal(type.returnType()),
                   dynamic.bootstrapArgs().size() > 2
                           && dynamic.bootstrapArgs().get(2) instanceof MethodTypeDesc callType
-                      ? callType.parameterList().stream().map(MethodScan::internal).toList()
+                      ? callType.parameterList().stream().map(ClassIndex::internal).toList()
                       : List.of());
           lambdas.add(lambda);
           lambdaLines.add(line);
@@ -733,15 +735,10 @@ final class MethodScan {
     }
   }
 
-  /** Returns a class's internal name, or the descriptor of an array or primitive. */
-  static String internal(ClassDesc type) {
-    String descriptor = type.descriptorString();
-    return descriptor.startsWith("L")
-        ? descriptor.substring(1, descriptor.length() - 1)
-        : descriptor;
-  }
-
   static String key(DirectMethodHandleDesc handle) {
-    return internal(handle.owner()) + "." + handle.methodName() + handle.lookupDescriptor();
+    return ClassIndex.internal(handle.owner())
+        + "."
+        + handle.methodName()
+        + handle.lookupDescriptor();
   }
 }

@@ -2,6 +2,7 @@ package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.CodeElement;
@@ -131,7 +132,7 @@ final class MisusedEffects {
 
   private void add(MethodModel method, int line, String member, String what) {
     String className = MethodCall.shown(ClassIndex.name(checkedClass));
-    String methodName = Suppressions.sourceMethodName(method);
+    String methodName = SourceNames.method(method);
     found.add(
         new Misuse(
             ClassIndex.name(checkedClass),

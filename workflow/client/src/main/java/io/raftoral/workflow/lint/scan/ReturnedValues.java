@@ -154,7 +154,7 @@ final class ReturnedValues {
     Value text = Value.ANY.typed("java/lang/String");
     String place = "";
     for (int i = 0; i < values.size(); i++) {
-      Value value = typed(values.get(i), MethodScan.internal(type.parameterType(i)));
+      Value value = typed(values.get(i), ClassIndex.internal(type.parameterType(i)));
       text =
           text.nondeterminism(Nondeterminism.join(text.nondeterminism(), text(value)))
               .tainted(text.taint() == null ? value.taint() : text.taint());

@@ -1,8 +1,10 @@
 package io.raftoral.workflow.lint.scan;
 
+import io.raftoral.workflow.analysis.PlainCode;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.scan.MethodScan.Outcome;
 import io.raftoral.workflow.lint.scan.Value.Identity;
@@ -306,7 +308,7 @@ public final class Scan {
             .map(each -> each.signature().stringValue())
             .orElse("");
     for (ClassDesc each : entry.method().methodTypeSymbol().parameterList()) {
-      String type = MethodScan.internal(each);
+      String type = ClassIndex.internal(each);
       boolean isWide = type.equals("J") || type.equals("D");
       arguments.add(
           isWorkflowConstructor && type.length() > 1
@@ -316,16 +318,9 @@ public final class Scan {
     return arguments;
   }
 
-  static String key(Declared declared) {
-    return ClassIndex.name(declared.owner())
-        + "."
-        + declared.method().methodName()
-        + declared.method().methodType().stringValue();
-  }
-
   List<CodeElement> code(Declared declared) {
     return codes.computeIfAbsent(
-        key(declared), key -> declared.method().code().orElseThrow().elementList());
+        declared.key(), key -> declared.method().code().orElseThrow().elementList());
   }
 
   ClassIndex index() {
@@ -402,7 +397,7 @@ public final class Scan {
   /** Whether a method is the body of a side effect. */
   boolean isEffect(Declared declared) {
     return effects.computeIfAbsent(
-        key(declared), key -> Annotated.has(declared.method(), "SideEffect"));
+        declared.key(), key -> Annotated.has(declared.method(), "SideEffect"));
   }
 
   /** Whether a method has code that runs as a part of the workflow. */
@@ -422,7 +417,7 @@ public final class Scan {
   /** Returns the overrides of a method in the classes instantiated so far. */
   List<Declared> overriding(MethodCall call, Declared found) {
     return overriding.computeIfAbsent(
-        call.owner() + "." + key(found), key -> findOverriding(call, found));
+        call.owner() + "." + found.key(), key -> findOverriding(call, found));
   }
 
   private List<Declared> findOverriding(MethodCall call, Declared found) {
@@ -435,7 +430,7 @@ public final class Scan {
       if (!each.equals(call.owner()) && index.isSubtype(each, call.owner())) {
         Declared other = index.resolve(each, call.name(), call.descriptor());
         if (other != null
-            && !key(other).equals(key(found))
+            && !other.key().equals(found.key())
             && isApplication.test(ClassIndex.name(other.owner()))) {
           all.add(other);
         }
@@ -590,7 +585,7 @@ public final class Scan {
     return new Finding(
         rule,
         ClassIndex.name(owner),
-        Suppressions.sourceMethodName(visit.in().method()),
+        SourceNames.method(visit.in().method()),
         file,
         line,
         what,

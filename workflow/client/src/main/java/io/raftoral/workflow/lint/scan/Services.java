@@ -99,7 +99,7 @@ final class Services {
     var components = model.findAttribute(Attributes.record());
     if (components.isPresent()) {
       return components.get().components().stream()
-          .allMatch(each -> isValue(MethodScan.internal(each.descriptorSymbol())));
+          .allMatch(each -> isValue(ClassIndex.internal(each.descriptorSymbol())));
     }
     var permitted = model.findAttribute(Attributes.permittedSubclasses());
     return permitted.isPresent()

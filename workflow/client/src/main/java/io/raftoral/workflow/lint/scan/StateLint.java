@@ -1,15 +1,20 @@
 package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.Scheduling;
+import io.raftoral.workflow.analysis.Initialization;
+import io.raftoral.workflow.analysis.PlainCode;
+import io.raftoral.workflow.analysis.StateEvent;
+import io.raftoral.workflow.analysis.StateEvent.Kind;
+import io.raftoral.workflow.analysis.StateEvent.Role;
+import io.raftoral.workflow.analysis.StateEvent.Storage;
+import io.raftoral.workflow.analysis.StateEvent.Target;
+import io.raftoral.workflow.analysis.StateRules;
+import io.raftoral.workflow.analysis.StateTrace;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.Severity;
-import io.raftoral.workflow.lint.scan.StateEvent.Kind;
-import io.raftoral.workflow.lint.scan.StateEvent.Role;
-import io.raftoral.workflow.lint.scan.StateEvent.Storage;
-import io.raftoral.workflow.lint.scan.StateEvent.Target;
 import java.lang.classfile.ClassModel;
 import java.util.LinkedHashSet;
 import java.util.List;

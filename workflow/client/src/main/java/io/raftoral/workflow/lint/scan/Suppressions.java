@@ -3,11 +3,11 @@ package io.raftoral.workflow.lint.scan;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import java.lang.classfile.Annotation;
 import java.lang.classfile.AttributedElement;
 import java.lang.classfile.ClassModel;
-import java.lang.classfile.MethodModel;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -41,7 +41,7 @@ final class Suppressions {
             .anyMatch(each -> allows(each, rule))) {
       return Coverage.FULL;
     }
-    String name = sourceMethodName(visit.in().method());
+    String name = SourceNames.method(visit.in().method());
     return owner.methods().stream()
             .anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
         ? Coverage.LEGACY_OVERLOAD
@@ -60,7 +60,7 @@ final class Suppressions {
 
   /** Whether the method, an overload or an enclosing class suppresses the rule. */
   static boolean allows(ClassIndex index, Declared in, Rule rule) {
-    String name = sourceMethodName(in.method());
+    String name = SourceNames.method(in.method());
     return in.owner().methods().stream()
             .anyMatch(each -> each.methodName().equalsString(name) && allows(each, rule))
         || withEnclosingClasses(in.owner(), index).stream().anyMatch(each -> allows(each, rule));
@@ -112,18 +112,5 @@ final class Suppressions {
         visit.report(Rule.SUPPRESSION, "@AllowNondeterminism of \"" + each + "\"", 0, true);
       }
     }
-  }
-
-  /** Returns the name of a lambda's enclosing method, or the name of any other method. */
-  static String sourceMethodName(MethodModel method) {
-    String name = method.methodName().stringValue();
-    if (!name.startsWith("lambda$")) {
-      return name;
-    }
-    int end = name.lastIndexOf('$');
-    String enclosingName = end > 7 ? name.substring(7, end) : name;
-    return enclosingName.equals("new")
-        ? "<init>"
-        : enclosingName.equals("static") ? "<clinit>" : enclosingName;
   }
 }

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.scan.Value.Nondeterminism;
 import java.util.ArrayList;
@@ -49,7 +50,7 @@ record Visit(
   }
 
   String key() {
-    return Scan.key(in);
+    return in.key();
   }
 
   int depth() {
@@ -87,7 +88,7 @@ record Visit(
 
   private String name() {
     String type = MethodCall.shown(in.owner().thisClass().asInternalName());
-    String method = Suppressions.sourceMethodName(in.method());
+    String method = SourceNames.method(in.method());
     return method.startsWith("<") ? type : type + "." + method;
   }
 

@@ -2,6 +2,8 @@ package io.raftoral.workflow.lint.scan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.analysis.CodeAnalysis;
+import io.raftoral.workflow.analysis.PlainCode;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.javac.WorkflowProcessor;

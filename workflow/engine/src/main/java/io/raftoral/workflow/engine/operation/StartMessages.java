@@ -1,10 +1,10 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.analysis.CodeAnalysis;
+import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.lint.scan.CodeAnalysis;
-import io.raftoral.workflow.lint.scan.Initialization;
 import org.jspecify.annotations.Nullable;
 
 /**

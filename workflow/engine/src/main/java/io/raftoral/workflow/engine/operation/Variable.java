@@ -1,12 +1,12 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunProgram;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.lint.scan.Initialization;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;

@@ -1,4 +1,4 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -52,7 +52,7 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
       List<CodeElement> code = method.code().map(each -> each.elementList()).orElse(List.of());
       for (int i = 0; i < code.size(); i++) {
         if (code.get(i) instanceof InvokeDynamicInstruction dynamic
-            && MethodScan.internal(dynamic.typeSymbol().returnType()).equals(INTERFACE)) {
+            && ClassIndex.internal(dynamic.typeSymbol().returnType()).equals(INTERFACE)) {
           PlainCode lambda = of(index, dynamic, name(code, i));
           if (lambda != null) {
             found.add(lambda);
@@ -80,11 +80,11 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
       if (argument instanceof DirectMethodHandleDesc handle) {
         Declared found =
             index.resolve(
-                MethodScan.internal(handle.owner()),
+                ClassIndex.internal(handle.owner()),
                 handle.methodName(),
                 handle.lookupDescriptor());
         List<String> captured =
-            dynamic.typeSymbol().parameterList().stream().map(MethodScan::internal).toList();
+            dynamic.typeSymbol().parameterList().stream().map(ClassIndex::internal).toList();
         return found == null || found.method().code().isEmpty()
             ? null
             : new PlainCode(workflow, found, captured);
@@ -102,7 +102,7 @@ public record PlainCode(String workflow, Declared method, List<String> captured)
     for (int i = before - 1; i >= 0; i--) {
       CodeElement each = code.get(i);
       if (each instanceof InvokeDynamicInstruction other
-          && MethodScan.internal(other.typeSymbol().returnType()).equals(INTERFACE)) {
+          && ClassIndex.internal(other.typeSymbol().returnType()).equals(INTERFACE)) {
         return "";
       }
       Object constant =

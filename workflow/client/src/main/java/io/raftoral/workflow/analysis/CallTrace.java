@@ -1,14 +1,14 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
+import io.raftoral.workflow.analysis.StateEvent.Context;
+import io.raftoral.workflow.analysis.StateEvent.Kind;
+import io.raftoral.workflow.analysis.StateEvent.Role;
+import io.raftoral.workflow.analysis.StateEvent.Storage;
+import io.raftoral.workflow.analysis.StateEvent.Target;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
-import io.raftoral.workflow.lint.Rule;
-import io.raftoral.workflow.lint.scan.StateEvent.Context;
-import io.raftoral.workflow.lint.scan.StateEvent.Kind;
-import io.raftoral.workflow.lint.scan.StateEvent.Role;
-import io.raftoral.workflow.lint.scan.StateEvent.Storage;
-import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import io.raftoral.workflow.bytecode.SourceNames;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.MethodModel;
@@ -129,7 +129,7 @@ record CallTrace(
                 .filter(type -> trace.isApplication(type) && trace.index.isSubtype(type, owner))
                 .flatMap(type -> Stream.ofNullable(trace.index.resolve(type, name, descriptor))))
         .filter(this::isTraced)
-        .forEach(each -> found.put(Scan.key(each), each));
+        .forEach(each -> found.put(each.key(), each));
     return List.copyOf(found.values());
   }
 
@@ -290,11 +290,7 @@ record CallTrace(
       caller.frame().locks +=
           name.matches("lock|lockInterruptibly|tryLock") ? 1 : name.equals("unlock") ? -1 : 0;
     }
-    KnownCalls.Broken violation =
-        caller.context().isWorkflowCode()
-            ? KnownCalls.SHIPPED.broken(owner, name, descriptor)
-            : null;
-    if (violation != null && (violation.rule() == Rule.THREAD || violation.rule() == Rule.WAIT)) {
+    if (caller.context().isWorkflowCode() && ThreadCalls.contains(owner, name, descriptor)) {
       caller.emit(Kind.THREAD, Target.NONE, shown());
     }
   }
@@ -381,7 +377,7 @@ record CallTrace(
                 trace,
                 callSite,
                 kind,
-                MethodScan.internal(method.owner()),
+                ClassIndex.internal(method.owner()),
                 method.methodName(),
                 method.lookupDescriptor(),
                 all)
@@ -408,6 +404,6 @@ record CallTrace(
   }
 
   private String shown() {
-    return new MethodCall(owner, name, descriptor, null, List.of()).shown();
+    return SourceNames.call(owner, name);
   }
 }

@@ -1,4 +1,4 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
 import io.raftoral.workflow.Workflow;
 import java.net.URL;

@@ -1,12 +1,12 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
+import io.raftoral.workflow.analysis.StateEvent.Context;
+import io.raftoral.workflow.analysis.StateEvent.Kind;
+import io.raftoral.workflow.analysis.StateEvent.Role;
+import io.raftoral.workflow.analysis.StateEvent.Storage;
+import io.raftoral.workflow.analysis.StateEvent.Target;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
-import io.raftoral.workflow.lint.scan.StateEvent.Context;
-import io.raftoral.workflow.lint.scan.StateEvent.Kind;
-import io.raftoral.workflow.lint.scan.StateEvent.Role;
-import io.raftoral.workflow.lint.scan.StateEvent.Storage;
-import io.raftoral.workflow.lint.scan.StateEvent.Target;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Label;
 import java.lang.classfile.Opcode;
@@ -353,7 +353,7 @@ final class MethodTrace {
     Aliases value = Aliases.union(captured).loads();
     if (dynamic.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
         && dynamic.bootstrapArgs().get(1) instanceof DirectMethodHandleDesc body) {
-      value = Aliases.of(new Aliases.Closure(MethodScan.internal(type), body, captured));
+      value = Aliases.of(new Aliases.Closure(ClassIndex.internal(type), body, captured));
     }
     push(type, value);
   }
@@ -363,7 +363,7 @@ final class MethodTrace {
   }
 
   private static boolean isImmutable(ClassDesc type) {
-    return type.isPrimitive() || IMMUTABLE.matcher(MethodScan.internal(type)).matches();
+    return type.isPrimitive() || IMMUTABLE.matcher(ClassIndex.internal(type)).matches();
   }
 
   Context context() {
@@ -387,7 +387,7 @@ final class MethodTrace {
 
   /** Identifies the current instruction. */
   String site() {
-    return Scan.key(method) + "@" + instruction;
+    return method.key() + "@" + instruction;
   }
 
   Aliases newObject() {
@@ -429,7 +429,7 @@ final class MethodTrace {
 
   /** Records that the body of a side effect uses this value, if it is a collection. */
   void shareIfCollection(ClassDesc type, Aliases value) {
-    if (type.isClassOrInterface() && COLLECTION.matcher(MethodScan.internal(type)).matches()) {
+    if (type.isClassOrInterface() && COLLECTION.matcher(ClassIndex.internal(type)).matches()) {
       value
           .only(Aliases.Part.class)
           .forEach(each -> emit(Kind.SHARE_COLLECTION, each.target(), ""));

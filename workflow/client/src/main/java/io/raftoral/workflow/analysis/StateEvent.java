@@ -1,8 +1,8 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
-import io.raftoral.workflow.lint.Rule;
+import io.raftoral.workflow.bytecode.SourceNames;
 import java.lang.classfile.Attributes;
 
 /**
@@ -11,8 +11,9 @@ import java.lang.classfile.Attributes;
  * @param target the state that is accessed, or {@link Target#NONE}
  * @param what the call, as messages show it; empty for other instructions
  */
-record StateEvent(Kind kind, Target target, Context context, Declared in, int line, String what) {
-  enum Kind {
+public record StateEvent(
+    Kind kind, Target target, Context context, Declared in, int line, String what) {
+  public enum Kind {
     /** Declares a variable of the plain API. */
     DECLARE,
     /** Registers a handler. {@code what} is its name, or empty if that is computed. */
@@ -43,7 +44,7 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
   }
 
   /** The kind of code that is executing. */
-  enum Role {
+  public enum Role {
     CONSTRUCTOR,
     MAIN,
     BRANCH,
@@ -59,23 +60,23 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
    *
    * @param entry identifies the entry method, handler or query; a query has its own name
    */
-  record Context(Role role, String entry, boolean inCondition) {
+  public record Context(Role role, String entry, boolean inCondition) {
     Context as(Role changed) {
       return new Context(changed, entry, inCondition);
     }
 
-    boolean isHandler() {
+    public boolean isHandler() {
       return role == Role.SIGNAL || role == Role.UPDATE;
     }
 
     /** Whether every replica executes the code once the workflow object exists. */
-    boolean isWorkflowCode() {
+    public boolean isWorkflowCode() {
       return role == Role.MAIN || role == Role.BRANCH || isHandler();
     }
   }
 
   /** Where state is kept. */
-  enum Storage {
+  public enum Storage {
     /** A replicated field or variable. */
     VARIABLE,
     /** A field that holds a replicated list or map. */
@@ -86,48 +87,42 @@ record StateEvent(Kind kind, Target target, Context context, Declared in, int li
   }
 
   /** A piece of state, with all objects that are reachable from it. */
-  record Target(Storage storage, String name) {
-    static final Target NONE = new Target(Storage.LOCAL, "");
+  public record Target(Storage storage, String name) {
+    public static final Target NONE = new Target(Storage.LOCAL, "");
 
     /** Stands for all variables whose names are computed. */
-    static final Target UNNAMED = new Target(Storage.VARIABLE, "with a computed name");
+    public static final Target UNNAMED = new Target(Storage.VARIABLE, "with a computed name");
 
-    boolean isReplicated() {
+    public boolean isReplicated() {
       return storage == Storage.VARIABLE || storage == Storage.COLLECTION;
     }
   }
 
-  boolean assigns() {
+  public boolean assigns() {
     return kind == Kind.ASSIGN || kind == Kind.REASSIGN;
   }
 
-  boolean changes() {
+  public boolean changes() {
     return assigns() || kind == Kind.MUTATE;
   }
 
   /** Whether the code pauses here, so that handlers or other branches may run. */
-  boolean yields() {
+  public boolean yields() {
     return kind == Kind.EFFECT || kind == Kind.WAIT || kind == Kind.FORK;
   }
 
-  boolean is(Kind expectedKind, Role role) {
+  public boolean is(Kind expectedKind, Role role) {
     return kind == expectedKind && context.role == role;
   }
 
   /** The method and source position, as messages show them. */
-  String where() {
+  public String where() {
     String file =
         in.owner()
             .findAttribute(Attributes.sourceFile())
             .map(each -> each.sourceFile().stringValue())
             .orElse("");
-    return new Finding(
-            Rule.THREAD,
-            ClassIndex.name(in.owner()),
-            Suppressions.sourceMethodName(in.method()),
-            file,
-            line,
-            what)
-        .where();
+    return SourceNames.position(
+        ClassIndex.name(in.owner()), SourceNames.method(in.method()), file, line);
   }
 }

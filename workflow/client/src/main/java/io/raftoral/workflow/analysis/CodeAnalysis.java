@@ -1,14 +1,14 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.analysis.StateEvent.Role;
+import io.raftoral.workflow.analysis.StateEvent.Storage;
+import io.raftoral.workflow.analysis.StateEvent.Target;
 import io.raftoral.workflow.base.LambdaSites;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
-import io.raftoral.workflow.lint.scan.StateEvent.Role;
-import io.raftoral.workflow.lint.scan.StateEvent.Storage;
-import io.raftoral.workflow.lint.scan.StateEvent.Target;
 import io.raftoral.workflow.weave.ShapeReader;
 import java.lang.classfile.ClassModel;
 import java.util.HashSet;
@@ -87,12 +87,14 @@ public final class CodeAnalysis {
   }
 
   /** Analyzes a workflow class from its class file. */
-  static CodeAnalysis of(ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
+  public static CodeAnalysis of(
+      ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
     return new CodeAnalysis(StateTrace.ofClass(index, workflow, isApplication));
   }
 
   /** Analyzes code of the plain API from its class file. */
-  static CodeAnalysis of(ClassIndex index, List<PlainCode> code, Predicate<String> isApplication) {
+  public static CodeAnalysis of(
+      ClassIndex index, List<PlainCode> code, Predicate<String> isApplication) {
     return new CodeAnalysis(StateTrace.ofPlain(index, code, isApplication));
   }
 

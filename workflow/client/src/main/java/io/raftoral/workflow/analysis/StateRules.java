@@ -1,9 +1,9 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
-import io.raftoral.workflow.lint.scan.StateEvent.Context;
-import io.raftoral.workflow.lint.scan.StateEvent.Kind;
-import io.raftoral.workflow.lint.scan.StateEvent.Role;
-import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import io.raftoral.workflow.analysis.StateEvent.Context;
+import io.raftoral.workflow.analysis.StateEvent.Kind;
+import io.raftoral.workflow.analysis.StateEvent.Role;
+import io.raftoral.workflow.analysis.StateEvent.Target;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * variables taken at the fork, and cannot assign its parent's variables. Under {@code COOPERATIVE},
  * branches take turns and see current values.
  */
-final class StateRules {
+public final class StateRules {
   private final StateTrace trace;
 
   /** The events of the code that every replica executes. */
@@ -31,7 +31,7 @@ final class StateRules {
 
   private final boolean hasForks;
 
-  StateRules(StateTrace trace) {
+  public StateRules(StateTrace trace) {
     this.trace = trace;
     events = trace.events.stream().filter(each -> each.context().isWorkflowCode()).toList();
     hasForks = any(Kind.FORK);
@@ -40,7 +40,7 @@ final class StateRules {
   /**
    * Returns the mutations of replicated values that no assignment records before the code yields.
    */
-  List<StateEvent> unrecordedMutations() {
+  public List<StateEvent> unrecordedMutations() {
     List<StateEvent> unrecorded = new ArrayList<>();
     Map<Context, Set<Target>> assignedNext = new HashMap<>();
     for (StateEvent event : events.reversed()) {
@@ -59,14 +59,14 @@ final class StateRules {
   }
 
   /** See {@link CodeAnalysis#threadsReason}. */
-  @Nullable String threadsReason() {
+  public @Nullable String threadsReason() {
     return threadDependences()
         .map(each -> describeDependence(each) + " in " + each.where())
         .findFirst()
         .orElse(trace.isComplete() ? null : "its code could not be analyzed completely");
   }
 
-  static String describeDependence(StateEvent event) {
+  public static String describeDependence(StateEvent event) {
     return switch (event.kind()) {
       case READ ->
           "a branch reads variable " + event.target().name() + ", which a handler assigns,";
@@ -76,12 +76,12 @@ final class StateRules {
     };
   }
 
-  boolean isInBranch(StateEvent event) {
+  public boolean isInBranch(StateEvent event) {
     return hasForks && event.context().role() == Role.BRANCH;
   }
 
   /** Returns the events whose behavior cooperative scheduling would change. */
-  Stream<StateEvent> threadDependences() {
+  public Stream<StateEvent> threadDependences() {
     Stream<StateEvent> others =
         select(
             each ->
@@ -118,7 +118,7 @@ final class StateRules {
    * Returns the reads for which a branch with its own thread sees a snapshot. A branch that also
    * assigns the variable cannot depend on that, because its assignment would throw.
    */
-  Stream<StateEvent> snapshotReads() {
+  public Stream<StateEvent> snapshotReads() {
     Set<Target> assignedByHandlers =
         targets(
             each -> each.assigns() && each.context().isHandler() && each.target().isReplicated());
@@ -139,7 +139,7 @@ final class StateRules {
   }
 
   /** Returns the assignments that throw if branches have their own threads. */
-  Stream<StateEvent> assignmentsInBranches() {
+  public Stream<StateEvent> assignmentsInBranches() {
     Set<Target> ownedByBranches = targets(each -> each.is(Kind.DECLARE, Role.BRANCH));
     return select(
         each ->
@@ -166,7 +166,7 @@ final class StateRules {
   /**
    * Returns the reads of state that only handlers change, if it is used before any handler has run.
    */
-  Stream<StateEvent> readsBeforeHandlers() {
+  public Stream<StateEvent> readsBeforeHandlers() {
     Set<Target> state =
         targets(
             each ->
@@ -185,15 +185,15 @@ final class StateRules {
     return trace.isComplete() ? trace.firstStep.unguardedReads(state) : Stream.empty();
   }
 
-  boolean any(Kind kind) {
+  public boolean any(Kind kind) {
     return events.stream().anyMatch(each -> each.kind() == kind);
   }
 
-  Stream<StateEvent> select(Predicate<StateEvent> test) {
+  public Stream<StateEvent> select(Predicate<StateEvent> test) {
     return events.stream().filter(test);
   }
 
-  Set<Target> targets(Predicate<StateEvent> test) {
+  public Set<Target> targets(Predicate<StateEvent> test) {
     return trace.events.stream()
         .filter(test)
         .map(StateEvent::target)

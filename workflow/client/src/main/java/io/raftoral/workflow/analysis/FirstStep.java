@@ -1,8 +1,8 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
+import io.raftoral.workflow.analysis.StateEvent.Kind;
+import io.raftoral.workflow.analysis.StateEvent.Target;
 import io.raftoral.workflow.bytecode.ClassIndex;
-import io.raftoral.workflow.lint.scan.StateEvent.Kind;
-import io.raftoral.workflow.lint.scan.StateEvent.Target;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -14,8 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Finds the state that an entry method uses before any handler can have run: in its first side
- * effect or child start, or as its result. In case of doubt, it finds nothing. {@link StateLint}
- * warns if only handlers change that state, because it then still has its initial value.
+ * effect or child start, or as its result. In case of doubt, it finds nothing. The lint warns if
+ * only handlers change that state, because it then still has its initial value.
  */
 final class FirstStep {
   private static final Pattern NEVER_YIELDS =

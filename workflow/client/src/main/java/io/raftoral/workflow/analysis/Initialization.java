@@ -1,9 +1,9 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
-import io.raftoral.workflow.lint.scan.StateEvent.Kind;
-import io.raftoral.workflow.lint.scan.StateEvent.Role;
-import io.raftoral.workflow.lint.scan.StateEvent.Storage;
-import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import io.raftoral.workflow.analysis.StateEvent.Kind;
+import io.raftoral.workflow.analysis.StateEvent.Role;
+import io.raftoral.workflow.analysis.StateEvent.Storage;
+import io.raftoral.workflow.analysis.StateEvent.Target;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.Label;
 import java.lang.classfile.instruction.BranchInstruction;
@@ -35,7 +35,7 @@ public record Initialization(
     REGISTRATION
   }
 
-  static Initialization of(StateTrace trace, StateRules rules) {
+  public static Initialization of(StateTrace trace, StateRules rules) {
     Set<String> handlers =
         rules
             .select(each -> each.context().isHandler())
@@ -92,7 +92,7 @@ public record Initialization(
         && (storage == Storage.VARIABLE || storage == Storage.PLAIN_FIELD)
         && !last.target().equals(Target.UNNAMED)
         && steps.stream().filter(each -> each.target().equals(last.target())).count() == 1
-        && trace.entryMethods.contains(Scan.key(last.in()))
+        && trace.entryMethods.contains(last.in().key())
         && !mayRepeat(last);
   }
 

@@ -1,6 +1,6 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
-import io.raftoral.workflow.lint.scan.StateEvent.Target;
+import io.raftoral.workflow.analysis.StateEvent.Target;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.util.LinkedHashSet;
 import java.util.List;

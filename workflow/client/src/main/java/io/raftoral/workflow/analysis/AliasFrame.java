@@ -1,4 +1,4 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
 import java.lang.classfile.Opcode;
 import java.lang.classfile.TypeKind;

@@ -1,12 +1,12 @@
-package io.raftoral.workflow.lint.scan;
+package io.raftoral.workflow.analysis;
 
+import io.raftoral.workflow.analysis.StateEvent.Context;
+import io.raftoral.workflow.analysis.StateEvent.Role;
+import io.raftoral.workflow.analysis.StateEvent.Storage;
+import io.raftoral.workflow.analysis.StateEvent.Target;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
-import io.raftoral.workflow.lint.scan.StateEvent.Context;
-import io.raftoral.workflow.lint.scan.StateEvent.Role;
-import io.raftoral.workflow.lint.scan.StateEvent.Storage;
-import io.raftoral.workflow.lint.scan.StateEvent.Target;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WorkflowShape;
@@ -28,21 +28,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists what a workflow's code does to its state, in source order and with calls inlined. Unlike
- * {@link Scan}, it also enters queries and the bodies of side effects, and it ignores lint
- * settings, because its result decides how runs are executed.
+ * the lint, it also enters queries and the bodies of side effects, and it ignores lint settings,
+ * because its result decides how runs are executed.
  */
-final class StateTrace {
+public final class StateTrace {
   private static final int MAX_VISITS = 20_000;
+  private static final int MAX_DEPTH = 80;
 
   /** The second pass knows what the first found in fields. */
   private static final int PASSES = 2;
 
-  final ClassIndex index;
+  public final ClassIndex index;
 
   /** The annotated class; empty for the plain API. */
-  final String workflow;
+  public final String workflow;
 
-  final List<StateEvent> events = new ArrayList<>();
+  public final List<StateEvent> events = new ArrayList<>();
 
   /** What any object of a class may hold in a field, by class and field name. */
   final Map<String, Aliases> fields = new HashMap<>();
@@ -50,7 +51,7 @@ final class StateTrace {
   final Set<String> instantiated = new LinkedHashSet<>();
 
   /** The plain fields in which the constructor stores a mutable object of the run's own. */
-  final Set<Target> mutableFields = new HashSet<>();
+  public final Set<Target> mutableFields = new HashSet<>();
 
   /** The objects that are stored in a field of another object. */
   final Set<Aliases.Alias> storedObjects = new HashSet<>();
@@ -61,7 +62,7 @@ final class StateTrace {
   /**
    * The primitive arrays and application objects that are created outside branches and handlers.
    */
-  final Set<Target> objectsOfMainCode = new HashSet<>();
+  public final Set<Target> objectsOfMainCode = new HashSet<>();
 
   final FirstStep firstStep = new FirstStep();
 
@@ -97,7 +98,8 @@ final class StateTrace {
     this.application = application;
   }
 
-  static StateTrace ofClass(ClassIndex index, ClassModel model, Predicate<String> application) {
+  public static StateTrace ofClass(
+      ClassIndex index, ClassModel model, Predicate<String> application) {
     StateTrace trace = new StateTrace(index, ClassIndex.name(model), application);
     WorkflowShape shape = ShapeReader.read(index, model);
     trace.instantiated.add(trace.workflow);
@@ -105,10 +107,11 @@ final class StateTrace {
     return trace;
   }
 
-  static StateTrace ofPlain(ClassIndex index, List<PlainCode> code, Predicate<String> application) {
+  public static StateTrace ofPlain(
+      ClassIndex index, List<PlainCode> code, Predicate<String> application) {
     StateTrace trace = new StateTrace(index, "", application);
     trace.repeat(
-        () -> code.forEach(each -> trace.enter(each.method(), Role.MAIN, Scan.key(each.method()))));
+        () -> code.forEach(each -> trace.enter(each.method(), Role.MAIN, each.method().key())));
     return trace;
   }
 
@@ -131,7 +134,7 @@ final class StateTrace {
     for (ClassModel type : model == null ? List.<ClassModel>of() : index.lineage(model)) {
       for (MethodModel method : type.methods()) {
         if (!method.methodName().equalsString("<init>")
-            && !tracedMethods.contains(Scan.key(new Declared(type, method)))) {
+            && !tracedMethods.contains(new Declared(type, method).key())) {
           method.code().ifPresent(code -> code.forEach(each -> addIfAssigned(each, assigned)));
         }
       }
@@ -210,11 +213,11 @@ final class StateTrace {
       arguments.add(
           role == Role.CONSTRUCTOR
               ? Aliases.of(new Aliases.Setting())
-              : local(Scan.key(method) + "#" + i));
+              : local(method.key() + "#" + i));
     }
     visits = 0;
     entryClasses.add(ClassIndex.name(method.owner()));
-    entryMethods.add(Scan.key(method));
+    entryMethods.add(method.key());
     AliasFrame frame = new AliasFrame();
     firstStep.use(visit(method, arguments, new Context(role, entry, false), frame));
     unrecordedOnSomePath.addAll(frame.unrecorded);
@@ -222,7 +225,7 @@ final class StateTrace {
 
   /** Traces a call, and returns its result. The receiver is the first argument. */
   Aliases visit(Declared method, List<Aliases> arguments, Context context, AliasFrame caller) {
-    Call call = new Call(Scan.key(method), arguments, context, caller.hasAssigned);
+    Call call = new Call(method.key(), arguments, context, caller.hasAssigned);
     Aliases cachedResult = callsWithoutEvents.get(call);
     Call recursion = new Call(call.method, List.of(), context, false);
     if (cachedResult != null
@@ -230,7 +233,7 @@ final class StateTrace {
         || activeCalls.contains(recursion)) {
       return cachedResult == null ? Aliases.NONE : cachedResult;
     }
-    if (++visits > MAX_VISITS || activeCalls.size() > Scan.MAX_DEPTH) {
+    if (++visits > MAX_VISITS || activeCalls.size() > MAX_DEPTH) {
       complete = false;
       return Aliases.NONE;
     }

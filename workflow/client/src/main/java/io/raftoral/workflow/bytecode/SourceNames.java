@@ -1,0 +1,38 @@
+package io.raftoral.workflow.bytecode;
+
+import java.lang.classfile.MethodModel;
+
+/** Formats classes, calls and positions from class files as they appear in source code. */
+public final class SourceNames {
+  private SourceNames() {}
+
+  /** Returns an internal class name without its package. */
+  public static String type(String owner) {
+    return owner.substring(owner.lastIndexOf('/') + 1).replace('$', '.');
+  }
+
+  /** Formats a call of a method or constructor. */
+  public static String call(String owner, String name) {
+    return name.equals("<init>") ? "new " + type(owner) + "()" : type(owner) + "." + name + "()";
+  }
+
+  /** Formats a position. An unknown file is empty, and an unknown line is 0. */
+  public static String position(String owner, String method, String file, int line) {
+    // A lambda in a field initializer has no enclosing method to name.
+    return (method.startsWith("<") ? type(owner) : type(owner) + "." + method)
+        + (file.isEmpty() ? "" : " (" + file + (line > 0 ? ":" + line : "") + ")");
+  }
+
+  /** Returns the name of a lambda's enclosing method, or the name of any other method. */
+  public static String method(MethodModel method) {
+    String name = method.methodName().stringValue();
+    if (!name.startsWith("lambda$")) {
+      return name;
+    }
+    int end = name.lastIndexOf('$');
+    String enclosingName = end > 7 ? name.substring(7, end) : name;
+    return enclosingName.equals("new")
+        ? "<init>"
+        : enclosingName.equals("static") ? "<clinit>" : enclosingName;
+  }
+}

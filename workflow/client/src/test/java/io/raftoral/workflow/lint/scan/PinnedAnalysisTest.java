@@ -1,0 +1,57 @@
+package io.raftoral.workflow.lint.scan;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.analysis.CodeAnalysis;
+import io.raftoral.workflow.analysis.PlainCode;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassSource;
+import io.raftoral.workflow.lint.scan.Programs.Program;
+import io.raftoral.workflow.weave.ShapeReader;
+import java.io.IOException;
+import java.lang.classfile.ClassModel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * The analysis chooses the scheduler of edition 1 types, and where they handle start messages. The
+ * fixture has the choices of release 0.5.0: a difference changes what released programs do.
+ */
+class PinnedAnalysisTest {
+  @TempDir private Path directory;
+
+  @Test
+  void theAnalysisDecidesAsInTheRelease() throws IOException {
+    StringBuilder decisions = new StringBuilder();
+    for (String file : List.of("state.txt", "teams-innocent.txt", "plain-innocent.txt")) {
+      Path classes = Files.createDirectory(directory.resolve(file));
+      List<Program> programs = Programs.read(file);
+      Programs.assertCompiles(Programs.compile(classes, programs, List.of("-proc:none")));
+      ClassSource compiled = ClassSource.of(classes);
+      ClassIndex index = new ClassIndex(compiled.or(ClassSource.of(getClass().getClassLoader())));
+      Predicate<String> application = each -> compiled.bytes(each) != null;
+      for (Program program : programs) {
+        ClassModel model = Objects.requireNonNull(index.find(program.name()));
+        CodeAnalysis analysis =
+            ShapeReader.isWorkflow(model)
+                ? CodeAnalysis.of(index, model, application)
+                : CodeAnalysis.of(index, PlainCode.in(index, model), application);
+        decisions.append(
+            "%s %s: threads=%s; replay=%s; %s\n"
+                .formatted(
+                    file,
+                    program.name(),
+                    analysis.threadsReason(),
+                    analysis.queryNeedsReplay("q"),
+                    analysis.initialization()));
+      }
+    }
+    assertThat(decisions.toString().lines())
+        .containsAll(Programs.text("analysis-0.5.0.txt").lines().toList());
+  }
+}
