@@ -24,9 +24,17 @@ import org.jspecify.annotations.Nullable;
  * @param name the variable, field or handler of that step; otherwise empty
  * @param handlesMessages false if the code waits next anyway, or a handler cannot safely run there
  * @param earlyRead describes a read of a handler's result that precedes those messages, if any
+ * @param plainFields the non-replicated fields that handlers use and the main code assigns
+ * @param readAfterMessages describes a read that already sees those messages, in code that waits
+ *     later and may therefore expect them then
  */
 public record Initialization(
-    End end, String name, boolean handlesMessages, @Nullable String earlyRead) {
+    End end,
+    String name,
+    boolean handlesMessages,
+    @Nullable String earlyRead,
+    Set<String> plainFields,
+    @Nullable String readAfterMessages) {
   /** The steps that the engine can observe. */
   public enum End {
     /** The call of a workflow class's entry method. */
@@ -66,13 +74,31 @@ public record Initialization(
             && !initializesLater
             && endsObservably(trace, steps);
     String earlyRead = handles || waits ? null : earlyRead(rules, beforeFirstYield);
+    Set<String> plainFields =
+        main.stream()
+            .filter(StateEvent::assigns)
+            .map(StateEvent::target)
+            .filter(each -> each.storage() == Storage.PLAIN_FIELD && handlerState.contains(each))
+            .map(Target::name)
+            .collect(Collectors.toUnmodifiableSet());
+    String readAfterMessages =
+        handles && main.stream().anyMatch(each -> each.kind() == Kind.WAIT)
+            ? earlyRead(rules, beforeFirstYield)
+            : null;
     if (steps.isEmpty()) {
-      return new Initialization(End.ENTRY, "", handles, earlyRead);
+      return new Initialization(End.ENTRY, "", handles, earlyRead, plainFields, readAfterMessages);
     }
     StateEvent last = steps.getLast();
     return last.kind() == Kind.REGISTER
-        ? new Initialization(End.REGISTRATION, last.what(), handles, earlyRead)
-        : new Initialization(End.ASSIGNMENT, last.target().name(), handles, earlyRead);
+        ? new Initialization(
+            End.REGISTRATION, last.what(), handles, earlyRead, plainFields, readAfterMessages)
+        : new Initialization(
+            End.ASSIGNMENT,
+            last.target().name(),
+            handles,
+            earlyRead,
+            plainFields,
+            readAfterMessages);
   }
 
   /** Whether the engine is told of the last step exactly once, while no lock is held. */

@@ -41,14 +41,18 @@ class PinnedAnalysisTest {
             ShapeReader.isWorkflow(model)
                 ? CodeAnalysis.of(index, model, application)
                 : CodeAnalysis.of(index, PlainCode.in(index, model), application);
+        var start = analysis.initialization();
         decisions.append(
-            "%s %s: threads=%s; replay=%s; %s\n"
+            "%s %s: threads=%s; replay=%s; end=%s, name=%s, handlesMessages=%s, earlyRead=%s\n"
                 .formatted(
                     file,
                     program.name(),
                     analysis.threadsReason(),
                     analysis.queryNeedsReplay("q"),
-                    analysis.initialization()));
+                    start.end(),
+                    start.name(),
+                    start.handlesMessages(),
+                    start.earlyRead()));
       }
     }
     assertThat(decisions.toString().lines())
