@@ -47,4 +47,10 @@ public interface RunOfFormat extends WorkflowContext {
    * no journal position. The message must contain no payload values.
    */
   void report(String problem);
+
+  /**
+   * Returns a counter that changes whenever workflow code of this run resumes, or -1 if some may be
+   * executing. A side effect's body calls this to learn whether it ran alone.
+   */
+  long turnCount();
 }

@@ -561,6 +561,11 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
   }
 
   @Override
+  public long turnCount() {
+    return branch().turnCount();
+  }
+
+  @Override
   public void onFailureRebuilt(Throwable rebuilt) {
     suspension().exempt(incarnation.host(), rebuilt);
   }

@@ -653,6 +653,17 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
 
   // The following methods may be called from any thread.
 
+  /** Implements {@code RunOfFormat.turnCount} for the body of this branch's effect. */
+  public long turnCount() {
+    BranchTurn current = turn;
+    if (current == null) {
+      return parent == null && scope.handledNames().isEmpty() ? 0 : -1;
+    }
+    try (ShortLock _ = host.hold()) {
+      return current.turns().resumptionsIfFree();
+    }
+  }
+
   /** The long-running operation in progress, or null. */
   public @Nullable Operation currentOperation() {
     return currentOperation;

@@ -263,6 +263,11 @@ final class Turns {
     return holder;
   }
 
+  /** Returns how often workflow code has resumed, or -1 if a branch holds the turn. */
+  long resumptionsIfFree() {
+    return holder == null ? resumptions : -1;
+  }
+
   /** Takes the turn if it is free, without changing what the branch waits for. */
   boolean tryTake(BranchTurn turn) {
     if (holder != null) {
