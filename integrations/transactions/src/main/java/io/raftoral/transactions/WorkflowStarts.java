@@ -7,7 +7,6 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.payload.Payloads;
 import java.io.Serializable;
-import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +62,7 @@ public abstract class WorkflowStarts {
 
   /** Starts a run of the newest version of a workflow type. */
   public final <I> void start(WorkflowType<I, ?> type, String id, I input) {
-    start(type.name(), id, json(id, type.inputType(), input));
+    start(type.name(), id, json(id, type, input));
   }
 
   /**
@@ -132,12 +131,14 @@ public abstract class WorkflowStarts {
 
   private void startBy(Serializable entry, String id, @Nullable Object... input) {
     AnnotatedClasses.PlainStart start = Classes.INSTANCE.plain(entry, input);
-    start(start.type().name(), id, json(id, start.type().inputType(), start.input()));
+    start(start.type().name(), id, json(id, start.type(), start.input()));
   }
 
-  private static String json(String id, Type type, @Nullable Object input) {
+  private static String json(String id, WorkflowType<?, ?> type, @Nullable Object input) {
     return Payloads.text(
-        Payloads.ofRequests().encode("the input of workflow \"" + id + "\"", type, input));
+        Payloads.ofRequests()
+            .inEdition(type.edition())
+            .encode("the input of workflow \"" + id + "\"", type.inputType(), input));
   }
 
   /** Lazily loads the service that resolves references to entry methods. */

@@ -25,6 +25,7 @@ final class LibraryCheck {
    * @throws ConfigurationException if any is too old; the message names the required versions
    */
   static void run() {
+    checkModules();
     List<String> problems = new ArrayList<>();
     if (!jacksonLinks()) {
       if (ModuleLayer.boot().findModule("java.xml").isEmpty()) {
@@ -42,6 +43,30 @@ final class LibraryCheck {
     problems.addAll(HostLibraries.problems());
     if (!problems.isEmpty()) {
       throw new ConfigurationException(HostLibraries.message(problems));
+    }
+  }
+
+  /** Raftoral's jars are automatic modules, which cannot require the modules that they use. */
+  private static void checkModules() {
+    if (!LibraryCheck.class.getModule().isNamed()) {
+      return;
+    }
+    StringBuilder missing = new StringBuilder();
+    for (String type :
+        List.of(
+            "io.netty.handler.ssl.SslHandler",
+            "org.slf4j.Logger",
+            "tools.jackson.databind.JsonNode")) {
+      try {
+        Class.forName(type, false, LibraryCheck.class.getClassLoader());
+      } catch (ClassNotFoundException unresolved) {
+        missing.append("\n  requires ").append(type.replaceFirst("(\\.ssl)?\\.\\w+$", ";"));
+      }
+    }
+    if (!missing.isEmpty()) {
+      throw new ConfigurationException(
+          "modules that Raftoral uses are not resolved. Run java with --add-modules ALL-MODULE-PATH, or add to module-info.java:"
+              + missing);
     }
   }
 

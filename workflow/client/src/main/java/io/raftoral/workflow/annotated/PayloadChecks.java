@@ -5,6 +5,7 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.payload.Generics;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.UnwrittenFields;
 import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
@@ -26,9 +27,14 @@ final class PayloadChecks {
   private static final Payloads NEWEST_FORMAT = Payloads.of(Format.NEWEST);
 
   private final Set<Type> seen = new HashSet<>();
+  private final Set<String> warned = new HashSet<>();
   private final List<String> problems = new ArrayList<>();
 
-  private PayloadChecks() {}
+  private final int edition;
+
+  private PayloadChecks(int edition) {
+    this.edition = edition;
+  }
 
   /**
    * Checks the parameters and results of the entry method and the handlers, the results of side
@@ -37,7 +43,7 @@ final class PayloadChecks {
    * @throws ConfigurationException listing what would be lost
    */
   static void check(WorkflowClass workflow) {
-    PayloadChecks checks = new PayloadChecks();
+    PayloadChecks checks = new PayloadChecks(TypedHandler.editionOf(workflow.type()));
     checks.method(workflow.entry(), workflow.arguments(), workflow.returned());
     workflow
         .handlers()
@@ -66,7 +72,7 @@ final class PayloadChecks {
               + workflow.type().getName()
               + " has values that do not survive a JSON round trip:\n  - "
               + String.join("\n  - ", checks.problems)
-              + "\nUse records, enums, sealed types of records, or collections of them");
+              + "\nUse records, enums, sealed types of records, or collections of them, or another supported class (docs/values.md)");
     }
   }
 
@@ -91,6 +97,11 @@ final class PayloadChecks {
     if (type == void.class || !seen.add(type)) {
       return;
     }
+    String unwritten = UnwrittenFields.find(type);
+    if (unwritten != null && edition >= 2) {
+      problems.add(what + ": " + unwritten);
+      return;
+    }
     String problem = NEWEST_FORMAT.roundTrip(type);
     if (!problem.isEmpty()) {
       String message =
@@ -106,6 +117,9 @@ final class PayloadChecks {
         problems.add(message);
       }
       return;
+    }
+    if (unwritten != null && warned.add(unwritten)) {
+      LintWarnings.warn(LOG, what + ": " + unwritten);
     }
     switch (type) {
       case ParameterizedType generic -> {

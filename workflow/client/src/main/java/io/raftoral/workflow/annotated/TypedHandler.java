@@ -1,5 +1,6 @@
 package io.raftoral.workflow.annotated;
 
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.WorkflowShape;
@@ -14,7 +15,8 @@ record TypedHandler(
     Method method,
     @Nullable Method validator,
     Arguments arguments,
-    ReturnValue returned) {
+    ReturnValue returned,
+    int edition) {
 
   static TypedHandler of(Class<?> type, HandlerMethod handler) {
     Method method = WorkflowClass.method(type, handler.method());
@@ -25,7 +27,14 @@ record TypedHandler(
         method,
         validator == null ? null : WorkflowClass.method(type, validator),
         new Arguments(type, method),
-        ReturnValue.of(type, method));
+        ReturnValue.of(type, method),
+        editionOf(type));
+  }
+
+  /** Returns the edition of a workflow class or interface. */
+  static int editionOf(Class<?> type) {
+    DistributedWorkflow annotation = type.getAnnotation(DistributedWorkflow.class);
+    return annotation == null ? 1 : Math.max(1, annotation.edition());
   }
 
   /** Returns the JSON for a call of this method on the workflow {@code id}. */
@@ -33,6 +42,7 @@ record TypedHandler(
     String what = "the argument of " + name() + " for \"" + id + "\"";
     return Payloads.text(
         Payloads.ofRequests()
+            .inEdition(edition)
             .encodeStable(what, arguments().inputType(), arguments().encode(given)));
   }
 

@@ -17,6 +17,11 @@ public interface ClassSource {
    */
   byte @Nullable [] bytes(String name);
 
+  /** Whether the classes come with Jackson modules that cannot be loaded yet, as in javac. */
+  default boolean hasUnloadedJacksonModules() {
+    return false;
+  }
+
   /** Returns a source that falls back to {@code other}. */
   default ClassSource or(ClassSource other) {
     return name -> {

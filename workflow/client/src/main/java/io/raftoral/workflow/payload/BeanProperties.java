@@ -3,6 +3,7 @@ package io.raftoral.workflow.payload;
 import io.raftoral.workflow.base.ApplicationFrames;
 import java.lang.reflect.Type;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.HashSet;
@@ -32,15 +33,17 @@ import tools.jackson.databind.jsontype.NamedType;
  * @param types the type of each property, by name
  * @param aliases the property that each alias stands for
  * @param ignored the names that the class discards explicitly
+ * @param setterless the properties without a setter or creator, which runs read from format 6 on
  */
 public record BeanProperties(
     Map<String, JavaType> types,
     Map<String, String> aliases,
     Set<String> ignored,
+    Set<String> setterless,
     List<Class<?>> subtypes) {
   private static final int MAX_TYPES = 1_000;
   private static final BeanProperties NONE =
-      new BeanProperties(Map.of(), Map.of(), Set.of(), List.of());
+      new BeanProperties(Map.of(), Map.of(), Set.of(), Set.of(), List.of());
 
   private static final ClassValue<BeanProperties> CACHE =
       new ClassValue<>() {
@@ -50,6 +53,7 @@ public record BeanProperties(
             return type.isEnum()
                     || type.isPrimitive()
                     || type.isArray()
+                    || ProtobufMessages.isMessage(type)
                     || type.getName().startsWith("java.")
                 ? NONE
                 : introspect(type);
@@ -130,13 +134,23 @@ public record BeanProperties(
     AnnotationIntrospector annotations = config.getAnnotationIntrospector();
     Map<String, JavaType> types = new TreeMap<>();
     Map<String, String> aliases = new TreeMap<>();
-    for (BeanPropertyDefinition property : bean.findProperties()) {
-      if (property.couldDeserialize()) {
-        types.put(property.getName(), property.getPrimaryType());
-        for (PropertyName alias :
-            orEmpty(annotations.findPropertyAliases(config, property.getPrimaryMember()))) {
-          aliases.put(alias.getSimpleName(), property.getName());
-        }
+    List<BeanPropertyDefinition> properties = new ArrayList<>(bean.findProperties());
+    properties.removeIf(property -> !property.couldDeserialize());
+    Set<String> setterless = new TreeSet<>();
+    BeanFields fields = BeanFields.of(raw);
+    for (BeanPropertyDefinition written : fields.written()) {
+      if (written.hasField()
+          && fields.state().contains(written.getField())
+          && properties.stream().noneMatch(each -> each.getName().equals(written.getName()))) {
+        properties.add(written);
+        setterless.add(written.getName());
+      }
+    }
+    for (BeanPropertyDefinition property : properties) {
+      types.put(property.getName(), property.getPrimaryType());
+      for (PropertyName alias :
+          orEmpty(annotations.findPropertyAliases(config, property.getPrimaryMember()))) {
+        aliases.put(alias.getSimpleName(), property.getName());
       }
     }
     aliases.keySet().removeAll(types.keySet());
@@ -150,7 +164,7 @@ public record BeanProperties(
         orEmpty(annotations.findSubtypes(config, bean.getClassInfo())).stream()
             .<Class<?>>map(NamedType::getType)
             .toList();
-    return new BeanProperties(types, aliases, ignored, subtypes);
+    return new BeanProperties(types, aliases, ignored, setterless, subtypes);
   }
 
   private static <T> List<T> orEmpty(@Nullable List<T> list) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -52,13 +53,15 @@ public final class DecodingLoss {
 
   private final Map<JsonPointer, Class<?>> beans;
   private final Predicate<Change> wasDeclared;
+  private final boolean readsSetterless;
 
   private final List<Property> lost = new ArrayList<>();
   private final List<Property> missing = new ArrayList<>();
   private @Nullable String problem;
 
-  private DecodingLoss(Map<JsonPointer, Class<?>> beans, Predicate<Change> wasDeclared) {
-    this.beans = beans;
+  private DecodingLoss(TypedValue decoded, Predicate<Change> wasDeclared) {
+    beans = decoded.beans();
+    readsSetterless = decoded.payloads().isLossless();
     this.wasDeclared = wasDeclared;
   }
 
@@ -78,11 +81,11 @@ public final class DecodingLoss {
       return null;
     }
     try {
-      byte[] reencoded = decoded.payloads().encode("a value", decoded.type(), value);
+      byte[] reencoded = decoded.payloads().encodeDecoded(decoded.type(), value);
       if (Arrays.equals(reencoded, stored)) {
         return null;
       }
-      DecodingLoss search = new DecodingLoss(decoded.beans(), wasDeclared);
+      DecodingLoss search = new DecodingLoss(decoded, wasDeclared);
       Object storedTree = JsonTrees.parse(stored);
       Object reencodedTree = JsonTrees.parse(reencoded);
       if (!(decoded.type() instanceof Payloads.Parts)) {
@@ -99,7 +102,7 @@ public final class DecodingLoss {
   /** Whether a stored boolean, at any depth, was decoded as the string "true" or "false". */
   public static boolean readsBooleanAsString(TypedValue decoded, byte[] stored) {
     try {
-      byte[] reencoded = decoded.payloads().encode("a value", decoded.type(), decoded.value());
+      byte[] reencoded = decoded.payloads().encodeDecoded(decoded.type(), decoded.value());
       return !Arrays.equals(reencoded, stored)
           && isQuotedBoolean(JsonTrees.parse(stored), JsonTrees.parse(reencoded));
     } catch (PayloadException | JacksonException readOnly) {
@@ -191,7 +194,10 @@ public final class DecodingLoss {
       Class<?> bean,
       Map<String, Object> stored,
       Map<String, Object> reencoded) {
-    Set<String> declared = BeanProperties.of(bean).types().keySet();
+    Set<String> declared = new TreeSet<>(BeanProperties.of(bean).types().keySet());
+    if (!readsSetterless) {
+      declared.removeAll(BeanProperties.of(bean).setterless());
+    }
     List<String> absent = declared.stream().filter(name -> !stored.containsKey(name)).toList();
     absent.forEach(name -> remember(missing, new Property(pointer + "/", bean, name)));
     stored.forEach(

@@ -54,8 +54,20 @@ public final class ExceptionFields {
 
   private static String encode(Field field, Throwable thrown) {
     try {
-      return isStorable(field) ? toJson(field.getGenericType(), field.get(thrown)) : OMITTED;
-    } catch (IllegalAccessException | RuntimeException | Error notSerializable) {
+      if (!isStorable(field)) {
+        return OMITTED;
+      }
+      if (field.trySetAccessible()) {
+        return toJson(field.getGenericType(), field.get(thrown));
+      }
+      // Only ExceptionStream can restore a field in a package that is not open.
+      for (Class<?> each = thrown.getClass(); !isPlatform(each); each = each.getSuperclass()) {
+        if (ExceptionStream.isCustomized(each)) {
+          return OMITTED;
+        }
+      }
+      return toJson(field.getGenericType(), ClosedFields.get(field, thrown));
+    } catch (IOException | IllegalAccessException | RuntimeException | Error notSerializable) {
       return OMITTED;
     }
   }
@@ -88,7 +100,7 @@ public final class ExceptionFields {
   public static final class RestrictedJvmException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    RestrictedJvmException(Class<?> type, String requirement, Exception cause) {
+    RestrictedJvmException(Class<?> type, String requirement, @Nullable Exception cause) {
       super("rebuilding " + type.getName() + " requires " + requirement, cause);
     }
   }
@@ -101,6 +113,15 @@ public final class ExceptionFields {
    */
   public static @Nullable Exception make(
       Class<? extends Exception> type, String message, Map<String, String> json) {
+    return make(type, message, json, PAYLOADS);
+  }
+
+  /** Like {@link #make(Class, String, Map)}, but decodes the fields with a run's codec. */
+  public static @Nullable Exception make(
+      Class<? extends Exception> type,
+      String message,
+      Map<String, String> json,
+      Payloads payloads) {
     try {
       Map<String, Field> fields = fields(type);
       Class<?> platform = type;
@@ -116,7 +137,8 @@ public final class ExceptionFields {
       fields.forEach(
           (name, field) -> {
             String recorded = json.get(name);
-            Object value = recorded == null ? null : fromJson(field.getGenericType(), recorded);
+            Object value =
+                recorded == null ? null : fromJson(payloads, field.getGenericType(), recorded);
             if (value != null) {
               values.put(field, value);
             }
@@ -145,7 +167,7 @@ public final class ExceptionFields {
    * @return whether every field now has its recorded value
    * @throws RestrictedJvmException if this JVM forbids an assignment
    */
-  public static boolean restore(Throwable made, Map<String, String> json) {
+  public static boolean restore(Throwable made, Map<String, String> json, Payloads payloads) {
     if (made instanceof RaftoralException) {
       return true;
     }
@@ -159,10 +181,11 @@ public final class ExceptionFields {
     for (Map.Entry<String, String> recorded : json.entrySet()) {
       Field field = fields.get(recorded.getKey());
       try {
-        if (recorded.getValue().equals(OMITTED) || field != null && !isStorable(field)) {
+        if (recorded.getValue().equals(OMITTED)
+            || field != null && !(isStorable(field) && field.trySetAccessible())) {
           complete = false;
         } else if (field != null) {
-          assign(made, field, fromJson(field.getGenericType(), recorded.getValue()));
+          assign(made, field, fromJson(payloads, field.getGenericType(), recorded.getValue()));
         }
       } catch (PayloadException unreadable) {
         complete = false;
@@ -244,6 +267,10 @@ public final class ExceptionFields {
 
   private static void assign(Throwable made, Field field, @Nullable Object value) {
     try {
+      if (!field.trySetAccessible()) {
+        throw new RestrictedJvmException(
+            made.getClass(), "that its package is open (--add-opens)", null);
+      }
       field.set(made, value);
     } catch (IllegalAccessException denied) {
       throw new RestrictedJvmException(
@@ -294,10 +321,10 @@ public final class ExceptionFields {
     return fields.values().stream().allMatch(ExceptionFields::isStorable);
   }
 
-  /** Returns whether the journal can store a field, and if so makes it accessible. */
+  /** Returns whether the journal can store a field. */
   private static boolean isStorable(Field field) {
     try {
-      return isValue(field.getType()) && field.trySetAccessible();
+      return isValue(field.getType());
     } catch (RuntimeException | LinkageError notSerializable) {
       return false;
     }
@@ -347,7 +374,9 @@ public final class ExceptionFields {
   }
 
   private static String toJson(java.lang.reflect.Type type, @Nullable Object value) {
-    return Payloads.text(PAYLOADS.encode("a field of an exception", type, value));
+    byte[] json = PAYLOADS.encode("a field of an exception", type, value);
+    return Payloads.text(
+        Payloads.ofRequests().checked("a field of an exception", type, value, json));
   }
 
   /**
@@ -356,6 +385,11 @@ public final class ExceptionFields {
    * @throws PayloadException if the field's type has changed
    */
   private static @Nullable Object fromJson(java.lang.reflect.Type type, String json) {
-    return PAYLOADS.decode("a field of an exception", type, json.getBytes(StandardCharsets.UTF_8));
+    return fromJson(PAYLOADS, type, json);
+  }
+
+  private static @Nullable Object fromJson(
+      Payloads payloads, java.lang.reflect.Type type, String json) {
+    return payloads.decode("a field of an exception", type, json.getBytes(StandardCharsets.UTF_8));
   }
 }

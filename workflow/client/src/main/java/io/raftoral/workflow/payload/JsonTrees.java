@@ -25,7 +25,8 @@ final class JsonTrees {
     }
   }
 
-  private static Object read(JsonParser parser) {
+  /** Reads the value that starts at the current token. */
+  static Object read(JsonParser parser) {
     if (parser.currentToken() == JsonToken.START_OBJECT) {
       Map<String, Object> properties = new TreeMap<>();
       while (parser.nextToken() != JsonToken.END_OBJECT) {

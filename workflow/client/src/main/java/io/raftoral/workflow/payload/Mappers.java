@@ -5,6 +5,8 @@ import java.net.InetAddress;
 import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
@@ -13,10 +15,14 @@ import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.SerializationFeature;
+import tools.jackson.databind.ValueDeserializer;
+import tools.jackson.databind.ValueSerializer;
 import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
+import tools.jackson.databind.ser.bean.BeanSerializerBase;
+import tools.jackson.databind.ser.impl.UnknownSerializer;
 import tools.jackson.databind.ser.std.StdScalarSerializer;
 
 /**
@@ -30,15 +36,49 @@ final class Mappers {
           .enable(EnumFeature.WRITE_ENUMS_USING_TO_STRING, EnumFeature.READ_ENUMS_USING_TO_STRING)
           .build();
 
+  /** For runs of formats 2 to 5, which skip the properties that have no setter or creator. */
+  static final JsonMapper SECOND =
+      currentFormatBuilder(new ImpliedAnnotations(false, false))
+          .addModules(ApplicationModules.all())
+          .build();
+
   /** For runs of newer formats, in which values survive a round trip unchanged. */
-  static final JsonMapper PRESENT =
-      currentFormatBuilder(new ImpliedAnnotations(false, false)).build();
+  static final JsonMapper PRESENT = lossless(new ImpliedAnnotations(false, false));
 
   /** For clients, whose values any release may read. */
-  static final JsonMapper REQUESTS =
-      currentFormatBuilder(new ImpliedAnnotations(false, true)).build();
+  static final JsonMapper REQUESTS = lossless(new ImpliedAnnotations(false, true));
 
   private Mappers() {}
+
+  private static JsonMapper lossless(ImpliedAnnotations implied) {
+    return currentFormatBuilder(implied)
+        .addModules(
+            SetterlessProperties.module(), ImpliedCreators.module(), ProtobufMessages.module())
+        .addModules(ApplicationModules.all())
+        .build();
+  }
+
+  /** Returns a mapper's deserializer for a class, or null if it cannot create one. */
+  static @Nullable ValueDeserializer<?> deserializer(JsonMapper mapper, Class<?> type) {
+    try {
+      return mapper
+          ._deserializationContext()
+          .findNonContextualValueDeserializer(mapper.constructType(type));
+    } catch (JacksonException unreadable) {
+      return null;
+    }
+  }
+
+  /** Whether a class is written property by property, and not by a custom serializer. */
+  static boolean writesProperties(Class<?> type) {
+    try {
+      ValueSerializer<?> serializer = PRESENT._serializationContext().findValueSerializer(type);
+      serializer = serializer instanceof Elements.Prepared prepared ? prepared.usual : serializer;
+      return serializer instanceof BeanSerializerBase || serializer instanceof UnknownSerializer;
+    } catch (JacksonException unwritable) {
+      return false;
+    }
+  }
 
   private static JsonMapper.Builder currentFormatBuilder(ImpliedAnnotations implied) {
     SimpleModule serializers = new SimpleModule("raftoral-texts");
@@ -90,8 +130,8 @@ final class Mappers {
             StreamReadFeature.USE_FAST_BIG_NUMBER_PARSER);
   }
 
-  /** Returns a sort key for a set element that is not comparable. */
-  static String text(Object element) {
+  /** Returns the JSON of a value, for comparing or sorting it. */
+  static String text(@Nullable Object element) {
     return PRESENT.writeValueAsString(element);
   }
 

@@ -43,6 +43,9 @@ public final class Payloads {
   /** The format of release 0.1.0. */
   private static final int FIRST_FORMAT = 1;
 
+  /** The first format whose runs read back everything that the JSON contains. */
+  private static final int LOSSLESS_FORMAT = 6;
+
   /** The maximum length of a property path in an error. A cyclic value has an endless path. */
   private static final int MAX_PATH = 12;
 
@@ -62,9 +65,20 @@ public final class Payloads {
     }
   }
 
-  private static final Payloads FIRST = new Payloads(Mappers.FIRST);
-  private static final Payloads PRESENT = new Payloads(Mappers.PRESENT);
-  private static final Payloads REQUESTS = new Payloads(Mappers.REQUESTS);
+  private static final Payloads FIRST = new Payloads(Mappers.FIRST, OnLoss.IGNORE);
+  private static final Payloads SECOND = new Payloads(Mappers.SECOND, OnLoss.IGNORE);
+  private static final Payloads PRESENT = new Payloads(Mappers.PRESENT, OnLoss.WARN);
+  private static final Payloads REQUESTS = new Payloads(Mappers.REQUESTS, OnLoss.WARN);
+
+  /** What encoding does with a value that would not be read back as it is. */
+  private enum OnLoss {
+    IGNORE,
+    WARN,
+    REJECT
+  }
+
+  private final OnLoss onLoss;
+  private final Payloads rejecting;
 
   private final JsonMapper mapper;
   private final ObjectWriter writer;
@@ -77,7 +91,9 @@ public final class Payloads {
   private final Map<Type, ObjectReader> strictReaders = new ConcurrentHashMap<>();
   private final Map<Type, Optional<String>> unreadable = new ConcurrentHashMap<>();
 
-  private Payloads(JsonMapper mapper) {
+  private Payloads(JsonMapper mapper, OnLoss onLoss) {
+    this.onLoss = onLoss;
+    rejecting = onLoss == OnLoss.WARN ? new Payloads(mapper, OnLoss.REJECT) : this;
     this.mapper = mapper;
     writer = mapper.writer();
     stableWriter =
@@ -88,7 +104,25 @@ public final class Payloads {
 
   /** Returns the codec for runs of a format. */
   public static Payloads of(int format) {
-    return format == FIRST_FORMAT ? FIRST : PRESENT;
+    return of(format, format >= LOSSLESS_FORMAT);
+  }
+
+  /**
+   * Returns the codec of a run.
+   *
+   * @param hasCorrections whether its journal started in format 6 or later. A restart may have
+   *     copied it from an older run
+   */
+  public static Payloads of(int format, boolean hasCorrections) {
+    return format == FIRST_FORMAT ? FIRST : hasCorrections ? PRESENT : SECOND;
+  }
+
+  /**
+   * Returns this codec for an edition. Edition 2 rejects a value that would lose state, where
+   * edition 1 logs a warning. Do not use it for the result of work that is already done.
+   */
+  public Payloads inEdition(int edition) {
+    return edition >= 2 ? rejecting : this;
   }
 
   /** Returns the codec for clients, which is compatible with runs of every format. */
@@ -103,7 +137,7 @@ public final class Payloads {
    * @throws PayloadException naming the type and, if it is known, the field
    */
   public byte[] encode(String what, Type type, @Nullable Object value) {
-    return encode(writer, writers, what, type, value);
+    return checked(what, type, value, encode(writer, writers, what, type, value));
   }
 
   /**
@@ -113,7 +147,48 @@ public final class Payloads {
    *     everywhere
    */
   public byte[] encodeStable(String what, Type type, @Nullable Object value) {
-    return encode(stableWriter, stableWriters, what, type, value);
+    return checked(what, type, value, encode(stableWriter, stableWriters, what, type, value));
+  }
+
+  /** Encodes a value that was just decoded, and so has no state to lose. */
+  byte[] encodeDecoded(Type type, @Nullable Object value) {
+    return encode(writer, writers, "a value", type, value);
+  }
+
+  /** Returns the JSON of a value, after reporting any state that it lacks. */
+  byte[] checked(String what, Type type, @Nullable Object value, byte[] json) {
+    String loss = findLoss(type, value, json);
+    if (loss != null) {
+      String message = what + " does not survive a JSON round trip: " + loss;
+      if (onLoss == OnLoss.REJECT) {
+        throw new PayloadException(message);
+      }
+      ValueWarnings.once(loss, message);
+    }
+    return json;
+  }
+
+  /**
+   * Names a field of a value that its JSON does not restore, and the remedy; null if there is none.
+   */
+  public @Nullable String findLoss(Type type, @Nullable Object value, byte[] json) {
+    try {
+      return onLoss == OnLoss.IGNORE || type == Void.class
+          ? null
+          : LostState.find(this, type, value, json);
+    } catch (RuntimeException | LinkageError | StackOverflowError failed) {
+      // For example, another thread has changed an unmarked cache.
+      return "the fields of "
+          + type.getTypeName()
+          + " cannot be compared ("
+          + failed.getClass().getName()
+          + "); mark those that are not data as transient";
+    }
+  }
+
+  /** Whether this codec reads the properties that have no setter or creator parameter. */
+  boolean isLossless() {
+    return onLoss != OnLoss.IGNORE;
   }
 
   private byte[] encode(
@@ -226,7 +301,7 @@ public final class Payloads {
 
   /** Returns what remains of a JSON value when this build decodes and encodes it. */
   byte[] reencode(Type type, byte[] json) {
-    return encode("a value", type, decode("a value", type, json));
+    return encodeDecoded(type, decode("a value", type, json));
   }
 
   /** Returns a writer that visits the same objects as {@link #encode}. */
@@ -331,7 +406,7 @@ public final class Payloads {
     } catch (JacksonException primitive) {
       // The type rejects null, but may accept other values.
     }
-    return Optional.empty();
+    return Optional.ofNullable(onLoss == OnLoss.REJECT ? UnwrittenFields.find(type) : null);
   }
 
   /**
@@ -403,7 +478,9 @@ public final class Payloads {
     try {
       if (sample == null) {
         // Any JSON object reveals whether the type can be decoded at all.
-        if (type instanceof Class<?> plain && !plain.getName().startsWith("java.")) {
+        if (type instanceof Class<?> plain
+            && !plain.getName().startsWith("java.")
+            && !ApplicationModules.reads(plain)) {
           mapper.readerFor(valueType).readValue("{}");
         }
         return "";
@@ -420,7 +497,7 @@ public final class Payloads {
               ? ""
               : text(written) + " is read back as " + text(again) + "; make it a record";
     } catch (InvalidDefinitionException unusable) {
-      return unusable.getOriginalMessage() + KotlinTypes.advice(unusable);
+      return unusable.getOriginalMessage() + advice(unusable);
     } catch (JacksonException unclear) {
       // The class rejected the sample, which says nothing about real values.
       return "";
@@ -455,7 +532,14 @@ public final class Payloads {
           "Object",
           "an object");
 
-  private static String explain(Type type, JacksonException failed) {
+  private String advice(JacksonException failed) {
+    String kotlin =
+        failed instanceof InvalidDefinitionException unusable ? KotlinTypes.advice(unusable) : "";
+    // Older runs may have stored a message, and their replays must reproduce it.
+    return kotlin.isEmpty() && isLossless() ? CreatorAdvice.of(failed) : kotlin;
+  }
+
+  private String explain(Type type, JacksonException failed) {
     List<JacksonException.Reference> path = failed.getPath();
     String field =
         path.stream().limit(MAX_PATH).map(Payloads::step).collect(Collectors.joining("."));
@@ -481,13 +565,12 @@ public final class Payloads {
               + KINDS.getOrDefault(other.group(2), other.group(2))
               + doubleEncodingHint;
     }
-    String advice =
-        failed instanceof InvalidDefinitionException unusable ? KotlinTypes.advice(unusable) : "";
+
     return type.getTypeName()
         + (field.isEmpty() ? "" : ", field " + field + rest)
         + ": "
         + reason
-        + advice;
+        + advice(failed);
   }
 
   private static String step(JacksonException.Reference step) {

@@ -24,6 +24,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.JavaType;
+import tools.jackson.databind.ValueDeserializer;
 import tools.jackson.databind.annotation.JsonDeserialize;
 import tools.jackson.databind.deser.SettableBeanProperty;
 import tools.jackson.databind.deser.bean.BeanDeserializerBase;
@@ -135,6 +136,8 @@ public final class PropertyNames {
             if (!isCustomized(property)) {
               visit(property.getType(), value);
             }
+          } else if (BeanProperties.of(type.getRawClass()).setterless().contains(name)) {
+            present.add(name);
           } else if (!bean.ignored.contains(name) && !name.equals(ImpliedAnnotations.PROPERTY)) {
             unknown.add(name);
           }
@@ -197,7 +200,8 @@ public final class PropertyNames {
   }
 
   private Optional<Declared> introspect(JavaType type) {
-    if (!(context.findContextualValueDeserializer(type, null)
+    ValueDeserializer<?> found = context.findContextualValueDeserializer(type, null);
+    if (!((found instanceof SetterlessProperties ? found.getDelegatee() : found)
             instanceof BeanDeserializerBase reader)
         || reader.isCaseInsensitive()
         || reader.getValueInstantiator().canCreateUsingDelegate()) {

@@ -153,7 +153,10 @@ final class SampleValues {
       }
       return null;
     }
-    if (type.getName().startsWith("java.") || Modifier.isAbstract(type.getModifiers())) {
+    if (type.getName().startsWith("java.")
+        || Modifier.isAbstract(type.getModifiers())
+        || ProtobufMessages.isMessage(type)
+        || ApplicationModules.reads(type)) {
       return null;
     }
     try {

@@ -4,6 +4,7 @@ import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.payload.ExceptionFields;
 import io.raftoral.workflow.payload.ExceptionFields.RestrictedJvmException;
+import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
@@ -30,10 +31,21 @@ final class Rebuilder {
   private static final int MAX_LOGGED_TYPES = 1_000;
 
   private final @Nullable ClassLoader loader;
+  private final Payloads payloads;
 
   /** Finds classes by {@code loader}, null for the JDK's own. */
   Rebuilder(@Nullable ClassLoader loader) {
+    this(loader, Payloads.of(Format.SECOND));
+  }
+
+  private Rebuilder(@Nullable ClassLoader loader, Payloads payloads) {
     this.loader = loader;
+    this.payloads = payloads;
+  }
+
+  /** Returns a rebuilder that reads fields as a run with or without the corrections of format 6. */
+  Rebuilder withCorrections(boolean hasCorrections) {
+    return new Rebuilder(loader, Payloads.of(Format.SECOND, hasCorrections));
   }
 
   /**
@@ -130,7 +142,7 @@ final class Rebuilder {
     if (exceptionClass(type) != null && isFirstWarning(type)) {
       LOG.warn(
           "{} cannot be rebuilt from the journal: where a side effect throws it, catch SideEffectFailedException and test"
-              + " isA({}.class), or throw your own exception with serializable fields",
+              + " isA({}.class), or throw your own exception with serializable fields. In a module, open the packages of its fields' classes",
           type,
           type.substring(type.lastIndexOf('.') + 1));
     }
@@ -188,7 +200,7 @@ final class Rebuilder {
       Throwable rebuilt =
           fields == null
               ? null
-              : ExceptionFields.make(type, message == null ? "" : message, fields);
+              : ExceptionFields.make(type, message == null ? "" : message, fields, payloads);
       boolean hasFields = rebuilt != null;
       if (rebuilt == null) {
         rebuilt = make(type, new Class<?>[] {String.class}, message);
@@ -202,7 +214,7 @@ final class Rebuilder {
       if (rebuilt != null
           && !hasFields
           && fields != null
-          && !ExceptionFields.restore(rebuilt, fields)
+          && !ExceptionFields.restore(rebuilt, fields, payloads)
           && isFirstWarning(name)) {
         LOG.warn(
             "{} reaches workflow code without some of its field values: a field is not serializable, the fields exceed 64 KiB, or its module is not open."

@@ -41,6 +41,7 @@ final class CompiledClasses implements ClassSource {
   private Optional<Path> directory = Optional.empty();
 
   private boolean isDirectoryKnown;
+  private @Nullable Boolean hasJacksonModules;
 
   CompiledClasses(Filer filer) {
     this.filer = filer;
@@ -73,6 +74,19 @@ final class CompiledClasses implements ClassSource {
     }
     byte[] own = output(name);
     return own != null ? own : read(StandardLocation.CLASS_PATH, name);
+  }
+
+  @Override
+  public boolean hasUnloadedJacksonModules() {
+    if (hasJacksonModules == null) {
+      hasJacksonModules =
+          readFile(
+                      StandardLocation.CLASS_PATH,
+                      "META-INF/services/io.raftoral.workflow.JacksonModules")
+                  != null
+              || !mentioning(API + "JacksonModules").isEmpty();
+    }
+    return hasJacksonModules;
   }
 
   private byte @Nullable [] output(String name) {

@@ -182,7 +182,8 @@ public final class PayloadTypes {
     ClassModel model = ClassIndex.isPlatform(name) ? null : index.find(name);
     if (model == null
         || model.flags().has(AccessFlag.ENUM)
-        || model.flags().has(AccessFlag.INTERFACE)) {
+        || model.flags().has(AccessFlag.INTERFACE)
+        || ValueTypes.hasOwnMapping(index, name)) {
       return "";
     }
     // Records are immutable, so they cannot form a cycle.

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.payload.ApplicationModules;
 import io.raftoral.workflow.payload.NonDataTypes;
 import java.lang.classfile.AttributedElement;
 import java.lang.classfile.Attributes;
@@ -125,7 +126,8 @@ final class ValueTypes {
     if (model == null
         || !seen.add(name)
         || model.flags().has(AccessFlag.ENUM)
-        || isTrusted(model)) {
+        || isTrusted(model)
+        || hasOwnMapping(index, name)) {
       return null;
     }
     var permitted = model.findAttribute(Attributes.permittedSubclasses());
@@ -153,6 +155,12 @@ final class ValueTypes {
       return null;
     }
     return ofBean(model);
+  }
+
+  /** Whether a class is a protobuf message, or a Jackson module reads it. javac sees no modules. */
+  static boolean hasOwnMapping(ClassIndex index, String name) {
+    return index.isSubtype(name, "com/google/protobuf/Message")
+        || ApplicationModules.reads(name.replace('/', '.'));
   }
 
   /** Checks a bean's properties. */

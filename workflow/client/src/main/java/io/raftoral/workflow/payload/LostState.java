@@ -1,0 +1,271 @@
+package io.raftoral.workflow.payload;
+
+import com.google.protobuf.Message;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.introspect.AnnotatedField;
+
+/**
+ * Compares a value, field by field, with what is read back from its JSON. Values that consist of
+ * unannotated records and JDK types are not read back: {@link RoundTripCheck} covers them.
+ */
+final class LostState {
+  /** Hidden fields may lead into any object graph, so the recursion is bounded. */
+  private static final int MAX_DEPTH = 200;
+
+  private static final String CHANGED =
+      " changes when it is read back from JSON; give it a setter or @JsonCreator parameter that restores it, open its package if it is in a module, or mark it transient or @JsonIgnore if it may be lost";
+
+  /** The components that may hold a bean; absent if the class itself needs the comparison. */
+  private static final ClassValue<Optional<List<AnnotatedField>>> COMPONENTS =
+      new ClassValue<>() {
+        @Override
+        protected Optional<List<AnnotatedField>> computeValue(Class<?> type) {
+          if (isBuiltIn(type)) {
+            return Optional.of(List.of());
+          }
+          return isPlainRecord(type)
+              ? Optional.of(
+                  BeanFields.of(type).state().stream()
+                      .filter(
+                          field ->
+                              mayHoldBean(field.getType(), new HashSet<>())
+                                  && field.getAnnotated().trySetAccessible())
+                      .toList())
+              : Optional.empty();
+        }
+      };
+
+  private final Payloads payloads;
+  private final IdentityHashMap<Object, Object> compared = new IdentityHashMap<>();
+  private int depth;
+
+  private LostState(Payloads payloads) {
+    this.payloads = payloads;
+  }
+
+  /** Returns the first lost field and the remedy, or null. The description contains no values. */
+  static @Nullable String find(Payloads payloads, Type type, @Nullable Object value, byte[] json) {
+    return holdsBean(value) ? new LostState(payloads).readBack(type, value, json) : null;
+  }
+
+  private @Nullable String readBack(Type type, @Nullable Object value, byte[] json) {
+    Object copy;
+    try {
+      copy = payloads.decode("a value", type, json);
+    } catch (RuntimeException writeOnly) {
+      // The reader may use another class. If it does not, it fails with this exception.
+      return null;
+    }
+    return compare(value, copy, () -> "a " + type.getTypeName() + CHANGED);
+  }
+
+  private static boolean isBuiltIn(Class<?> type) {
+    return type.isPrimitive()
+        || type.isArray()
+        || RoundTripCheck.isPlatform(type)
+        || type.getClassLoader() == null
+        || Enum.class.isAssignableFrom(type)
+        || Throwable.class.isAssignableFrom(type)
+        || JsonNode.class.isAssignableFrom(type);
+  }
+
+  private static boolean isPlainRecord(Class<?> type) {
+    return type.isRecord()
+        && ValueFields.of(type) != null
+        && BeanFields.of(type).unwritten().isEmpty();
+  }
+
+  private static boolean mayHoldBean(JavaType type, Set<Class<?>> seen) {
+    Class<?> raw = type.getRawClass();
+    if (isBuiltIn(raw)) {
+      return type.hasContentType()
+          ? mayHoldBean(type.getContentType(), seen)
+          : type.isJavaLangObject() || type.isInterface();
+    }
+    return !isPlainRecord(raw)
+        || seen.add(raw)
+            && BeanFields.of(raw).state().stream()
+                .anyMatch(field -> mayHoldBean(field.getType(), seen));
+  }
+
+  private static boolean holdsBean(@Nullable Object value) {
+    if (value == null || value instanceof String) {
+      return false;
+    }
+    List<AnnotatedField> components = COMPONENTS.get(value.getClass()).orElse(null);
+    if (components == null) {
+      return true;
+    }
+    for (int i = 0; i < components.size(); i++) {
+      if (holdsBean(components.get(i).getValue(value))) {
+        return true;
+      }
+    }
+    Collection<?> elements = value instanceof Record ? null : elements(value);
+    if (elements != null) {
+      for (Object element : elements) {
+        if (holdsBean(element)) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private static @Nullable Collection<?> elements(Object value) {
+    return switch (value) {
+      case Collection<?> collection -> collection;
+      case Map<?, ?> map -> map.values();
+      case Object[] array -> Arrays.asList(array);
+      case Optional<?> optional -> optional.stream().toList();
+      case AtomicReference<?> reference -> Collections.singletonList(reference.get());
+      case Map.Entry<?, ?> entry -> Collections.singletonList(entry.getValue());
+      default -> null;
+    };
+  }
+
+  /** Returns a nested field's problem, or {@code problem} if the values themselves differ. */
+  @SuppressWarnings("ReferenceEquality")
+  private @Nullable String compare(
+      @Nullable Object value, @Nullable Object copy, Supplier<String> problem) {
+    if (value instanceof Optional<?> optional && !(copy instanceof Optional)) {
+      // Where the declared type is Object, only the content is read back.
+      return compare(optional.orElse(null), copy, problem);
+    }
+    if (value == null || copy == null) {
+      // An empty Optional and a null node are also written as null.
+      return text(value).equals(text(copy)) ? null : problem.get();
+    }
+    if (value == copy || depth > MAX_DEPTH || compared.put(value, copy) == copy) {
+      return null;
+    }
+    depth++;
+    try {
+      Collection<?> elements = elements(value);
+      Collection<?> copies = elements(copy);
+      if (elements == null || copies == null) {
+        return compareObjects(value, copy, problem);
+      }
+      String found =
+          compareElements(ordered(value, value, elements), ordered(value, copy, copies), problem);
+      // A subclass of ArrayList or HashMap is written without its own fields.
+      Class<?> parent = value.getClass().getSuperclass();
+      boolean hasFields =
+          value.getClass() == copy.getClass()
+              && !isBuiltIn(value.getClass())
+              && parent != Object.class
+              && isBuiltIn(parent)
+              && !Modifier.isAbstract(parent.getModifiers());
+      return found == null && hasFields ? compareFields(value, copy, problem) : found;
+    } finally {
+      depth--;
+    }
+  }
+
+  /** Lists elements, or keys and values, in an order that is the same for a value and its copy. */
+  private static List<?> ordered(Object original, Object container, Collection<?> elements) {
+    if (container instanceof Map<?, ?> map) {
+      return map.entrySet().stream()
+          .map(
+              entry ->
+                  Map.entry(
+                      text(Collections.singletonMap(entry.getKey(), 0)),
+                      Optional.ofNullable(entry.getValue())))
+          .sorted(Map.Entry.comparingByKey())
+          .flatMap(entry -> Stream.of(entry.getKey(), entry.getValue().orElse(null)))
+          .toList();
+    }
+    return original instanceof Set
+        ? elements.stream()
+            .map(element -> Map.entry(text(element), Optional.ofNullable(element)))
+            .sorted(Map.Entry.comparingByKey())
+            .map(Map.Entry::getValue)
+            .toList()
+        : new ArrayList<>(elements);
+  }
+
+  private @Nullable String compareElements(
+      List<?> elements, List<?> copies, Supplier<String> problem) {
+    String found = elements.size() == copies.size() ? null : problem.get();
+    for (int i = 0; found == null && i < elements.size(); i++) {
+      found = compare(elements.get(i), copies.get(i), problem);
+    }
+    return found;
+  }
+
+  private @Nullable String compareObjects(Object value, Object copy, Supplier<String> problem) {
+    Class<?> type = value.getClass();
+    if (isBuiltIn(type)) {
+      return value.equals(copy) || text(value).equals(text(copy)) ? null : problem.get();
+    }
+    if (isBuiltIn(copy.getClass())) {
+      // Where the declared type is Object, a bean is read as a map. The reader may know its class.
+      return readBack(type, value, Payloads.bytes(text(value)));
+    }
+    if (value instanceof Message) {
+      return value.equals(copy)
+          ? null
+          : "protobuf message "
+              + type.getName()
+              + " has unknown fields or extensions, which JSON omits; update its generated class, or parse it with DiscardUnknownFieldsParser";
+    }
+    // A class with a custom serializer decides which of its fields matter.
+    if (!Mappers.writesProperties(type) && value.equals(copy)) {
+      return null;
+    }
+    if (!copy.getClass().isInstance(value)) {
+      return text(value).equals(text(copy)) ? null : problem.get();
+    }
+    return compareFields(value, copy, problem);
+  }
+
+  private @Nullable String compareFields(Object value, Object copy, Supplier<String> problem) {
+    BeanFields fields = BeanFields.of(copy.getClass());
+    for (AnnotatedField field : fields.state()) {
+      if (!field.getAnnotated().trySetAccessible()) {
+        return text(value).equals(text(copy)) ? null : problem.get();
+      }
+      String found =
+          compare(
+              field.getValue(value),
+              field.getValue(copy),
+              () -> UnwrittenFields.name(field) + CHANGED);
+      if (found != null && elements(value) != null) {
+        return UnwrittenFields.name(field)
+            + " is not written as JSON, because the class is a collection; keep the elements in a field instead, or mark it transient";
+      }
+      if (found != null) {
+        return fields.unwritten().contains(field) ? UnwrittenFields.describe(field) : found;
+      }
+    }
+    return null;
+  }
+
+  private static String text(@Nullable Object value) {
+    try {
+      return value instanceof BitSet ? value.toString() : Mappers.text(value);
+    } catch (JacksonException notData) {
+      // A lock or logger has no value to lose.
+      return "";
+    }
+  }
+}
