@@ -54,20 +54,8 @@ public final class ExceptionFields {
 
   private static String encode(Field field, Throwable thrown) {
     try {
-      if (!isStorable(field)) {
-        return OMITTED;
-      }
-      if (field.trySetAccessible()) {
-        return toJson(field.getGenericType(), field.get(thrown));
-      }
-      // Only ExceptionStream can restore a field in a package that is not open.
-      for (Class<?> each = thrown.getClass(); !isPlatform(each); each = each.getSuperclass()) {
-        if (ExceptionStream.isCustomized(each)) {
-          return OMITTED;
-        }
-      }
-      return toJson(field.getGenericType(), ClosedFields.get(field, thrown));
-    } catch (IOException | IllegalAccessException | RuntimeException | Error notSerializable) {
+      return isStorable(field) ? toJson(field.getGenericType(), field.get(thrown)) : OMITTED;
+    } catch (IllegalAccessException | RuntimeException | Error notSerializable) {
       return OMITTED;
     }
   }
@@ -324,7 +312,7 @@ public final class ExceptionFields {
   /** Returns whether the journal can store a field. */
   private static boolean isStorable(Field field) {
     try {
-      return isValue(field.getType());
+      return isValue(field.getType()) && field.trySetAccessible();
     } catch (RuntimeException | LinkageError notSerializable) {
       return false;
     }

@@ -60,7 +60,10 @@ final class ExceptionStream {
       throws IOException, ReflectiveOperationException {
     List<ObjectStreamClass> subclasses = new ArrayList<>();
     for (Class<?> each = type; each != base.getClass(); each = each.getSuperclass()) {
-      if (isCustomized(each)) {
+      if (Arrays.stream(each.getDeclaredMethods())
+              .anyMatch(method -> HOOKS.contains(method.getName()))
+          || Arrays.stream(each.getDeclaredFields())
+              .anyMatch(field -> field.getName().equals("serialPersistentFields"))) {
         throw new InvalidClassException(each.getName(), "custom serialization");
       }
       subclasses.add(ObjectStreamClass.lookup(each));
@@ -76,14 +79,6 @@ final class ExceptionStream {
     Exception created = stream.read();
     created.fillInStackTrace();
     return created;
-  }
-
-  /** Whether a class itself declares how it is serialized. */
-  static boolean isCustomized(Class<?> type) {
-    return Arrays.stream(type.getDeclaredMethods())
-            .anyMatch(method -> HOOKS.contains(method.getName()))
-        || Arrays.stream(type.getDeclaredFields())
-            .anyMatch(field -> field.getName().equals("serialPersistentFields"));
   }
 
   private void writeBase(Exception base, List<ObjectStreamClass> subclasses) throws IOException {

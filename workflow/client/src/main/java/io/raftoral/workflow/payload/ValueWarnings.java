@@ -1,13 +1,13 @@
 package io.raftoral.workflow.payload;
 
+import io.raftoral.proto.log.QueuedLog;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Logs each problem of a value class once per process. Messages must not contain values. */
 public final class ValueWarnings {
-  private static final Logger LOG = LoggerFactory.getLogger(ValueWarnings.class);
+  private static final Logger LOG = QueuedLog.of(ValueWarnings.class);
   private static final int MAX_REMEMBERED = 10_000;
   private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.raftoral.workflow.PayloadException;
-import java.lang.reflect.Field;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -232,16 +231,6 @@ class BeanValuesTest {
     final Cart cart = new Cart();
     final Cart sameCart = cart;
     final @Nullable String none = null;
-  }
-
-  @Test
-  void theFieldsOfAnExceptionAreReadWithoutReflectiveAccess() throws Exception {
-    Declined thrown = new Declined();
-    for (Field field : Declined.class.getDeclaredFields()) {
-      if (!field.isSynthetic()) {
-        assertThat(ClosedFields.get(field, thrown)).isEqualTo(field.get(thrown));
-      }
-    }
   }
 
   @Test
