@@ -139,6 +139,11 @@ public final class ClassIndex {
     return field.parent().orElseThrow();
   }
 
+  /** Returns where the class files come from. */
+  public ClassSource source() {
+    return source;
+  }
+
   /** Whether a method is static. */
   public static boolean isStatic(MethodModel method) {
     return method.flags().has(AccessFlag.STATIC);

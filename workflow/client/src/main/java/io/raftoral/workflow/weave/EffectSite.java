@@ -311,8 +311,9 @@ final class EffectSite {
           context, resolved instanceof Class<?> plain ? boxed(plain) : resolved, entry, arguments);
     } catch (SideEffectFailedException failed) {
       Throwable rebuilt =
-          exceptions.rebuild(
-              failed, context instanceof RunOfFormat run && run.format() >= Format.THIRD);
+          exceptions
+              .withCorrections(context instanceof RunOfFormat run && run.hasCorrections())
+              .rebuild(failed, context instanceof RunOfFormat run && run.format() >= Format.THIRD);
       if (context instanceof RunOfFormat run) {
         run.onFailureRebuilt(rebuilt);
       }
