@@ -30,6 +30,7 @@ public final class ClientCommands {
         .addSubcommand(new ExportCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new RestartCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new DeleteRunCommand(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new EraseCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ReplicasCommand.Show(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ReplicasCommand.Retry(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ReplicasCommand.Skip(screen, new ConnectionOptions(environment)));

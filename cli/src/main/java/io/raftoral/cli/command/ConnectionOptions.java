@@ -6,6 +6,7 @@ import io.raftoral.workflow.Tls;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.client.Certificates;
+import io.raftoral.workflow.client.ProtocolClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -104,13 +105,14 @@ final class ConnectionOptions {
 
   RaftoralClient connect(@Nullable ValueCodec codec) {
     Logging.quiet();
-    return RaftoralClient.connect(
+    RaftoralClient client =
+        RaftoralClient.connect(
             io.raftoral.workflow.ClientOptions.of(seeds())
                 .withTimeout(timeout)
                 .withTls(certificates())
                 .withInsecure(insecure)
-                .withValueCodec(codec))
-        .strict();
+                .withValueCodec(codec));
+    return ((ProtocolClient) client).withRelayedValues().strict();
   }
 
   /** Returns the codec for the configured keys, or null if there are none. */

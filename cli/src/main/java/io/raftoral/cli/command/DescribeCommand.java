@@ -33,6 +33,7 @@ final class DescribeCommand implements Callable<Integer> {
 
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
+  @Mixin private final RunSourceOptions source = new RunSourceOptions();
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
@@ -56,20 +57,22 @@ final class DescribeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (RaftoralClient cluster = client.connect()) {
-      RunDescription runDescription = run == 0 ? cluster.describe(id) : cluster.describe(id, run);
-      List<RunThread> threads =
-          stack && runDescription.summary().endedAt() == null ? cluster.threads(id) : List.of();
-      String scheduler =
-          cluster.scheduling(id, runDescription.summary().run()).name().toLowerCase(Locale.ROOT);
-      if (client.json()) {
-        screen.line(Json.text(json(runDescription, threads).put("scheduler", scheduler)));
-      } else {
-        print(runDescription, scheduler);
-        print(threads);
-      }
-      return ExitCode.OK;
+    return source.read(client, id, run, this::show);
+  }
+
+  private int show(RaftoralClient cluster) {
+    RunDescription runDescription = run == 0 ? cluster.describe(id) : cluster.describe(id, run);
+    List<RunThread> threads =
+        stack && runDescription.summary().endedAt() == null ? cluster.threads(id) : List.of();
+    String scheduler =
+        cluster.scheduling(id, runDescription.summary().run()).name().toLowerCase(Locale.ROOT);
+    if (client.json()) {
+      screen.line(Json.text(json(runDescription, threads).put("scheduler", scheduler)));
+    } else {
+      print(runDescription, scheduler);
+      print(threads);
     }
+    return ExitCode.OK;
   }
 
   private void print(RunDescription runDescription, String scheduler) {

@@ -23,6 +23,7 @@ import tools.jackson.databind.node.ObjectNode;
 final class HistoryCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
+  @Mixin private final RunSourceOptions source = new RunSourceOptions();
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
@@ -46,19 +47,21 @@ final class HistoryCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    return source.read(client, id, run, this::show);
+  }
+
+  private int show(RaftoralClient cluster) {
     long shown = 0;
-    try (RaftoralClient cluster = client.connect()) {
-      String token = run == 0 ? "" : run + ".";
-      do {
-        HistoryDetails details = cluster.historyDetails(id, token, HistoryPage.MAX_PAGE_SIZE);
-        for (HistoryEntry entry : details.page().entries()) {
-          if (shown++ < limit) {
-            screen.line(line(entry, details.worker(entry).orElse("")));
-          }
+    String token = run == 0 ? "" : run + ".";
+    do {
+      HistoryDetails details = cluster.historyDetails(id, token, HistoryPage.MAX_PAGE_SIZE);
+      for (HistoryEntry entry : details.page().entries()) {
+        if (shown++ < limit) {
+          screen.line(line(entry, details.worker(entry).orElse("")));
         }
-        token = details.page().nextPageToken();
-      } while (!token.isEmpty() && shown < limit);
-    }
+      }
+      token = details.page().nextPageToken();
+    } while (!token.isEmpty() && shown < limit);
     if (shown == 0 && limit > 0 && !client.json()) {
       screen.line("no checkpoints yet");
     }

@@ -63,6 +63,15 @@ final class KeyUsageCommand implements Callable<Integer> {
       screen.err().flush();
       return ExitCode.FAILED;
     }
+    if (requiredUnused != null) {
+      screen
+          .err()
+          .println(
+              "raftoral: warning: exports and other backups were not checked. Keep \"decrypt "
+                  + requiredUnused
+                  + "\" while you keep any that were written with it; see docs/encryption.md");
+      screen.err().flush();
+    }
     return ExitCode.OK;
   }
 

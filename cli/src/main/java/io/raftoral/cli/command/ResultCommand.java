@@ -16,6 +16,7 @@ import picocli.CommandLine.Parameters;
 final class ResultCommand implements Callable<Integer> {
   private final Screen screen;
   @Mixin private final ConnectionOptions client;
+  @Mixin private final RunSourceOptions source = new RunSourceOptions();
 
   @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
   private String id = "";
@@ -27,19 +28,21 @@ final class ResultCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    try (RaftoralClient cluster = client.connect()) {
-      String result = Json.shown(cluster.handle(id).result(client.timeout()));
-      if (client.json()) {
-        screen.line(
-            Json.text(
-                Json.object()
-                    .put("workflow", id)
-                    .put("status", RunStatus.COMPLETED.name())
-                    .set("result", Json.payload(result))));
-      } else {
-        screen.line(result);
-      }
-      return ExitCode.OK;
+    return source.read(client, id, 0, this::show);
+  }
+
+  private int show(RaftoralClient cluster) {
+    String result = Json.shown(cluster.handle(id).result(client.timeout()));
+    if (client.json()) {
+      screen.line(
+          Json.text(
+              Json.object()
+                  .put("workflow", id)
+                  .put("status", RunStatus.COMPLETED.name())
+                  .set("result", Json.payload(result))));
+    } else {
+      screen.line(result);
     }
+    return ExitCode.OK;
   }
 }

@@ -1,5 +1,6 @@
 package io.raftoral.s3;
 
+import org.slf4j.LoggerFactory;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.ObjectStore;
 import java.io.ByteArrayInputStream;
@@ -11,26 +12,39 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
+import software.amazon.awssdk.services.s3.model.ListObjectVersionsResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
+import software.amazon.awssdk.services.s3.model.S3Exception;
 
 /**
  * Keeps objects in a bucket of Amazon S3 or a compatible server. It needs the permissions {@code
- * s3:GetObject}, {@code s3:PutObject}, {@code s3:DeleteObject} and {@code s3:ListBucket}.
+ * s3:GetObject}, {@code s3:PutObject}, {@code s3:DeleteObject} and {@code s3:ListBucket}. In a
+ * versioned bucket, deleting an object removes all its versions, which needs {@code
+ * s3:ListBucketVersions} and {@code s3:DeleteObjectVersion}.
  *
  * <p>Unless the client has an API call timeout, a call may take one minute, and one more second for
  * each MiB that it uploads.
  */
 public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
+  private static final Logger LOG = LoggerFactory.getLogger(S3ObjectStore.class);
 
+  /** The HTTP statuses of a request that is forbidden or not implemented. */
+  private static final Set<Integer> NOT_ALLOWED = Set.of(400, 403, 405, 501);
+
+  private final AtomicBoolean warned = new AtomicBoolean();
   private final S3Client client;
   private final String bucket;
   private final String root;
@@ -120,26 +134,87 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             .bucket(bucket)
             .prefix(root + prefix)
             .startAfter(after.isEmpty() ? null : root + after)
-            .maxKeys(limit)
+            .maxKeys(Math.clamp(limit + 1L, 2, 1_000))
             .overrideConfiguration(timeout(0))
             .build();
-    // A page may be empty although more follow.
+    // A page may be empty although more follow, and SeaweedFS repeats the start key of a versioned
+    // bucket.
     return call(
         () ->
             client.listObjectsV2Paginator(request).contents().stream()
                 .map(object -> object.key().substring(root.length()))
-                .filter(name -> !name.isEmpty() && !name.endsWith("/"))
+                .filter(name -> name.compareTo(after) > 0 && !name.endsWith("/"))
+                .distinct()
                 .limit(limit)
                 .toList());
   }
 
   @Override
   public void delete(String name) throws IOException {
-    call(
-        () ->
-            client.deleteObject(
-                delete ->
-                    delete.bucket(bucket).key(root + name).overrideConfiguration(timeout(0))));
+    try {
+      erase(name);
+    } catch (IOException failed) {
+      if (!(failed.getCause() instanceof S3Exception refused
+          && NOT_ALLOWED.contains(refused.statusCode()))) {
+        throw failed;
+      }
+      if (deleteVersion(name, null) && !warned.getAndSet(true)) {
+        LOG.warn(
+            "{} is versioned and keeps deleted values: allow s3:ListBucketVersions and s3:DeleteObjectVersion, or expire noncurrent versions ({})",
+            this,
+            failed.getMessage());
+      }
+    }
+  }
+
+  @Override
+  public void erase(String name) throws IOException {
+    String key = root + name;
+    Optional<String> current =
+        call(
+            () -> {
+              try {
+                return Optional.ofNullable(
+                    client
+                        .headObject(
+                            head -> head.bucket(bucket).key(key).overrideConfiguration(timeout(0)))
+                        .versionId());
+              } catch (NoSuchKeyException missing) {
+                return Optional.empty();
+              }
+            });
+    if (current.isPresent()) {
+      // A retried upload may have left several versions. The current one goes last, so that the
+      // object stays listed until all are gone.
+      ListObjectVersionsResponse listed =
+          call(
+              () ->
+                  client.listObjectVersions(
+                      list -> list.bucket(bucket).prefix(key).overrideConfiguration(timeout(0))));
+      for (var version : listed.versions()) {
+        if (version.key().equals(key) && !version.versionId().equals(current.get())) {
+          deleteVersion(name, version.versionId());
+        }
+      }
+    }
+    if (deleteVersion(name, current.orElse(null))) {
+      // The object may be older than the bucket's versioning.
+      deleteVersion(name, "null");
+    }
+  }
+
+  /** Returns whether the server only hid the object behind a delete marker. */
+  private boolean deleteVersion(String name, @Nullable String version) throws IOException {
+    return Boolean.TRUE.equals(
+        call(() ->
+                client.deleteObject(
+                    delete ->
+                        delete
+                            .bucket(bucket)
+                            .key(root + name)
+                            .versionId(version)
+                            .overrideConfiguration(timeout(0))))
+            .deleteMarker());
   }
 
   /**

@@ -48,6 +48,19 @@ public interface FinishedRun {
   /** Returns the run number of the parent; 0 if there is none. */
   long parentRun();
 
+  /** Returns the run that this one replaced by a restart or continue-as-new; 0 if there is none. */
+  default long previousRun() {
+    return 0;
+  }
+
+  /**
+   * Identifies the latest restore of the exporting cluster, usually by its {@link Backup#id}; null
+   * if the cluster was never restored.
+   */
+  default @Nullable String restoredFrom() {
+    return null;
+  }
+
   /** Returns the run's headers. */
   Map<String, String> headers();
 

@@ -44,6 +44,14 @@ public interface ObjectStore {
   void delete(String name) throws IOException;
 
   /**
+   * Deletes an object with all its stored versions, or throws if one may remain. A store that keeps
+   * deleted objects must override this.
+   */
+  default void erase(String name) throws IOException {
+    delete(name);
+  }
+
+  /**
    * Returns a store that keeps each object as a file. With several machines, the directory must be
    * on a volume that all of them mount. The store is unavailable while the directory does not
    * exist, so use a subdirectory of the mount point.

@@ -502,6 +502,19 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
+   * Deletes all runs of a workflow ID, and removes their large values from the {@link PayloadStore}
+   * without waiting for its backup window. This includes the values of runs that have expired.
+   * Backups then lack those values. Exported copies are not deleted. Safe to repeat; do not start
+   * the ID until it has returned.
+   *
+   * @throws RefusedException as {@link #delete(String, long)} does, or if another workflow, such as
+   *     the parent, still refers to one of the values
+   */
+  default void erase(String id) {
+    throw new UnsupportedOperationException("this client cannot erase workflow " + id);
+  }
+
+  /**
    * Returns the position from which to {@linkplain #restart(String, long) restart} a run in order
    * to retry its last failed side effect. This is the position before that side effect's first
    * attempt. If no side effect failed, the position keeps the whole journal.

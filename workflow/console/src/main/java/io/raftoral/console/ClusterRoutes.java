@@ -24,6 +24,7 @@ import io.raftoral.workflow.RunStatistics.Second;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.TypeDescription;
+import io.raftoral.workflow.access.AccessRole;
 import io.raftoral.workflow.access.Permission;
 import java.io.IOException;
 import java.io.InputStream;
@@ -130,6 +131,7 @@ final class ClusterRoutes {
   private record Session(
       String user,
       String role,
+      List<String> roles,
       String cluster,
       String version,
       @Nullable String node,
@@ -141,6 +143,7 @@ final class ClusterRoutes {
         new Session(
             call.caller().user(),
             call.caller().has(Permission.OPERATE) ? "operator" : "reader",
+            call.caller().roles().stream().sorted().map(AccessRole::word).toList(),
             home.cluster(),
             Objects.requireNonNullElse(version, UNPACKAGED),
             home.node(),

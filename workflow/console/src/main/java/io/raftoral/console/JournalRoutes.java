@@ -37,7 +37,11 @@ final class JournalRoutes {
 
   private final RaftoralClient client;
 
-  JournalRoutes(RaftoralClient client) {
+  /** Whether the client reads an exported run. */
+  private final boolean exported;
+
+  JournalRoutes(RaftoralClient client, boolean exported) {
+    this.exported = exported;
     this.client = client;
   }
 
@@ -216,13 +220,14 @@ final class JournalRoutes {
   }
 
   private String value(Call call, String id, String name) {
-    if (call.text("run") == null) {
+    if (call.text("run") == null && !exported) {
       return client.query(id, name, "null");
     }
-    String found = RunRoutes.description(client, call).variables().get(name);
+    RunDescription run = RunRoutes.description(client, call);
+    String found = run.variables().get(name);
     if (found == null) {
       throw ProblemException.notFound(
-          "run " + call.text("run") + " of \"" + id + "\" has no variable \"" + name + "\"");
+          "run " + run.summary().run() + " of \"" + id + "\" has no variable \"" + name + "\"");
     }
     return found;
   }

@@ -40,7 +40,11 @@ final class RunRoutes {
 
   private final RaftoralClient client;
 
-  RunRoutes(RaftoralClient client) {
+  /** Whether the client reads an exported run. */
+  private final boolean exported;
+
+  RunRoutes(RaftoralClient client, boolean exported) {
+    this.exported = exported;
     this.client = client;
   }
 
@@ -158,7 +162,7 @@ final class RunRoutes {
   }
 
   private HttpAnswer describe(Call call) {
-    return Json.ok(RunDetail.of(description(client, call), Values.of(call)));
+    return Json.ok(RunDetail.of(description(client, call), Values.of(call), exported));
   }
 
   /** Describes the requested run, which defaults to the workflow's latest. */
@@ -345,7 +349,8 @@ final class RunRoutes {
       List<String> unreceived,
       List<Done> actions,
       List<Divergence> divergences,
-      @Nullable String owner) {
+      @Nullable String owner,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean exported) {
 
     /** A replicated variable. */
     record VariableValue(String name, Payload value) {}
@@ -356,7 +361,7 @@ final class RunRoutes {
     /** A divergence of one node's replica. */
     record Divergence(String node, Instant at, String message) {}
 
-    static RunDetail of(RunDescription run, Values values) {
+    static RunDetail of(RunDescription run, Values values, boolean exported) {
       return new RunDetail(
           RunView.of(run),
           values.show(run.input()),
@@ -378,7 +383,8 @@ final class RunRoutes {
           run.divergences().stream()
               .map(each -> new Divergence(each.node(), each.at(), each.problem().message()))
               .toList(),
-          run.owner());
+          run.owner(),
+          exported);
     }
   }
 

@@ -240,6 +240,7 @@ paths:
       operationId: getRun
       summary: Get a run's details, without its journal
       parameters:
+        - {$ref: "#/components/parameters/includeExport"}
         - {$ref: "#/components/parameters/run"}
         - {$ref: "#/components/parameters/values"}
         - {$ref: "#/components/parameters/valueChars"}
@@ -272,6 +273,7 @@ paths:
       operationId: awaitResult
       summary: Wait for a run to end
       parameters:
+        - {$ref: "#/components/parameters/includeExport"}
         - name: waitSeconds
           in: query
           description: How long to wait; repeat the request to wait longer
@@ -310,6 +312,7 @@ paths:
         The main branch comes first, then the others by depth and path. With `Accept: application/x-ndjson` the whole journal
         is streamed, one entry per line.
       parameters:
+        - {$ref: "#/components/parameters/includeExport"}
         - {$ref: "#/components/parameters/run"}
         - name: limit
           in: query
@@ -333,6 +336,7 @@ paths:
       operationId: getTimeline
       summary: Get a run's timeline
       parameters:
+        - {$ref: "#/components/parameters/includeExport"}
         - {$ref: "#/components/parameters/run"}
         - name: limit
           in: query
@@ -358,6 +362,7 @@ paths:
         The model calls recorded by `raftoral-spring-ai` and `raftoral-langchain4j`, in journal order. A run without model calls
         has an empty conversation.
       parameters:
+        - {$ref: "#/components/parameters/includeExport"}
         - {$ref: "#/components/parameters/run"}
         - name: limit
           in: query
@@ -386,6 +391,7 @@ paths:
       operationId: getVariable
       summary: Get a replicated variable and its history
       parameters:
+        - {$ref: "#/components/parameters/includeExport"}
         - {$ref: "#/components/parameters/run"}
         - name: limit
           in: query
@@ -959,6 +965,11 @@ components:
     certificate: {type: mutualTLS, description: "A client certificate signed by the cluster's certificate authority"}
 
   parameters:
+    includeExport:
+      name: includeExport
+      in: query
+      description: If the cluster no longer has the run, read it from the PostgreSQL export
+      schema: {type: boolean, default: false}
     execution: {name: execution, in: path, required: true, description: "The `id` of an execution", schema: {type: string}}
     id:
       name: id
@@ -1354,6 +1365,7 @@ components:
       properties:
         user: {type: string, description: "The caller's name in the log: a certificate's or token's name, or `loopback`"}
         role: {type: string, enum: [operator, reader]}
+        roles: {type: array, items: {type: string}, description: "All roles of the caller, such as `starter` and `reader`"}
         cluster: {type: string}
         version: {type: string, description: "Raftoral's release"}
         node: {type: [string, "null"], description: "The node that serves this console; null for `raftoral console`"}
@@ -1558,6 +1570,7 @@ components:
         - type: object
           required: [input, variables, doing]
           properties:
+            exported: {type: boolean, description: "Present if the run was read from the export. Such a run is read-only"}
             input: {$ref: "#/components/schemas/Value"}
             result: {$ref: "#/components/schemas/Value", description: "Only of a completed run"}
             failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}

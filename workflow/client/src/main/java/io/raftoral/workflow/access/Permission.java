@@ -8,6 +8,8 @@ import java.util.Set;
 public enum Permission {
   /** Finding the cluster's members and reading their status, which every kind of client does. */
   DISCOVER("a role"),
+  /** Sending a large value ahead of the request that uses it. */
+  UPLOAD("a role"),
   READ("the reader role"),
   /** Starting and signalling workflows. */
   START("the starter role"),
@@ -38,7 +40,7 @@ public enum Permission {
     boolean starter = operator || roles.contains(AccessRole.STARTER);
     boolean worker = operator || roles.contains(AccessRole.WORKER);
     return switch (this) {
-      case DISCOVER -> !roles.isEmpty();
+      case DISCOVER, UPLOAD -> !roles.isEmpty();
       case READ -> reader;
       case START -> starter;
       case UPDATE -> starter && reader;
@@ -61,6 +63,10 @@ public enum Permission {
       case Request.AskCluster ask -> ask.brief() ? DISCOVER : READ;
       case Request.AskNode ask -> ask.brief() ? DISCOVER : READ;
 
+      case Request.PrepareUpload ignored -> UPLOAD;
+      case Request.Upload upload -> upload.forState() ? MEMBER : UPLOAD;
+      case Request.Download ignored -> READ;
+      case Request.ReadExport ignored -> READ;
       case Request.AskQueues ignored -> READ;
       case Request.AskSchedules ignored -> READ;
       case Request.AskStatistics ignored -> READ;
@@ -94,6 +100,7 @@ public enum Permission {
       case Request.ChangeSchedule ignored -> OPERATE;
       case Request.CreateSchedule ignored -> OPERATE;
       case Request.Delete ignored -> OPERATE;
+      case Request.EraseValues ignored -> OPERATE;
       case Request.PutQueue ignored -> OPERATE;
       case Request.Restart ignored -> OPERATE;
       case Request.TakeBackup ignored -> OPERATE;

@@ -232,6 +232,8 @@ public final class ClientCodec {
               ClientProto.AskExtensionAge.newBuilder()
                   .setHolder(ask.holder().encode())
                   .setOwner(ask.owner().encode()));
+      case Request.OfStore store -> out.setStore(StoreCodec.encode(store));
+      case Request.ReadExport export -> out.setReadExport(StoreCodec.encode(export));
       case Request.ReplayRuns replay -> out.setReplayRuns(BuildCodec.encode(replay));
       case Request.AcceptBuild accept ->
           out.setAcceptBuild(ClientProto.AcceptBuild.newBuilder().setNode(accept.node()));
@@ -428,6 +430,8 @@ public final class ClientCodec {
               new Request.AskExtensionAge(
                   Holder.decode(in.getAskExtensionAge().getHolder()),
                   Holder.decode(in.getAskExtensionAge().getOwner()));
+          case STORE -> StoreCodec.decode(in.getStore());
+          case READ_EXPORT -> StoreCodec.decode(in.getReadExport());
           case REPLAY_RUNS -> BuildCodec.decode(in.getReplayRuns());
           case ACCEPT_BUILD -> new Request.AcceptBuild(in.getAcceptBuild().getNode());
           case BUNDLE ->

@@ -14,6 +14,7 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Queues;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.RunDescription;
@@ -44,6 +45,7 @@ import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
+import io.raftoral.workflow.payload.ValueRelay;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.BackupFile;
 import io.raftoral.workflow.wire.CompletionResponse;
@@ -112,7 +114,8 @@ public final class ProtocolClient implements RaftoralClient {
       List<ClientInterceptor> interceptors,
       @Nullable ValueCodec codec) {
     this(
-        new SealingRequester(requester, Envelopes.of(codec)),
+        new SealingRequester(
+            requester, Envelopes.of(codec).withRelay(relay(requester, timeout, false))),
         timeout,
         StartOptions.DEFAULT,
         false,
@@ -128,8 +131,50 @@ public final class ProtocolClient implements RaftoralClient {
 
   /** Returns a client with the same connections that uses a payload store; null for none. */
   public ProtocolClient withPayloadStore(@Nullable PayloadStore store) {
+    return with(requester(), envelopes().withStore(store));
+  }
+
+  /** Returns a client with the same connections that gets large results through the nodes. */
+  public ProtocolClient withRelayedValues() {
+    return relaying(requester());
+  }
+
+  /**
+   * Returns a client with the same connections that reads one run from the PostgreSQL export.
+   *
+   * @param number the run number, or {@link Request.Describe#NEWEST}
+   */
+  public ProtocolClient exported(String id, long number) {
+    Requester cluster = requester();
+    return relaying(
+        new Requester() {
+          @Override
+          public Answer ask(Request read, Deadline deadline) {
+            return cluster.ask(new Request.ReadExport(id, number, read.plain()), deadline);
+          }
+
+          @Override
+          public void close() {
+            cluster.close();
+          }
+        });
+  }
+
+  private ProtocolClient relaying(Requester next) {
+    return with(next, envelopes().withStore(null).withRelay(relay(next, timeout, true)));
+  }
+
+  /** Returns null in a simulation, where all processes have the same store and keys. */
+  private static @Nullable ValueRelay relay(
+      Requester next, Duration timeout, boolean replacesStore) {
+    return next.needsCallerThread()
+        ? null
+        : new ProtocolRelay(request -> next.ask(request, Deadline.after(timeout)), replacesStore);
+  }
+
+  private ProtocolClient with(Requester next, Envelopes changed) {
     return new ProtocolClient(
-        new SealingRequester(requester(), envelopes().withStore(store)),
+        new SealingRequester(next, changed),
         timeout,
         options,
         strict,
@@ -461,6 +506,23 @@ public final class ProtocolClient implements RaftoralClient {
     return deleteRun(id, number);
   }
 
+  @Override
+  public void erase(String id) {
+    RunFilter filter = RunFilter.ALL.withWorkflowId(id).withPageSize(RunFilter.MAX_PAGE_SIZE);
+    // The latest run goes first: it may be open, or may depend on earlier runs.
+    deleteRun(id, Request.Describe.NEWEST);
+    RunPage page;
+    do {
+      page = list(filter);
+      page.runs().reversed().forEach(each -> deleteRun(id, each.run()));
+    } while (!page.nextPageToken().isEmpty());
+    String cursor = "";
+    do {
+      cursor =
+          Payloads.text(ask(new Request.EraseValues(id, cursor), Answer.Answered.class).json());
+    } while (!cursor.isEmpty());
+  }
+
   private boolean deleteRun(String id, long number) {
     return intercepted(
         0,
@@ -664,6 +726,11 @@ public final class ProtocolClient implements RaftoralClient {
     Answer.Listed listed = ask(new Request.ListRuns(filter), Answer.Listed.class);
     SearchConditions.check(filter, listed.knows());
     return listed.page();
+  }
+
+  /** Whether a node refused a request because its release does not know that kind of request. */
+  public static boolean isUnsupported(RaftoralException failure) {
+    return String.valueOf(failure.getMessage()).contains(" cannot read the request");
   }
 
   private static RefusedException nodeTooOld(String limitation) {

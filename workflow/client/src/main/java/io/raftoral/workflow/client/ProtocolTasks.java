@@ -17,6 +17,7 @@ import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ValueRelay;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Request;
@@ -28,6 +29,7 @@ import io.raftoral.workflow.wire.TaskReport;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -86,6 +88,16 @@ final class ProtocolTasks implements Tasks {
 
   /** How many takes are in progress, for each worker that has any. */
   private final Map<String, Integer> activeTakes = new ConcurrentHashMap<>();
+
+  /** The workflow IDs of the latest executions. They tag uploaded results for erasure. */
+  private final Map<String, String> workflowIds =
+      Collections.synchronizedMap(
+          new LinkedHashMap<>() {
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
+              return size() > TaskProtocol.MAX_CONCURRENCY;
+            }
+          });
 
   private volatile @Nullable KnownNodes cachedNodes;
 
@@ -328,6 +340,7 @@ final class ProtocolTasks implements Tasks {
    * loses no task.
    */
   private List<Execution> open(List<TaskExecution> executions, Duration lease) {
+    executions.forEach(each -> workflowIds.put(each.id(), each.effect().workflowId()));
     try {
       return executions.stream()
           .map(
@@ -364,8 +377,17 @@ final class ProtocolTasks implements Tasks {
     if (sealed.length <= TaskProtocol.MAX_BATCH_BYTES) {
       return report(TaskReport.of(execution, new Result.Value(sealed)));
     }
-    if (envelopes.isLarge(json) && json.length <= envelopes.maxValueBytes(0)) {
-      return uploadAndReport(execution, json);
+    try {
+      ValueRelay.UploadPolicy policy =
+          envelopes.uploadPolicy(workflowIds.getOrDefault(execution, ""));
+      if (json.length <= Math.max(policy.maxValueBytes(), envelopes.maxValueBytes(0))) {
+        return uploadAndReport(execution, policy, json);
+      }
+    } catch (PayloadException failed) {
+      throw LargeValues.isOutage(failed)
+          ? new RefusedException(
+              RefusedException.Code.UNAVAILABLE, failed.getMessage() + "; send the result again")
+          : failed;
     }
     String message =
         "the result has " + json.length + " bytes as JSON, more than any payload may have";
@@ -379,7 +401,7 @@ final class ProtocolTasks implements Tasks {
   }
 
   /** Suspends the attempt's timeouts, and renews its lease for as long as the upload takes. */
-  private Receipt uploadAndReport(String execution, byte[] json) {
+  private Receipt uploadAndReport(String execution, ValueRelay.UploadPolicy policy, byte[] json) {
     TaskReport uploading = TaskReport.heartbeat(execution, TaskProtocol.uploadingResult());
     Receipt receipt = report(uploading);
     if (receipt.verdict() == Verdict.GONE && !receipt.equals(STOP_REQUESTED)) {
@@ -390,13 +412,7 @@ final class ProtocolTasks implements Tasks {
       Thread.ofVirtual().name("raftoral-upload-heartbeat").start(() -> repeat(uploading, ended));
     }
     try {
-      return report(TaskReport.of(execution, new Result.Value(envelopes.offload(json))));
-    } catch (PayloadException failed) {
-      throw LargeValues.isOutage(failed)
-          ? new RefusedException(
-              RefusedException.Code.UNAVAILABLE,
-              failed.getMessage() + "; the lease was renewed, so send the result again")
-          : failed;
+      return report(TaskReport.of(execution, new Result.Value(envelopes.upload(policy, json))));
     } finally {
       ended.complete(true);
     }

@@ -3,6 +3,7 @@ package io.raftoral.workflow.client;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
@@ -15,6 +16,7 @@ import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.access.Caller;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.Payloads;
@@ -26,6 +28,7 @@ import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.SealedResults;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
@@ -66,6 +69,11 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
         if (!LargeValues.isOutage(failed)) {
           throw failed;
         }
+        // Report a node's final refusal of a transfer as it would be reported for a small value.
+        if (Objects.requireNonNull(failed.getCause()).getCause() instanceof RaftoralException cause
+            && isFinal(cause)) {
+          throw cause;
+        }
         if (deadline.isOver()
             || next.needsCallerThread()
             || next.isClosed()
@@ -77,7 +85,13 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
     }
   }
 
-  private byte[] sealed(byte[] json) {
+  private static boolean isFinal(RaftoralException failure) {
+    return failure instanceof LimitExceededException
+        || failure instanceof NodeStoppedException
+        || Caller.isDenial(String.valueOf(failure.getMessage()));
+  }
+
+  private byte[] sealed(String workflowId, byte[] json) {
     int max = envelopes.maxValueBytes(Integer.MAX_VALUE);
     if (json.length > max) {
       throw new LimitExceededException(
@@ -87,7 +101,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               + max
               + " bytes");
     }
-    return envelopes.seal(envelopes.offload(json));
+    return envelopes.seal(envelopes.offload(workflowId, json));
   }
 
   @Override
@@ -105,7 +119,9 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               again.requestId(),
               again.reuse(),
               again.signal(),
-              again.signal().isEmpty() ? again.signalJson() : sealed(again.signalJson()),
+              again.signal().isEmpty()
+                  ? again.signalJson()
+                  : sealed(again.workflowId(), again.signalJson()),
               again.strict(),
               again.queue(),
               again.update());
@@ -114,13 +130,14 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               signal.workflowId(),
               signal.requestId(),
               signal.name(),
-              sealed(signal.json()),
+              sealed(signal.workflowId(), signal.json()),
               signal.update(),
               signal.run(),
               signal.strict(),
               signal.by());
       case Request.Query query ->
-          new Request.Query(query.workflowId(), query.name(), sealed(query.argumentJson()));
+          new Request.Query(
+              query.workflowId(), query.name(), sealed(query.workflowId(), query.argumentJson()));
       case Request.CreateSchedule create -> {
         Schedule schedule = create.schedule();
         yield new Request.CreateSchedule(
@@ -148,7 +165,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
         start.type(),
         start.version(),
         start.workflowId(),
-        sealed(start.inputJson()),
+        sealed(start.workflowId(), start.inputJson()),
         start.timeoutMs(),
         start.headers(),
         start.delayMs());

@@ -6,17 +6,14 @@ import io.raftoral.workflow.FinishedRun;
 import io.raftoral.workflow.HistoryExporter;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
-import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
 import java.sql.BatchUpdateException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import javax.sql.DataSource;
@@ -26,13 +23,21 @@ import javax.sql.DataSource;
  * so each has exactly one row. The schema is the resource {@code
  * io/raftoral/workflow/export/postgresql.sql}.
  *
- * <p>The exporter uses one connection at a time, and only while it exports.
+ * <p>The exporter uses one connection at a time, and only while it inserts. Reading an exported run
+ * in the console or the CLI takes another.
  */
 public final class JdbcExporter implements HistoryExporter {
   private static final int NETWORK_TIMEOUT_MS = 120_000;
 
-  /** Rows are sent when they take this much memory. A larger history is streamed from a file. */
-  private static final int BUFFER_BYTES = 1 << 20;
+  /**
+   * The server must give up before the client does. It does not notice a closed connection while it
+   * waits for a lock, so each timeout would leave a session behind.
+   */
+  private static final String LIMIT_STATEMENT_TIME =
+      "SELECT set_config('statement_timeout', least(nullif(setting::int, 0), ?)::text, true) FROM pg_settings WHERE name = 'statement_timeout'";
+
+  private static final String COLUMNS =
+      "SELECT attname FROM pg_attribute WHERE attrelid = to_regclass('raftoral_runs')";
 
   /** The cluster deletes what is committed here, so a database crash must not undo the commit. */
   private static final String REQUIRE_DURABLE_COMMIT =
@@ -56,12 +61,42 @@ public final class JdbcExporter implements HistoryExporter {
     return new JdbcExporter(database, create);
   }
 
+  /**
+   * Returns the database. The node also reads it, to show exported runs in the console and the CLI.
+   */
+  public DataSource dataSource() {
+    return database;
+  }
+
   @Override
   public void export(List<FinishedRun> runs) throws SQLException, IOException {
+    List<RunRow> rows = new ArrayList<>();
+    for (Iterator<FinishedRun> each = runs.iterator(); each.hasNext(); rows.clear()) {
+      try {
+        for (long bytes = 0; each.hasNext() && bytes < RunRow.BUFFER_BYTES; ) {
+          rows.add(new RunRow());
+          bytes += rows.getLast().read(each.next());
+        }
+        insert(rows);
+      } finally {
+        for (RunRow row : rows) {
+          row.close();
+        }
+      }
+    }
+  }
+
+  private void insert(List<RunRow> rows) throws SQLException, IOException {
     try (Connection connection = database.getConnection();
         Transaction transaction = new Transaction(connection)) {
-      prepare(connection);
-      insert(connection, runs);
+      List<String> columns = prepare(connection);
+      try (PreparedStatement insert = connection.prepareStatement(RunRow.insert(columns))) {
+        for (RunRow row : rows) {
+          row.bind(insert, columns);
+          insert.addBatch();
+        }
+        insert.executeBatch();
+      }
       transaction.commit();
     } catch (BatchUpdateException failed) {
       // Its own message quotes the whole row, which would end up in logs.
@@ -69,17 +104,26 @@ public final class JdbcExporter implements HistoryExporter {
     }
   }
 
-  private void prepare(Connection connection) throws SQLException, IOException {
+  /** Configures the transaction, and returns the table's optional columns. */
+  private List<String> prepare(Connection connection) throws SQLException, IOException {
     String product = connection.getMetaData().getDatabaseProductName();
     if (!product.equals("PostgreSQL")) {
       throw new SQLException("JdbcExporter needs PostgreSQL, but the database is " + product);
     }
+    try (PreparedStatement limit = connection.prepareStatement(LIMIT_STATEMENT_TIME)) {
+      limit.setInt(1, connection.getNetworkTimeout() / 4 * 3);
+      limit.execute();
+    }
     try (Statement statement = connection.createStatement()) {
       statement.execute(REQUIRE_DURABLE_COMMIT);
-      try (ResultSet table = statement.executeQuery("SELECT to_regclass('raftoral_runs')")) {
-        if (table.next() && table.getString(1) != null) {
-          return;
+      List<String> columns = new ArrayList<>();
+      try (ResultSet column = statement.executeQuery(COLUMNS)) {
+        while (column.next()) {
+          columns.add(column.getString(1));
         }
+      }
+      if (!columns.isEmpty()) {
+        return RunRow.OPTIONAL_COLUMNS.stream().filter(columns::contains).toList();
       }
       if (!createTable) {
         throw new SQLException(
@@ -92,56 +136,7 @@ public final class JdbcExporter implements HistoryExporter {
         statement.execute(new String(schema.readAllBytes(), UTF_8));
       }
     }
-  }
-
-  private static void insert(Connection connection, List<FinishedRun> runs)
-      throws SQLException, IOException {
-    try (PreparedStatement insert = connection.prepareStatement(RunRow.INSERT)) {
-      long buffered = 0;
-      for (FinishedRun run : runs) {
-        buffered += add(insert, run);
-        insert.clearParameters();
-        if (buffered >= BUFFER_BYTES) {
-          insert.executeBatch();
-          buffered = 0;
-        }
-      }
-      insert.executeBatch();
-    }
-  }
-
-  /**
-   * Adds a run to the batch and returns its size, or sends the batch at once if the history is
-   * large.
-   */
-  private static long add(PreparedStatement insert, FinishedRun run)
-      throws SQLException, IOException {
-    try (InputStream history = run.openHistory()) {
-      byte[] start = history.readNBytes(BUFFER_BYTES);
-      if (start.length < BUFFER_BYTES) {
-        insert.setBytes(RunRow.HISTORY, start);
-        long size = start.length + RunRow.bind(insert, run);
-        insert.addBatch();
-        return size;
-      }
-      // The protocol needs the length first.
-      try (FileChannel spool =
-          FileChannel.open(
-              Files.createTempFile("raftoral-export", ""),
-              StandardOpenOption.READ,
-              StandardOpenOption.WRITE,
-              StandardOpenOption.DELETE_ON_CLOSE)) {
-        OutputStream out = Channels.newOutputStream(spool);
-        out.write(start);
-        history.transferTo(out);
-        insert.setBinaryStream(
-            RunRow.HISTORY, Channels.newInputStream(spool.position(0)), spool.size());
-        RunRow.bind(insert, run);
-        insert.addBatch();
-        insert.executeBatch();
-        return 0;
-      }
-    }
+    return RunRow.OPTIONAL_COLUMNS;
   }
 
   /** Rolls back unless it was committed, and restores the settings of a pooled connection. */

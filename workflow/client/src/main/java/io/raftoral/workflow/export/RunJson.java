@@ -43,6 +43,8 @@ final class RunJson {
     out.writeStringProperty("started_at", run.startedAt().toString());
     out.writeStringProperty("ended_at", run.endedAt().toString());
     out.writePOJOProperty("parent_run", run.parentRun() == 0 ? null : run.parentRun());
+    out.writePOJOProperty("previous_run", run.previousRun() == 0 ? null : run.previousRun());
+    out.writeStringProperty("restored_from", run.restoredFrom());
     out.writeStringProperty("failure_type", run.failureType());
     out.writeStringProperty("failure_message", run.failureMessage());
     out.writePOJOProperty("headers", run.headers());

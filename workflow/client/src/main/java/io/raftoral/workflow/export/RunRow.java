@@ -1,31 +1,38 @@
 package io.raftoral.workflow.export;
 
 import io.raftoral.workflow.FinishedRun;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.StringWriter;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Types;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 
 /**
- * Binds a run to the statement that inserts it, replacing the characters that PostgreSQL cannot
- * store.
+ * The column values of a run. They are read before a transaction begins, because large values must
+ * be downloaded. Replaces the characters that PostgreSQL cannot store.
  */
-final class RunRow {
-  static final String INSERT =
-      """
-      INSERT INTO raftoral_runs (history, cluster_id, run, workflow_id, type, version, status,
-        started_at, ended_at, parent_run, failure_type, failure_message,
-        headers, variables, input, result, original)
-      VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?::jsonb, ?::jsonb, ?::jsonb, ?::jsonb, ?)
-      ON CONFLICT (ended_at, cluster_id, run) DO NOTHING""";
+final class RunRow implements AutoCloseable {
+  /** A larger history is kept in a file. */
+  static final int BUFFER_BYTES = 4 << 20;
 
-  /** The index of the parameter that the caller binds. */
-  static final int HISTORY = 1;
+  /** The columns that a table of release 0.5.0 lacks. */
+  static final List<String> OPTIONAL_COLUMNS = List.of("previous_run", "restored_from");
 
   private static final String REPLACEMENT = "\uFFFD";
 
@@ -35,8 +42,12 @@ final class RunRow {
   private static final Pattern ESCAPE =
       Pattern.compile("(?i)\\\\(?:\\\\|ud[89ab]..\\\\ud[c-f]..|(u0000|ud[89a-f]..))");
 
-  private final PreparedStatement insert;
-  private int index = HISTORY;
+  private record Parameter(@Nullable Object value, int sqlType) {}
+
+  private final List<Parameter> parameters = new ArrayList<>();
+  private final Map<String, Parameter> optional = new HashMap<>();
+  private byte[] history = {};
+  private @Nullable FileChannel spool;
   private long chars;
 
   /**
@@ -45,42 +56,89 @@ final class RunRow {
    */
   private boolean altered;
 
-  private RunRow(PreparedStatement insert) {
-    this.insert = insert;
+  /** Returns the statement for a table with these optional columns. */
+  static String insert(List<String> columns) {
+    return """
+      INSERT INTO raftoral_runs (history, cluster_id, run, workflow_id, type, version, status,
+        started_at, ended_at, parent_run, failure_type, failure_message,
+        headers, variables, input, result, original%s)
+      VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?::jsonb, ?::jsonb, ?::jsonb, ?::jsonb, ?%s)
+      ON CONFLICT (ended_at, cluster_id, run) DO NOTHING"""
+        .formatted(
+            columns.isEmpty() ? "" : ", " + String.join(", ", columns),
+            ", ?".repeat(columns.size()));
   }
 
-  /** Binds all parameters except the history, and returns their approximate size. */
-  static long bind(PreparedStatement insert, FinishedRun run) throws SQLException {
-    RunRow row = new RunRow(insert);
-    row.text(run.clusterId());
-    row.add(run.run(), Types.BIGINT);
-    row.text(run.workflowId());
-    row.text(run.type());
-    row.add(run.version(), Types.INTEGER);
-    row.text(run.status().name());
-    row.add(run.startedAt().atOffset(ZoneOffset.UTC), Types.TIMESTAMP_WITH_TIMEZONE);
-    row.add(run.endedAt().atOffset(ZoneOffset.UTC), Types.TIMESTAMP_WITH_TIMEZONE);
-    row.add(run.parentRun() == 0 ? null : run.parentRun(), Types.BIGINT);
-    row.text(run.failureType());
-    row.text(run.failureMessage());
-    row.json(RunJson.MAPPER.writeValueAsString(run.headers()));
-    row.json(RunJson.variables(run));
-    row.json(RunJson.value(run.inputJson()));
+  /** Reads a run, and returns its approximate size. */
+  long read(FinishedRun run) throws IOException {
+    try (InputStream in = run.openHistory()) {
+      history = in.readNBytes(BUFFER_BYTES);
+      if (history.length == BUFFER_BYTES) {
+        // The protocol needs the length first.
+        spool =
+            FileChannel.open(
+                Files.createTempFile("raftoral-export", ""),
+                StandardOpenOption.READ,
+                StandardOpenOption.WRITE,
+                StandardOpenOption.DELETE_ON_CLOSE);
+        OutputStream out = Channels.newOutputStream(spool);
+        out.write(history);
+        in.transferTo(out);
+      }
+    }
+    text(run.clusterId());
+    add(run.run(), Types.BIGINT);
+    text(run.workflowId());
+    text(run.type());
+    add(run.version(), Types.INTEGER);
+    text(run.status().name());
+    add(run.startedAt().atOffset(ZoneOffset.UTC), Types.TIMESTAMP_WITH_TIMEZONE);
+    add(run.endedAt().atOffset(ZoneOffset.UTC), Types.TIMESTAMP_WITH_TIMEZONE);
+    add(run.parentRun() == 0 ? null : run.parentRun(), Types.BIGINT);
+    text(run.failureType());
+    text(run.failureMessage());
+    json(RunJson.MAPPER.writeValueAsString(run.headers()));
+    json(RunJson.variables(run));
+    json(RunJson.value(run.inputJson()));
     String result = run.resultJson();
-    row.json(result == null ? null : RunJson.value(result));
-    row.text(row.altered ? original(run) : null);
-    return row.chars;
+    json(result == null ? null : RunJson.value(result));
+    text(altered ? original(run) : null);
+    optional.put(
+        "previous_run",
+        new Parameter(run.previousRun() == 0 ? null : run.previousRun(), Types.BIGINT));
+    optional.put("restored_from", new Parameter(run.restoredFrom(), Types.VARCHAR));
+    return history.length + chars;
   }
 
-  private void add(@Nullable Object value, int sqlType) throws SQLException {
-    insert.setObject(++index, value, sqlType);
+  void bind(PreparedStatement insert, List<String> columns) throws IOException, SQLException {
+    if (spool == null) {
+      insert.setBytes(1, history);
+    } else {
+      insert.setBinaryStream(1, Channels.newInputStream(spool.position(0)), spool.size());
+    }
+    int index = 1;
+    for (Parameter each :
+        Stream.concat(parameters.stream(), columns.stream().map(optional::get)).toList()) {
+      insert.setObject(++index, each.value, each.sqlType);
+    }
   }
 
-  private void text(@Nullable String text) throws SQLException {
+  @Override
+  public void close() throws IOException {
+    if (spool != null) {
+      spool.close();
+    }
+  }
+
+  private void add(@Nullable Object value, int sqlType) {
+    parameters.add(new Parameter(value, sqlType));
+  }
+
+  private void text(@Nullable String text) {
     addString(text, text == null ? null : text.replace("\0", REPLACEMENT));
   }
 
-  private void json(@Nullable String json) throws SQLException {
+  private void json(@Nullable String json) {
     addString(
         json,
         json == null || !json.contains("\\u")
@@ -90,7 +148,7 @@ final class RunRow {
                 .replaceAll(escape -> escape.group(1) == null ? "$0" : REPLACEMENT));
   }
 
-  private void addString(@Nullable String exact, @Nullable String storable) throws SQLException {
+  private void addString(@Nullable String exact, @Nullable String storable) {
     altered |= !Objects.equals(exact, storable);
     chars += storable == null ? 0 : storable.length();
     add(storable, Types.VARCHAR);

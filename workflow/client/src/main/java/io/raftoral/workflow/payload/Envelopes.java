@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Envelopes {
   /** Without a codec: values stay as they are, and those in envelopes cannot be read. */
-  public static final Envelopes NONE = new Envelopes(null, null);
+  public static final Envelopes NONE = new Envelopes(null, null, null, false);
 
   private static final String CANNOT_ENCRYPT = " cannot be encrypted: ";
   private static final String CANNOT_DECRYPT = " cannot be decrypted: ";
@@ -47,28 +47,43 @@ public final class Envelopes {
 
   private final @Nullable ValueCodec codec;
   private final @Nullable LargeValues large;
+  private final @Nullable ValueRelay relay;
+
+  /** See {@link #forTransfer}. */
+  private final boolean transfer;
 
   /** The parts of an envelope. */
   private record Parts(Encoded value, String digest) {}
 
-  private Envelopes(@Nullable ValueCodec codec, @Nullable LargeValues large) {
+  private Envelopes(
+      @Nullable ValueCodec codec,
+      @Nullable LargeValues large,
+      @Nullable ValueRelay relay,
+      boolean transfer) {
+    this.relay = relay;
+    this.transfer = transfer;
     this.large = large;
     this.codec = codec;
   }
 
   /** Returns the envelopes for a codec, which may be null. */
   public static Envelopes of(@Nullable ValueCodec codec) {
-    return codec == null ? NONE : new Envelopes(codec, null);
+    return codec == null ? NONE : new Envelopes(codec, null, null, false);
   }
 
   /** Returns a copy that uses a payload store as a client does; null for none. */
   public Envelopes withStore(@Nullable PayloadStore store) {
-    return store == null ? of(codec) : with(LargeValues.of(store));
+    return new Envelopes(codec, store == null ? null : LargeValues.of(store), relay, transfer);
   }
 
   /** Returns a copy with the given access to a payload store. */
   public Envelopes with(LargeValues changed) {
-    return new Envelopes(codec, changed);
+    return new Envelopes(codec, changed, relay, transfer);
+  }
+
+  /** Returns a copy that can transfer large values through a node; null for one that cannot. */
+  public Envelopes withRelay(@Nullable ValueRelay changed) {
+    return new Envelopes(codec, large, changed, transfer);
   }
 
   /**
@@ -76,14 +91,12 @@ public final class Envelopes {
    * into a message, since the receiver may have no store.
    */
   public Envelopes forTransfer() {
-    return large == null
-        ? this
-        : with(
-            new LargeValues(
-                large.store().withThresholdBytes(NodeSettings.MAX_PAYLOAD_BYTES),
-                () -> LargeValues.TRANSFERS,
-                large.nowMs(),
-                large.random()));
+    LargeValues temporary =
+        large == null
+            ? null
+            : new LargeValues(
+                large.store(), () -> LargeValues.TRANSFERS, large.nowMs(), large.random());
+    return new Envelopes(codec, temporary, relay, true);
   }
 
   /** Returns the access to the payload store, or null if there is none. */
@@ -93,12 +106,33 @@ public final class Envelopes {
 
   /** Returns the size limit of values: the payload store's, if there is one. */
   public int maxValueBytes(int withoutStore) {
-    return large == null ? withoutStore : large.store().maxValueBytes();
+    ValueRelay.Limits limits = limits();
+    return limits == null ? withoutStore : limits.maxValueBytes();
+  }
+
+  private ValueRelay.@Nullable Limits limits() {
+    if (large != null) {
+      return new ValueRelay.Limits(large.store().thresholdBytes(), large.store().maxValueBytes());
+    }
+    return relay == null ? null : relay.limits();
+  }
+
+  /** Whether large values go to a payload store, directly or through another node. */
+  public boolean offloads() {
+    return limits() != null;
+  }
+
+  /** Returns what the cluster requires of an upload. A client asks a node for it. */
+  public ValueRelay.UploadPolicy uploadPolicy(String workflowId) {
+    return relay == null ? ValueRelay.UploadPolicy.unknown(workflowId) : relay.policy(workflowId);
   }
 
   /** Whether {@link #offload} would write a value to the payload store. */
   public boolean isLarge(byte[] json) {
-    return large != null && json.length > large.store().thresholdBytes() && !isSealed(json);
+    ValueRelay.Limits limits = limits();
+    return limits != null
+        && json.length > (transfer ? NodeSettings.MAX_PAYLOAD_BYTES : limits.thresholdBytes())
+        && !isSealed(json);
   }
 
   /**
@@ -107,18 +141,31 @@ public final class Envelopes {
    *
    * @throws PayloadException if the store or the codec fails
    */
-  public byte[] offload(byte[] json) {
-    return isLarge(json) ? upload(json) : json;
+  public byte[] offload(String workflowId, byte[] json) {
+    return isLarge(json) ? upload(uploadPolicy(workflowId), json) : json;
   }
 
-  private byte[] upload(byte[] json) {
+  /** Offloads a value without a workflow ID. */
+  public byte[] offload(byte[] json) {
+    return offload("", json);
+  }
+
+  /** Like {@link #offload}, for a value of any size. */
+  public byte[] upload(ValueRelay.UploadPolicy policy, byte[] json) {
+    return upload(policy.tag(), json, policy.relay() || policy.encrypted() && !seal());
+  }
+
+  /** Writes a value to the store, or relays it if this process cannot do that safely. */
+  public byte[] upload(String tag, byte[] json, boolean mustRelay) {
     TransferScope.admit(json.length);
-    LargeValues destination = Objects.requireNonNull(large);
+    if (large == null || mustRelay || relay != null && relay.replacesStore()) {
+      return Objects.requireNonNull(relay).upload(tag, json, transfer, this::seal);
+    }
     if (!seal()) {
-      return destination.upload(json, json.length, "").encode();
+      return large.upload(tag, json, json.length, "").encode();
     }
     Encoded encoded = encode(Objects.requireNonNull(codec), json);
-    return destination.upload(encoded.bytes(), json.length, encoded.key()).encode();
+    return large.upload(tag, encoded.bytes(), json.length, encoded.key()).encode();
   }
 
   /**
@@ -131,6 +178,20 @@ public final class Envelopes {
   }
 
   private byte[] download(String what, ValueReference reference) {
+    try {
+      return downloadDirectly(what, reference);
+    } catch (PayloadException failed) {
+      if (relay == null || !relay.replacesStore()) {
+        throw failed;
+      }
+      if (large == null) {
+        TransferScope.admit(reference.jsonBytes());
+      }
+      return relay.download(what, reference);
+    }
+  }
+
+  private byte[] downloadDirectly(String what, ValueReference reference) {
     if (large == null) {
       throw LargeValues.notConfigured(what, reference);
     }
@@ -266,7 +327,9 @@ public final class Envelopes {
     ValueReference reference = ValueReference.of(stored);
     if (reference != null) {
       String currentKey = keyId(seal(Payloads.bytes("null")));
-      return currentKey.equals(reference.keyId()) ? stored : upload(open("a stored value", stored));
+      return currentKey.equals(reference.keyId())
+          ? stored
+          : upload(LargeValues.tagIn(reference.name()), open("a stored value", stored), false);
     }
     byte[] resealed = seal(open("a stored value", stored), withDigest);
     return !isSealed(resealed) || keyId(resealed).equals(keyId(stored)) ? stored : resealed;

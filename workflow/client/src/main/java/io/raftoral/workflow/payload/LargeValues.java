@@ -2,6 +2,8 @@ package io.raftoral.workflow.payload;
 
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RefusedException;
 import java.io.IOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -14,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes and reads the objects of a payload store. Every upload gets a new name, {@code
- * FOLDER/TIME-RANDOM}, so an object that nothing refers to is never needed again. Thread-safe.
+ * FOLDER/TIME-TAG} and a random number, so an object that nothing refers to is never needed again.
+ * Thread-safe.
  *
  * @param folder supplies the folder for new uploads
  */
@@ -26,9 +29,11 @@ public record LargeValues(
   /** The pattern of a name within its folder. */
   public static final String FILE_NAME = "\\d{1,18}-[0-9a-f]{32}";
 
+  private static final int TAG_CHARS = 16;
   private static final String CANNOT_WRITE = " cannot be written to the payload store";
   private static final String CANNOT_READ = " cannot be read from the payload store";
   private static final String UNAVAILABLE = " is unavailable: ";
+  private static final String RELAY = "the transfer through a node" + UNAVAILABLE;
 
   /** The cause of every exception that is due to the payload store. */
   private static final class StoreFailure extends Exception {
@@ -41,7 +46,7 @@ public record LargeValues(
   }
 
   /** Creates the instance for a client or worker, which uploads to {@link #TRANSFERS}. */
-  static LargeValues of(PayloadStore store) {
+  public static LargeValues of(PayloadStore store) {
     return new LargeValues(
         store, () -> TRANSFERS, System::currentTimeMillis, new SecureRandom()::nextLong);
   }
@@ -54,15 +59,26 @@ public record LargeValues(
     return "values/" + clusterId + "/";
   }
 
-  ValueReference upload(byte[] content, int jsonBytes, String keyId) {
+  /**
+   * Returns the part of an object's name that identifies its workflow ID, so that the object can be
+   * erased even after its run has expired.
+   */
+  public static String tag(String clusterId, String workflowId) {
+    return sha256(Payloads.bytes(clusterId + "/" + workflowId)).substring(0, TAG_CHARS);
+  }
+
+  /** Returns the tag in an object's name. Release 0.5.0 wrote a random number in its place. */
+  public static String tagIn(String name) {
+    int start = name.lastIndexOf('-') + 1;
+    return name.substring(start, start + TAG_CHARS);
+  }
+
+  /** Stores an object under a new name. */
+  public ValueReference upload(String tag, byte[] content, int jsonBytes, String keyId) {
     HexFormat hex = HexFormat.of();
     try {
       String name =
-          folder.get()
-              + nowMs.getAsLong()
-              + "-"
-              + hex.toHexDigits(random.getAsLong())
-              + hex.toHexDigits(random.getAsLong());
+          folder.get() + nowMs.getAsLong() + "-" + tag + hex.toHexDigits(random.getAsLong());
       store.objects().put(name, content);
       return new ValueReference(name, jsonBytes, sha256(content), keyId);
     } catch (IOException | RuntimeException outage) {
@@ -106,6 +122,18 @@ public record LargeValues(
             + reference.jsonBytes()
             + " bytes, and this process has no payload store; configure the cluster's store",
         null);
+  }
+
+  /** Returns the error for an upload that no node has accepted. */
+  public static PayloadException uploadNotRelayed(RaftoralException cause) {
+    return failure("a value" + CANNOT_WRITE, RELAY + cause.getMessage(), cause);
+  }
+
+  /** Returns the error for a download that no node has served. */
+  public static PayloadException downloadNotRelayed(String what, RefusedException cause) {
+    return cause.retryable()
+        ? failure(what + CANNOT_READ, RELAY + cause.getMessage(), cause)
+        : failure(what + CANNOT_READ, String.valueOf(cause.getMessage()), null);
   }
 
   private static PayloadException failure(String what, String why, @Nullable Exception outage) {

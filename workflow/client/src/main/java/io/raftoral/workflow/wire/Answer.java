@@ -41,12 +41,12 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Answer {
 
   /** Returns the refusal for an unknown workflow ID. */
-  static Answer unknown(String id) {
+  static Refused unknown(String id) {
     return new Refused(
         Refusal.UNKNOWN_WORKFLOW,
         "no workflow has the id \""
             + id
-            + "\": raftoral workflow list shows them; or start the workflow first");
+            + "\": raftoral workflow list shows them. If it has finished and expired, starting it again repeats its side effects");
   }
 
   /** Converts an update's result to a response. */

@@ -119,6 +119,16 @@ public final class BackupFile {
 
   /** Like {@link #read}, for an exported run. Its large values are written to {@code objects}. */
   public static Backup readExport(Path file, Consumer<byte[]> parts, ObjectStore objects) {
+    return scanExport(file, parts, objects::put);
+  }
+
+  /** Receives the large values of an exported run. */
+  public interface ObjectSink {
+    void put(String name, byte[] content) throws IOException;
+  }
+
+  /** Like {@link #readExport}, without a store for the large values. */
+  public static Backup scanExport(Path file, Consumer<byte[]> parts, ObjectSink objects) {
     return read(file, EXPORT_MAGIC, "is not an exported run", parts, objects);
   }
 
@@ -127,7 +137,7 @@ public final class BackupFile {
       byte[] magic,
       String wrongMagicMessage,
       Consumer<byte[]> parts,
-      @Nullable ObjectStore objects) {
+      @Nullable ObjectSink objects) {
     try (DataInputStream in =
         new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16))) {
       if (!Arrays.equals(in.readNBytes(magic.length), magic)) {
@@ -145,7 +155,7 @@ public final class BackupFile {
   }
 
   private static Backup read(
-      Path file, DataInputStream in, Consumer<byte[]> parts, @Nullable ObjectStore objects)
+      Path file, DataInputStream in, Consumer<byte[]> parts, @Nullable ObjectSink objects)
       throws IOException {
     int version = in.readUnsignedByte();
     if (version != VERSION) {

@@ -864,4 +864,38 @@ public sealed interface Request {
       this(false);
     }
   }
+
+  /** Uses the payload store through a node. The response is an {@link Answer.Answered}. */
+  sealed interface OfStore extends Request {}
+
+  /** Requests the encoded upload policy for the large values of a workflow. */
+  record PrepareUpload(String workflowId) implements OfStore {}
+
+  /**
+   * Stores the concatenation of some parts as one value, and responds with its reference.
+   *
+   * @param tag from the upload policy
+   * @param earlierParts the references that earlier uploads have returned
+   * @param lastPart a space and the value's last bytes, sealed if the sender has keys. The space
+   *     keeps those bytes from being mistaken for an envelope
+   * @param forState whether the sender is a member that will propose the reference
+   */
+  record Upload(String tag, List<String> earlierParts, byte[] lastPart, boolean forState)
+      implements OfStore {}
+
+  /** Reads one part of an object, without decrypting it. A short part is the last one. */
+  record Download(String reference, int offset) implements OfStore {}
+
+  /**
+   * Erases the large values of a workflow ID that has no runs. The response is the next request's
+   * cursor. The first and the last cursor are empty.
+   */
+  record EraseValues(String workflowId, String cursor) implements OfStore {}
+
+  /**
+   * Serves a read from the exported copy of a run.
+   *
+   * @param run the run number, or {@link Describe#NEWEST}
+   */
+  record ReadExport(String workflowId, long run, Request read) implements Request {}
 }

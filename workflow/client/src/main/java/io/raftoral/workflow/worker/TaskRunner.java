@@ -10,6 +10,7 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ValueRelay;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import io.raftoral.workflow.wire.TaskExecution;
@@ -106,11 +107,27 @@ final class TaskRunner implements EffectProgress, EffectCounts {
   }
 
   private Result offload(Result.Value value, BooleanSupplier stopped) throws InterruptedException {
-    if (!envelopes.isLarge(value.json())) {
+    int bytes = value.json().length;
+    int max = envelopes.maxValueBytes(execution.maxPayloadBytes());
+    if (bytes > max) {
+      // The cluster may have a payload store that this worker lacks.
+      max = Math.max(max, retryDuringCodecOutage(this::uploadPolicy, stopped).maxValueBytes());
+    }
+    if (bytes > max) {
+      return logFailure(TaskProtocol.oversized(handler.type().toString(), bytes, max));
+    }
+    if (envelopes.offloads()
+        ? !envelopes.isLarge(value.json())
+        : bytes <= execution.maxPayloadBytes()) {
       return value;
     }
     onProgress.accept(TaskProtocol.uploadingResult());
-    return new Result.Value(retryDuringCodecOutage(() -> envelopes.offload(value.json()), stopped));
+    return new Result.Value(
+        retryDuringCodecOutage(() -> envelopes.upload(uploadPolicy(), value.json()), stopped));
+  }
+
+  private ValueRelay.UploadPolicy uploadPolicy() {
+    return envelopes.uploadPolicy(execution.effect().workflowId());
   }
 
   private @Nullable Result call(BooleanSupplier mayStart, BooleanSupplier stopped)
@@ -153,10 +170,7 @@ final class TaskRunner implements EffectProgress, EffectCounts {
     }
     try {
       byte[] json = PAYLOADS.encode("the result of " + type, type.resultType(), value);
-      int max = envelopes.maxValueBytes(execution.maxPayloadBytes());
-      return json.length <= max
-          ? new Result.Value(json)
-          : logFailure(TaskProtocol.oversized(type.toString(), json.length, max));
+      return new Result.Value(json);
     } catch (RuntimeException | Error unwritable) {
       return logFailure(TaskProtocol.unrecordable(Result.Failure.of(unwritable)));
     }

@@ -20,6 +20,10 @@ CREATE TABLE raftoral_runs (
   original        text,
   -- The complete run, for Replayer.ofExport.
   history         bytea       NOT NULL,
+  -- The run that this one replaced by a restart or continue-as-new. Optional, like the next column.
+  previous_run    bigint,
+  -- The latest restore of the exporting cluster; null if it was never restored.
+  restored_from   text,
   -- A cluster that is restored from a backup reuses run numbers.
   PRIMARY KEY (ended_at, cluster_id, run)
 );

@@ -27,6 +27,7 @@ import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.cluster.Proposer;
+import io.raftoral.workflow.engine.cluster.SharedSettings;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.deploy.ReplayGate;
 import io.raftoral.workflow.engine.export.Exports;
@@ -58,6 +59,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
@@ -143,6 +145,7 @@ public final class WorkflowEngine implements StateMachine {
 
   private volatile CrashGuard crashGuard;
   private volatile @Nullable PayloadCollector payloadCollector;
+  private volatile String origin = "";
   private volatile ReplayCheck replayCheck = ReplayCheck.OFF;
   private volatile Map<String, HistoryExporter> exporters = Map.of();
 
@@ -328,7 +331,8 @@ public final class WorkflowEngine implements StateMachine {
             new DueAlarm<>(runtime, proposer, clock, Command.RevokePermits::new),
             new FormatUpgrader(runtime, proposer, capabilities, clock),
             new Exports(
-                new Exports.Services(config, runtime, proposer, clock, reader, writtenReader),
+                new Exports.Services(
+                    config, runtime, proposer, clock, reader, writtenReader, origin),
                 capabilities,
                 isSafeMode() ? Map.of() : exporters),
             new ReplayGate(
@@ -498,10 +502,32 @@ public final class WorkflowEngine implements StateMachine {
     replayCheck = mode;
   }
 
+  /**
+   * Sets the ID of the backup that the cluster was restored from. Call this before {@link #bind}.
+   */
+  public void setOrigin(String backupId) {
+    origin = backupId;
+  }
+
   /** Sets this node's exporters by name. Call this before {@link #bind}. */
   public void setExporters(Map<String, HistoryExporter> configured) {
     exporters = configured;
     capabilities.setLocalExporters(configured.keySet().stream().sorted().toList());
+  }
+
+  /** Returns the settings on which the members must agree. */
+  public SharedSettings sharedSettings() {
+    return capabilities.settings();
+  }
+
+  /** Returns this node's codec and payload store. */
+  public Envelopes envelopes() {
+    return config.envelopes();
+  }
+
+  /** Returns the collector of the payload store; null if this node has no store. */
+  public @Nullable PayloadCollector payloadCollector() {
+    return payloadCollector;
   }
 
   /** Returns the metrics of the exporters by name. */

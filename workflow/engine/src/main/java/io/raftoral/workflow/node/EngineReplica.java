@@ -450,6 +450,9 @@ final class EngineReplica implements Replica {
             clock.warnings(),
             certificates.warnings(),
             access.warnings(),
+            engine.leadership().role().leads()
+                ? engine.sharedSettings().differences()
+                : List.<String>of(),
             members.warnings(),
             transport.impostors(),
             logStallWarnings())

@@ -136,11 +136,12 @@ final class NodeAudit {
       // A node cannot tell whether the client shows these pages or exports them.
       case READ ->
           request instanceof Request.History
+                  || request instanceof Request.ReadExport
                   || request instanceof Request.ListRuns
                   || request instanceof Request.Search
               ? routineLog
               : null;
-      case DISCOVER, READ_TASKS, WORK, MEMBER -> null;
+      case DISCOVER, UPLOAD, READ_TASKS, WORK, MEMBER -> null;
     };
   }
 

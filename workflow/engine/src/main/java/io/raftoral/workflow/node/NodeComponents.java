@@ -40,7 +40,9 @@ import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.RetentionPolicy;
 import io.raftoral.workflow.engine.owners.LeaseTimes;
 import io.raftoral.workflow.engine.runtime.VirtualThreadRuntime;
+import io.raftoral.workflow.export.JdbcExporter;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.ValueRelay;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
@@ -129,12 +131,19 @@ final class NodeComponents {
               "runtime",
               new VirtualThreadRuntime(settings.name(), environment.wallClock()),
               VirtualThreadRuntime::close);
+      SharedStore sharedStore =
+          open(
+              "payload store check",
+              new SharedStore(settings, this::engine, this::members),
+              SharedStore::stop);
       engine =
           open(
               "engine",
               new WorkflowEngine(
                   engineConfig(
-                      settings, new Holder(id, directory.nextLife(System.currentTimeMillis()))),
+                      settings,
+                      sharedStore,
+                      new Holder(id, directory.nextLife(System.currentTimeMillis()))),
                   settings.types(),
                   stateStore,
                   runtime,
@@ -171,7 +180,12 @@ final class NodeComponents {
       engine.guardAgainstCrashes(new CrashFiles(directory.path()), settings.safeMode());
       engine.setReplayCheck(settings.replayCheck());
       engine.setExporters(settings.exporters());
+      engine.setOrigin(members.origin());
+      engine.sharedSettings().setLocal(settings);
       engine.bind(group);
+      engine
+          .healthChecks()
+          .register("payload-store", NodeProblem.Severity.DEGRADED, sharedStore::healthProblem);
       engine.ownership().observeConnections(new TransportConnections(transport));
 
       int maxWaits = settings.maxConcurrentRequests() * WAITS_PER_REQUEST;
@@ -249,6 +263,17 @@ final class NodeComponents {
               settings.maxConcurrentRequests(),
               maxWaits,
               engine.latencies());
+      // A runtime image without an exporter may lack the module java.sql.
+      boolean hasDatabase =
+          settings.exporters().values().stream().anyMatch(each -> each instanceof JdbcExporter);
+      server.bind(
+          new StoreRequests(engine, members, sharedStore, requestThreads),
+          hasDatabase
+              ? open(
+                  "export reads",
+                  new ExportReads(settings, engine::clusterId, requestThreads),
+                  ExportReads::close)
+              : null);
       MembershipRequests requests =
           new MembershipRequests(
               settings, listener, members, transport, server, requestThreads, rosterFile);
@@ -279,6 +304,7 @@ final class NodeComponents {
       certificates.start();
       pauses.start();
       userCode.start();
+      sharedStore.start();
       new NodeReporter(members.self(), engine, server, requestThreads)
           .start(!settings.join().isEmpty());
       new RejoinLogger(members, group, requestThreads).scheduleCheck();
@@ -385,6 +411,14 @@ final class NodeComponents {
         : electionTimeout.toMillis() / 2;
   }
 
+  private WorkflowEngine engine() {
+    return engine;
+  }
+
+  private Members members() {
+    return members;
+  }
+
   private RequestChannel controlChannel(long node) {
     return NodeAssembly.controlChannel(transport, node);
   }
@@ -398,7 +432,7 @@ final class NodeComponents {
     var _ = CodeRelease.of(type.code());
   }
 
-  private static EngineConfig engineConfig(NodeSettings settings, Holder self) {
+  private static EngineConfig engineConfig(NodeSettings settings, ValueRelay relay, Holder self) {
     return EngineConfig.of(settings.cluster(), settings.name(), GROUP)
         .withShadowLagMs(SHADOW_LAG_MS)
         .withSharing(
@@ -409,7 +443,8 @@ final class NodeComponents {
                 settings.labels()))
         .withLimits(settings.limits())
         .withInterceptors(settings.interceptors())
-        .withEnvelopes(Envelopes.of(settings.valueCodec()).withStore(settings.payloadStore()))
+        .withEnvelopes(
+            Envelopes.of(settings.valueCodec()).withStore(settings.payloadStore()).withRelay(relay))
         .withRetention(
             new RetentionPolicy(
                 settings.retention() == null

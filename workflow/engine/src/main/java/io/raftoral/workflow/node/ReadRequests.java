@@ -74,6 +74,8 @@ final class ReadRequests {
           Request.Strict _,
           Request.OfOwner _,
           Request.OfWorker _,
+          Request.OfStore _,
+          Request.ReadExport _,
           Request.OfWaitSession _ ->
           throw new IllegalArgumentException(pending.request() + " is not a read-only request");
     }

@@ -116,6 +116,9 @@ final class RequestServer implements RequestHandler {
   /** Why the server has stopped; null while it is running. */
   private volatile @Nullable String stopReason;
 
+  private volatile @Nullable StoreRequests storeRequests;
+  private volatile @Nullable ExportReads exportReads;
+
   /**
    * Creates a server for {@code replica}.
    *
@@ -147,6 +150,12 @@ final class RequestServer implements RequestHandler {
             WaitSessions.CHECK_MS);
     gatedReads = new GatedReads(replica, members, threads, reads);
     Measurements.refusalCauses().forEach(cause -> refusedStarts.put(cause, new LongAdder()));
+  }
+
+  /** Adds the handlers for data outside the cluster. Call this before serving requests. */
+  void bind(StoreRequests store, @Nullable ExportReads exports) {
+    storeRequests = store;
+    exportReads = exports;
   }
 
   @Override
@@ -387,6 +396,15 @@ final class RequestServer implements RequestHandler {
       case Request.OfWorker worker -> serveWorker(worker, call);
       case Request.OfWaitSession session ->
           waitSessions.serve(session, call.deadline(), call.answer());
+      case Request.OfStore store -> Objects.requireNonNull(storeRequests).serve(store, call);
+      case Request.ReadExport read -> {
+        ExportReads exports = exportReads;
+        if (exports == null) {
+          call.answer().complete(Answer.unknown(read.workflowId()));
+        } else {
+          exports.serve(read, call);
+        }
+      }
       default -> gatedReads.serve(call);
     }
   }
@@ -558,6 +576,9 @@ final class RequestServer implements RequestHandler {
       case Request.Replicas replicas -> "the replicas of \"" + replicas.workflowId() + "\"";
       case Request.OfWaitSession _ -> "results";
       case Request.TakeBackup _ -> "a backup";
+      case Request.EraseValues erase -> "the erasure of \"" + erase.workflowId() + "\"";
+      case Request.OfStore _ -> "the transfer of a large value";
+      case Request.ReadExport read -> "the exported run of \"" + read.workflowId() + "\"";
       case Request.ListRuns _ -> "a list of runs";
       case Request.Search _ -> "a search for runs";
       case Request.AskTypes _ -> "the workflow types";

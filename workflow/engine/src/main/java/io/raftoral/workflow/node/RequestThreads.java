@@ -163,7 +163,10 @@ final class RequestThreads implements AutoCloseable {
             + " more bytes: try again later");
   }
 
-  private static void complete(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
+  /**
+   * Runs a task on the calling thread, unless the request has ended, and responds with its outcome.
+   */
+  static void complete(CompletableFuture<Answer> answer, Supplier<@Nullable Answer> task) {
     try {
       Answer result = answer.isDone() ? null : task.get();
       if (result != null) {

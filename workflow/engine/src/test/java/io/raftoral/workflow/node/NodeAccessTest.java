@@ -71,14 +71,18 @@ class NodeAccessTest extends RequestServerFixture {
       Delete: member operator
       Describe: member operator reader service
       Diverged: member
+      Download: member operator reader service
+      EraseValues: member operator
       ExchangeTasks: member operator worker
       ExtendLease: member
       History: member operator reader service
       ListRuns: member operator reader service
       PollWaits: member operator reader service
+      PrepareUpload: member operator reader service starter worker
       PutQueue: member operator
       Query: member operator reader service
       Query settle: member
+      ReadExport: member operator reader service
       ReplayRuns: member
       Replicas: member operator reader service
       Replicas retry: member operator
@@ -94,6 +98,8 @@ class NodeAccessTest extends RequestServerFixture {
       StartAgain update: member operator service
       TakeBackup: member operator
       UpdateWaits: member operator reader service
+      Upload: member operator reader service starter worker
+      Upload for state: member
       """;
 
   private static final CertificateIdentity MEMBER = CertificateIdentity.node("c", "n2");
@@ -197,7 +203,8 @@ class NodeAccessTest extends RequestServerFixture {
               events.clear();
               if (!executes(client("operator"), request)
                   || request instanceof Request.Command
-                  || name.matches("AcceptBuild|TakeBackup|History|ListRuns|Search|Replicas .*")) {
+                  || name.matches(
+                      "AcceptBuild|EraseValues|ReadExport|TakeBackup|History|ListRuns|Search|Replicas .*")) {
                 assertThat(entries())
                     .as(name)
                     .singleElement()
@@ -313,6 +320,7 @@ class NodeAccessTest extends RequestServerFixture {
     String completion = new CompletionToken("w", "approval", new UUID(1, 2)).signal();
     all.put("AskCluster brief", new Request.AskCluster(true));
     all.put("AskNode brief", new Request.AskNode(true));
+    all.put("Upload for state", new Request.Upload("", List.of(), JSON, true));
     all.put("Query settle", Request.Query.settle("w"));
     all.put("Replicas retry", new Request.Replicas("w", Request.Replicas.Decision.RETRY));
     all.put("Replicas skip", new Request.Replicas("w", Request.Replicas.Decision.SKIP));

@@ -66,6 +66,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile List<Long> members = List.of();
   private volatile List<TypeVersion> limitedTypes = List.of();
   private volatile boolean gated;
+  private final SharedSettings settings = new SharedSettings();
   private volatile List<String> localExporters = List.of();
   private volatile int format = Format.FIRST;
   private volatile OwnerTable owners = OwnerTable.NONE;
@@ -77,6 +78,11 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /** Returns the types that are registered on this node. */
   public WorkflowTypes types() {
     return types;
+  }
+
+  /** Returns the settings on which the members must agree. */
+  public SharedSettings settings() {
+    return settings;
   }
 
   /** The members' builds and the completed rollouts. */
@@ -100,7 +106,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     Map<Long, NodeTypes> all = new TreeMap<>();
     announced.forEach(node -> all.put(node.node(), node));
     nodes = all;
-    updateLimitedTypes();
+    onAnnouncementsChanged();
   }
 
   /** Records a node's announcement of what it can run. */
@@ -108,7 +114,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     Map<Long, NodeTypes> all = new TreeMap<>(nodes);
     all.put(node.node(), node);
     nodes = all;
-    updateLimitedTypes();
+    onAnnouncementsChanged();
   }
 
   /** Updates the members from the group's configuration. */
@@ -123,7 +129,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
             .flatMap(List::stream)
             .distinct()
             .toList();
-    updateLimitedTypes();
+    onAnnouncementsChanged();
   }
 
   /** Sets the group's format. */
@@ -167,7 +173,9 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   /** Returns the pseudo-types that this node announces in addition to its types and format. */
   public Stream<TypeVersion> announced(EngineConfig.Sharing sharing) {
-    Stream<TypeVersion> pseudoTypes = TypePlacement.pseudoTypes(labels, types.registered());
+    Stream<TypeVersion> pseudoTypes =
+        Stream.concat(
+            TypePlacement.pseudoTypes(labels, types.registered()), settings.announcement());
     if (gated && deployments.dropsType()) {
       pseudoTypes = Stream.concat(pseudoTypes, Stream.of(CANARY_MARKER));
     }
@@ -274,10 +282,11 @@ public final class ClusterCapabilities implements Ownership.Policy {
     return limitedTypes;
   }
 
-  private void updateLimitedTypes() {
-    limitedTypes =
-        TypePlacement.limitedTypes(
-            nodes.values().stream().filter(node -> members.contains(node.node())).toList());
+  private void onAnnouncementsChanged() {
+    List<NodeTypes> ofMembers =
+        nodes.values().stream().filter(node -> isMember(node.node())).toList();
+    limitedTypes = TypePlacement.limitedTypes(ofMembers);
+    settings.update(ofMembers);
   }
 
   /** Returns the problem message for a run that has no owner because no node can run its type. */

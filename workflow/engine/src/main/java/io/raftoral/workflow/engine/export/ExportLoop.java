@@ -189,8 +189,7 @@ final class ExportLoop {
           if (from.skipped().contains(position)) {
             LOG.warn("exporter {} skips run {}, as an operator requested", name, position.run());
           } else {
-            runs.add(
-                new StoredRun(services.config(), services.written(), meta, slot, position.run()));
+            runs.add(new StoredRun(services, meta, slot, position.run()));
           }
         });
     return List.copyOf(runs);

@@ -26,6 +26,7 @@ public final class Exports {
    *
    * @param current reads everything that has been applied
    * @param written reads without making the applier write its open batch, which would slow it down
+   * @param origin the backup that the cluster was restored from; empty if there is none
    */
   public record Services(
       EngineConfig config,
@@ -33,7 +34,8 @@ public final class Exports {
       Proposer proposer,
       GroupClock clock,
       StateReader current,
-      StateReader written) {}
+      StateReader written,
+      String origin) {}
 
   /**
    * The metrics of one exporter on this node.

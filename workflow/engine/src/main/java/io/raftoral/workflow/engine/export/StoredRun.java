@@ -29,14 +29,16 @@ final class StoredRun implements FinishedRun {
   private final EngineConfig config;
   private final StateReader reader;
   private final GroupMetadata meta;
+  private final String origin;
   private final RunInfo info;
   private final RunHead head;
   private final @Nullable String failureType;
   private final @Nullable String failureMessage;
 
-  StoredRun(EngineConfig config, StateReader reader, GroupMetadata meta, int slot, long run) {
-    this.config = config;
-    this.reader = reader;
+  StoredRun(Exports.Services services, GroupMetadata meta, int slot, long run) {
+    config = services.config();
+    reader = services.written();
+    origin = services.origin();
     this.meta = meta;
     info = required(reader.info(slot, run), run).withoutLargeInput();
     head = required(reader.headOrNull(slot, run), run);
@@ -99,6 +101,16 @@ final class StoredRun implements FinishedRun {
   @Override
   public long parentRun() {
     return info.origin().parent();
+  }
+
+  @Override
+  public long previousRun() {
+    return info.origin().previous();
+  }
+
+  @Override
+  public @Nullable String restoredFrom() {
+    return origin.isEmpty() ? null : origin;
   }
 
   @Override

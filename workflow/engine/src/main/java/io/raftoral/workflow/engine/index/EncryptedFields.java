@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.index;
 
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 
 /**
@@ -23,8 +24,13 @@ public final class EncryptedFields {
     return refusal(
         "\""
             + name
-            + "\" is encrypted and cannot be searched, or is part of a value in the payload store; put the value in a searchable header"
+            + "\" is encrypted and cannot be searched, or is a value in the payload store that is not declared searchable; put the value in a searchable header"
             + NARROW_SEARCH_HINT);
+  }
+
+  /** The error for a search that depends on a large value that cannot be downloaded. */
+  public static RefusedException unreadable(PayloadException failure) {
+    return refusal(failure.getMessage() + ". Repair the store, or narrow the search to other runs");
   }
 
   static RefusedException failureMessage() {

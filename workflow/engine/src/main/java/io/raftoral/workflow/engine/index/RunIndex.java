@@ -1,6 +1,9 @@
 package io.raftoral.workflow.engine.index;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunMatches.IndexState;
 import io.raftoral.workflow.RunMatches.Match;
@@ -15,6 +18,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.JsonMatch;
+import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.wire.Result;
 import java.time.Instant;
@@ -24,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,6 +37,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -72,6 +78,10 @@ public final class RunIndex {
   /** The time limit for a page whose candidates must be checked against the state one by one. */
   private static final long PAGE_TIME_LIMIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** How much a search downloads before it lets other requests use the payload store. */
+  private static final int MAX_DOWNLOAD_BYTES = 64 << 20;
+
+  private static final int MAX_DOWNLOAD_RUNS = 1_000;
   private static final long CLOSE_TIMEOUT_MS = 1_000;
 
   /** How many candidates are fetched at once for checking against the state. */
@@ -98,12 +108,15 @@ public final class RunIndex {
     record Started(RunInfo info) implements IndexEvent {}
 
     /** A searchable value has changed. */
-    record Assigned(long run, String name, byte[] json) implements IndexEvent {}
+    record Assigned(int slot, long run, String name, byte[] json) implements IndexEvent {}
 
     record Ended(long run, RunStatus status, long atMs, String failure, String release)
         implements IndexEvent {}
 
     record Removed(List<Long> runs) implements IndexEvent {}
+
+    /** A search has downloaded the large values of a run. */
+    record Downloaded(RunInfo info) implements IndexEvent {}
 
     /** The state was replaced. */
     record Replaced() implements IndexEvent {}
@@ -133,6 +146,10 @@ public final class RunIndex {
   private volatile boolean overflowed;
 
   private volatile long runsRead;
+
+  /** The slots of the runs whose rows lack values that are in the payload store, by run number. */
+  private final Map<Long, Integer> awaitingDownload = new ConcurrentSkipListMap<>();
+
   private RunTable table = new RunTable();
 
   /** Replaced together with {@link #table} when the state is read again. */
@@ -205,7 +222,9 @@ public final class RunIndex {
       if (entry.outcome() instanceof Outcome.Assigned assigned
           && assigned.result() instanceof Result.Value value
           && searchable.isSearchable(advanced.info().type(), assigned.name())) {
-        enqueue(new IndexEvent.Assigned(advanced.info().run(), assigned.name(), value.json()));
+        enqueue(
+            new IndexEvent.Assigned(
+                advanced.info().slot(), advanced.info().run(), assigned.name(), value.json()));
       }
     }
   }
@@ -244,12 +263,22 @@ public final class RunIndex {
         status,
         endedMs,
         failure,
-        searchable.indexed(info),
+        indexed(info),
         info.version(),
         release);
   }
 
   // The following methods run on the index thread.
+
+  private Map<String, String> indexed(RunInfo info) {
+    Map<String, String> values = searchable.indexed(info);
+    if (values.containsValue(EncryptedFields.MARKER) && searchable.needsDownload(info)) {
+      awaitingDownload.put(info.run(), info.slot());
+    } else {
+      awaitingDownload.remove(info.run());
+    }
+    return values;
+  }
 
   private synchronized void startIfNeeded() {
     if (eventQueue == null && !stopped) {
@@ -374,10 +403,23 @@ public final class RunIndex {
               endEvent.atMs(),
               endEvent.failure(),
               endEvent.release());
-      case IndexEvent.Assigned assigned ->
-          table.updateValue(
-              assigned.run(), assigned.name(), SearchableFields.indexed(assigned.json()));
-      case IndexEvent.Removed removal -> removal.runs().forEach(table::remove);
+      case IndexEvent.Assigned assigned -> {
+        table.updateValue(
+            assigned.run(), assigned.name(), SearchableFields.indexed(assigned.json()));
+        if (LargeFields.isDownloadable(assigned.json())) {
+          awaitingDownload.put(assigned.run(), assigned.slot());
+        }
+      }
+      case IndexEvent.Downloaded(RunInfo info) -> {
+        Map<String, String> values = indexed(info);
+        searchable
+            .names(info.type())
+            .forEach(name -> table.updateValue(info.run(), name, values.getOrDefault(name, "")));
+      }
+      case IndexEvent.Removed removal -> {
+        removal.runs().forEach(table::remove);
+        removal.runs().forEach(awaitingDownload::remove);
+      }
       case IndexEvent.Replaced _ -> {
         return true;
       }
@@ -472,7 +514,11 @@ public final class RunIndex {
             case IndexEvent.Started startEvent -> startEvent.info().run() >= firstRun;
             case IndexEvent.Assigned assigned -> assigned.run() >= firstRun;
             case IndexEvent.Ended endEvent -> endEvent.run() >= firstRun;
-            case IndexEvent.Removed _, IndexEvent.Replaced _, IndexEvent.Barrier _ -> false;
+            case IndexEvent.Removed _,
+                IndexEvent.Downloaded _,
+                IndexEvent.Replaced _,
+                IndexEvent.Barrier _ ->
+                false;
           };
       if (isNewer) {
         events.remove();
@@ -587,6 +633,73 @@ public final class RunIndex {
   public RunMatches search(
       RunSearch search, MatchLoader loader, boolean loaderFilters, BooleanSupplier isFull) {
     catchUp();
+    boolean hasConditions = !search.filter().variables().isEmpty();
+    if (search.text().isEmpty() && !searchable.isSearchable(search.groupBy())) {
+      try {
+        return searchTable(search, loader, loaderFilters, isFull);
+      } catch (RefusedException undecided) {
+        if (!hasConditions || awaitingDownload.isEmpty()) {
+          throw undecided;
+        }
+      }
+    }
+    PayloadException failure = downloadLargeValues(search.filter());
+    try {
+      return searchTable(search, loader, loaderFilters, isFull);
+    } catch (RefusedException undecided) {
+      if (failure != null) {
+        throw EncryptedFields.unreadable(failure);
+      }
+      // Another large value may have arrived meanwhile.
+      throw awaitingDownload(search.filter()).findAny().isPresent()
+          ? stillDownloading()
+          : undecided;
+    }
+  }
+
+  private Stream<RunInfo> awaitingDownload(RunFilter filter) {
+    return awaitingDownload.entrySet().stream()
+        .flatMap(run -> Stream.ofNullable(reader.info(run.getValue(), run.getKey())))
+        .filter(info -> filter.type() == null || filter.type().equals(info.type()));
+  }
+
+  /**
+   * Completes the rows that lack large values. Returns the last failure, which matters only if the
+   * search depends on that run.
+   */
+  private @Nullable PayloadException downloadLargeValues(RunFilter filter) {
+    PayloadException failure = null;
+    long bytes = 0;
+    int runs = 0;
+    for (Iterator<RunInfo> each = awaitingDownload(filter).iterator(); each.hasNext(); ) {
+      if (bytes > MAX_DOWNLOAD_BYTES || runs > MAX_DOWNLOAD_RUNS) {
+        throw stillDownloading();
+      }
+      RunInfo info = each.next();
+      try {
+        bytes += searchable.download(info);
+        runs++;
+        enqueue(new IndexEvent.Downloaded(info.withoutLargeInput()));
+      } catch (PayloadException unreadable) {
+        failure = unreadable;
+        if (LargeValues.isOutage(unreadable)) {
+          break;
+        }
+      }
+    }
+    if (runs > 0) {
+      catchUp();
+    }
+    return failure;
+  }
+
+  private static RefusedException stillDownloading() {
+    return new RefusedException(
+        RefusedException.Code.UNAVAILABLE, "large values are still being indexed; try again");
+  }
+
+  private RunMatches searchTable(
+      RunSearch search, MatchLoader loader, boolean loaderFilters, BooleanSupplier isFull) {
     RunInfo parent = search.parent().isEmpty() ? null : reader.info(search.parent());
     if (!search.parent().isEmpty() && parent == null) {
       return new RunMatches(List.of(), "", 0, 0, state());

@@ -8,6 +8,7 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.payload.ValueReference;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,13 +26,14 @@ public final class SearchableFields {
   private final Function<String, List<String>> names;
   private final Collection<String> allNames;
   private final Envelopes envelopes;
+  private final LargeFields large;
 
   /**
    * Creates a reader of searchable values.
    *
    * @param names returns the searchable names of a type
    * @param allNames the searchable names of all types
-   * @param envelopes used only to find out which fields an encrypted input has
+   * @param envelopes downloads large values, and finds out which fields an encrypted input has
    */
   public SearchableFields(
       StateReader reader,
@@ -42,6 +44,15 @@ public final class SearchableFields {
     this.reader = reader;
     this.names = names;
     this.allNames = allNames;
+    large = new LargeFields(envelopes, allNames);
+  }
+
+  List<String> names(String type) {
+    return names.apply(type);
+  }
+
+  boolean needsDownload(RunInfo info) {
+    return largeSources(info).stream().anyMatch(each -> large.cached(each) == null);
   }
 
   /** Whether no type declares a searchable name. */
@@ -75,7 +86,8 @@ public final class SearchableFields {
       String header = info.origin().headers().get(name);
       String value;
       if (variable != null) {
-        value = SearchValues.of(variable);
+        Map<String, String> downloaded = large.cached(variable);
+        value = downloaded == null ? SearchValues.of(variable) : downloaded.get(LargeFields.WHOLE);
       } else if (header != null) {
         value = SearchValues.ofText(header);
       } else {
@@ -93,7 +105,39 @@ public final class SearchableFields {
     RunInfo infoWithInput = info.hasInput() ? info : reader.info(info.slot(), info.run());
     return infoWithInput == null
         ? Map.of()
-        : SearchValues.fields(infoWithInput.input(), searchableNames);
+        : Objects.requireNonNullElseGet(
+            large.cached(infoWithInput.input()),
+            () -> SearchValues.fields(infoWithInput.input(), searchableNames));
+  }
+
+  /**
+   * Returns the references to the unencrypted large values in which a run has searchable values.
+   */
+  private List<byte[]> largeSources(RunInfo info) {
+    List<byte[]> sources = new ArrayList<>();
+    for (String name : names.apply(info.type())) {
+      byte[] source = reader.variable(info, name);
+      // A reference is short, so it is never omitted from a RunInfo.
+      if (source == null && info.hasInput() && !info.origin().headers().containsKey(name)) {
+        source = info.input();
+      }
+      if (source != null && LargeFields.isDownloadable(source)) {
+        sources.add(source);
+      }
+    }
+    return sources;
+  }
+
+  /**
+   * Downloads a run's {@link #largeSources}, which count as encrypted until then.
+   *
+   * @return the number of bytes read
+   * @throws PayloadException if the payload store fails
+   */
+  public long download(RunInfo info) {
+    return largeSources(info).stream()
+        .mapToLong(each -> large.download(info.workflowId(), each))
+        .sum();
   }
 
   /**
@@ -124,7 +168,7 @@ public final class SearchableFields {
     }
     byte[] variable = reader.variable(info, name);
     if (variable != null) {
-      return Envelopes.isSealed(variable);
+      return Envelopes.isSealed(variable) && large.cached(variable) == null;
     }
     RunInfo infoWithInput = info.hasInput() ? info : reader.info(info.slot(), info.run());
     if (info.origin().headers().containsKey(name)
@@ -133,8 +177,7 @@ public final class SearchableFields {
       return false;
     }
     if (ValueReference.is(infoWithInput.input())) {
-      // The input may have the field, and the index must not depend on the payload store.
-      return true;
+      return large.cached(infoWithInput.input()) == null;
     }
     try {
       return SearchValues.fields(envelopes.open("the input", infoWithInput.input()), List.of(name))

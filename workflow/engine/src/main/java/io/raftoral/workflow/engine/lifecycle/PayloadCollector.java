@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.lifecycle;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.ValueReference;
@@ -14,10 +15,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -133,9 +136,9 @@ public final class PayloadCollector {
   private void collect(String folder, Duration retention) throws IOException {
     long createdBeforeMs = values.nowMs().getAsLong() - MIN_AGE.toMillis();
     Map<String, List<String>> markersByObject = new LinkedHashMap<>();
-    for (List<String> page = store.objects().list(folder, "", PAGE);
+    for (List<String> page = list(folder, "");
         !page.isEmpty() && mayCollect();
-        page = store.objects().list(folder, page.getLast(), PAGE)) {
+        page = list(folder, page.getLast())) {
       for (String name : page) {
         Matcher nameMatcher = OWN_NAME.matcher(name.substring(folder.length()));
         if (!nameMatcher.matches() || createdMs(nameMatcher.group(1)) > createdBeforeMs) {
@@ -154,6 +157,55 @@ public final class PayloadCollector {
       }
     }
     sweep(markersByObject, retention);
+  }
+
+  /** Returns the next page of names. Some stores repeat names, which must not stall the caller. */
+  private List<String> list(String folder, String after) throws IOException {
+    List<String> listed = store.objects().list(folder, after, PAGE);
+    List<String> page =
+        listed.stream().filter(name -> name.compareTo(after) > 0).distinct().sorted().toList();
+    if (page.isEmpty() && listed.size() >= PAGE) {
+      throw new IOException("its listing does not advance beyond " + after);
+    }
+    return page;
+  }
+
+  /**
+   * Erases the objects with one of these tags in the next page of names.
+   *
+   * @param cursor what the previous call returned; empty at first
+   * @param barrier is run between listing objects and searching the state for them
+   * @return empty at the end
+   * @throws RefusedException if the state refers to such an object
+   */
+  public String erase(List<String> tags, String cursor, Runnable barrier) throws IOException {
+    String own = values.folder().get();
+    String folder = cursor.startsWith(own) ? own : LargeValues.TRANSFERS;
+    List<String> page = list(folder, cursor.equals(own) ? "" : cursor);
+    Set<String> objects =
+        page.stream()
+            .filter(
+                name ->
+                    name.substring(folder.length()).matches(LargeValues.FILE_NAME)
+                        && tags.contains(LargeValues.tagIn(name)))
+            .collect(Collectors.toCollection(TreeSet::new));
+    barrier.run();
+    Set<String> unused = findUnreferenced(objects);
+    if (stopped) {
+      throw new IOException("the node is stopping");
+    }
+    for (String object : unused) {
+      store.objects().erase(object);
+    }
+    objects.removeAll(unused);
+    if (!objects.isEmpty()) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "the erasure is incomplete: another workflow, such as a parent or child, still refers to "
+              + objects.iterator().next()
+              + "; erase that workflow too, and then repeat this erasure");
+    }
+    return !page.isEmpty() ? page.getLast() : folder.equals(own) ? "" : own;
   }
 
   private static long createdMs(String fileName) {

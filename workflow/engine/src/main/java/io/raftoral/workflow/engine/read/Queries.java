@@ -172,6 +172,7 @@ final class Queries {
     }
     if (variable != null) {
       return seal(
+          id,
           types.convertForClients(info, name, open("variable " + name + " of " + id, variable)));
     }
     throw new RefusedException(
@@ -219,7 +220,7 @@ final class Queries {
         query.resultType());
   }
 
-  private byte[] seal(byte[] json) {
+  private byte[] seal(String id, byte[] json) {
     int max = envelopes.maxValueBytes(Integer.MAX_VALUE);
     if (json.length > max) {
       throw new LimitExceededException(
@@ -230,7 +231,7 @@ final class Queries {
               + " bytes");
     }
     return RequestValues.seal(
-        plain -> envelopes.seal(envelopes.forTransfer().offload(plain)), json);
+        plain -> envelopes.seal(envelopes.forTransfer().offload(id, plain)), json);
   }
 
   /** Decrypts a stored value. A missing key is retryable, because another node may have it. */
@@ -261,6 +262,7 @@ final class Queries {
         answer = query.code().answer(new CommittedRunState(status, info, variables), argument);
       }
       return seal(
+          info.workflowId(),
           Payloads.ofRequests().encode("the result of " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
       throw known;

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.read;
 
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDescription;
@@ -294,6 +295,14 @@ public final class RunFinder {
 
   private byte @Nullable [] searchableValue(RunInfo info, String name) {
     String value = searchable.value(info, name);
+    if (value == null && searchable.isEncrypted(info, name)) {
+      try {
+        var _ = searchable.download(info);
+      } catch (PayloadException failure) {
+        throw EncryptedFields.unreadable(failure);
+      }
+      value = searchable.value(info, name);
+    }
     return value == null ? null : value.getBytes(StandardCharsets.UTF_8);
   }
 

@@ -216,7 +216,7 @@ final class Commands {
         id,
         signal.requestId(),
         signal.name(),
-        sealSignal(json),
+        sealSignal(id, json),
         signal.update(),
         signal.run(),
         isStrictEnabled(signal.strict()),
@@ -378,7 +378,7 @@ final class Commands {
                 && existing.type().equals(type.name())
                 && isSameInput(type, existing.startInput(), json)
             ? existing.startInput()
-            : sealInput(offload(json));
+            : sealInput(offload(id, json));
     return new Command.Start(
         clock.nowMs(),
         id,
@@ -439,7 +439,7 @@ final class Commands {
         startRequest.requestId(),
         startRequest.reuse(),
         startRequest.signal(),
-        startRequest.signal().isEmpty() ? json : sealSignal(json),
+        startRequest.signal().isEmpty() ? json : sealSignal(startRequest.workflowId(), json),
         isStrictEnabled(startRequest.strict() && !startRequest.signal().isEmpty()),
         startRequest.queue(),
         !startRequest.signal().isEmpty()
@@ -680,12 +680,12 @@ final class Commands {
   }
 
   /** Moves a large value to the payload store. Before format 5 it stays inline if it fits. */
-  private byte[] offload(byte[] json) {
+  private byte[] offload(String id, byte[] json) {
     if (json.length > config.limits().maxPayloadBytes()) {
       requireFormatOrFailFast(Format.FIFTH, "a value of " + json.length + " bytes");
     }
     return capabilities.format() >= Format.FIFTH
-        ? RequestValues.seal(config.envelopes()::offload, json)
+        ? RequestValues.seal(value -> config.envelopes().offload(id, value), json)
         : json;
   }
 
@@ -705,9 +705,9 @@ final class Commands {
    * Returns a signal payload in its stored form. It stays in plaintext before format 3, because its
    * run may have started before every member could read encrypted values.
    */
-  private byte[] sealSignal(byte[] json) {
+  private byte[] sealSignal(String id, byte[] json) {
     return capabilities.format() >= Format.THIRD
-        ? RequestValues.seal(config.envelopes()::seal, offload(json))
+        ? RequestValues.seal(config.envelopes()::seal, offload(id, json))
         : json;
   }
 

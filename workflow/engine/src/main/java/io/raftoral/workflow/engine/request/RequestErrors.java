@@ -8,6 +8,7 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -169,10 +170,7 @@ public final class RequestErrors {
 
   static RefusedException unknownWorkflow(String id) {
     return new RefusedException(
-        RefusedException.Code.UNKNOWN_WORKFLOW,
-        "no workflow has the id \""
-            + id
-            + "\": raftoral workflow list shows them; or start the workflow first");
+        RefusedException.Code.UNKNOWN_WORKFLOW, Answer.unknown(id).message());
   }
 
   public static RefusedException unknownQueue(String name) {
