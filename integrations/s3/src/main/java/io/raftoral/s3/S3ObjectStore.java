@@ -1,6 +1,5 @@
 package io.raftoral.s3;
 
-import org.slf4j.LoggerFactory;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.ObjectStore;
 import java.io.ByteArrayInputStream;
@@ -17,6 +16,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;

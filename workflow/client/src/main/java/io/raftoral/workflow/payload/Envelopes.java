@@ -145,11 +145,6 @@ public final class Envelopes {
     return isLarge(json) ? upload(uploadPolicy(workflowId), json) : json;
   }
 
-  /** Offloads a value without a workflow ID. */
-  public byte[] offload(byte[] json) {
-    return offload("", json);
-  }
-
   /** Like {@link #offload}, for a value of any size. */
   public byte[] upload(ValueRelay.UploadPolicy policy, byte[] json) {
     return upload(policy.tag(), json, policy.relay() || policy.encrypted() && !seal());

@@ -369,9 +369,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     try {
       ValueReference reference =
           sealed instanceof Result.Value value ? ValueReference.of(value.json()) : null;
-      if (reference != null
-          && envelopes.largeValues() != null
-          && reference.jsonBytes() > maxPayloadBytes()) {
+      if (reference != null && envelopes.offloads() && reference.jsonBytes() > maxPayloadBytes()) {
         throw reject(
             Tasks.Verdict.TOO_LARGE,
             TaskProtocol.oversized(type.toString(), reference.jsonBytes(), maxPayloadBytes()));

@@ -49,7 +49,7 @@ final class TaskTransfers {
   byte[] input() {
     return context.services().clock().nowMs() - uploadedMs < INPUT_LIFETIME_MS
         ? inputOrReference
-        : envelopes.offload(inputJson);
+        : envelopes.offload(context.info().workflowId(), inputJson);
   }
 
   /**

@@ -354,7 +354,7 @@ public final class BranchJournal {
   /** Returns the outcome with references in place of large values, which are durable by then. */
   private Outcome offload(Outcome outcome) {
     Envelopes envelopes = services.config().envelopes();
-    return envelopes.largeValues() == null || services.capabilities().format() < Format.FIFTH
+    return !envelopes.offloads() || services.capabilities().format() < Format.FIFTH
         ? outcome
         : SealedOutcomes.mapLarge(
             outcome,

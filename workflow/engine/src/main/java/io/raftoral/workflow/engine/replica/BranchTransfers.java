@@ -60,7 +60,7 @@ public final class BranchTransfers {
     // of the payload store.
     try (RunMemory.Transfer reservation = newTransfer()) {
       reservation.add(json.length);
-      return branch.withCodec(() -> envelopes.offload(json));
+      return branch.withCodec(() -> envelopes.offload(host.info().workflowId(), json));
     } finally {
       endTransfer();
     }
