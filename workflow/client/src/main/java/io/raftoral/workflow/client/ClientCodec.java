@@ -468,7 +468,8 @@ public final class ClientCodec {
               ClientProto.Ended.newBuilder()
                   .setStatus(ClientProto.RunStatus.RUN_STATUS_COMPLETED)
                   .setResultJson(wrap(completed.resultJson()))
-                  .setRejectsRenames(completed.rejectsRenames()));
+                  .setRejectsRenames(completed.rejectsRenames())
+                  .setResultType(completed.resultType()));
       case Answer.Failed failed -> out.setEnded(encode(failed));
       case Answer.Accepted accepted -> out.setAccepted(ClientProto.Accepted.getDefaultInstance());
       case Answer.Answered answered ->
@@ -613,7 +614,8 @@ public final class ClientCodec {
     RunStatus status = RunCodec.status(in.getStatus());
     return switch (status) {
       case COMPLETED ->
-          new Answer.Completed(in.getResultJson().toByteArray(), in.getRejectsRenames());
+          new Answer.Completed(
+              in.getResultJson().toByteArray(), in.getRejectsRenames(), in.getResultType());
       case FAILED, CANCELLED, TERMINATED, TIMED_OUT, CONTINUED_AS_NEW -> failed(status, in);
       case RUNNING ->
           throw new InvalidProtocolBufferException("an ended run that is still running");

@@ -46,6 +46,7 @@ import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.ValueRelay;
+import io.raftoral.workflow.payload.ValueWarnings;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.BackupFile;
 import io.raftoral.workflow.wire.CompletionResponse;
@@ -241,15 +242,18 @@ public final class ProtocolClient implements RaftoralClient {
   public WorkflowHandle<String> start(
       String type, String id, String inputJson, StartOptions options) {
     long run = start(type, 0, id, bytes(inputJson), options);
-    return handle(id, run, json -> new String(json, StandardCharsets.UTF_8));
+    return handle(id, run, String.class, 1, json -> new String(json, StandardCharsets.UTF_8));
   }
 
   @Override
   public <I, O extends @Nullable Object> WorkflowHandle<O> start(
       WorkflowType<I, O> type, String id, I input, StartOptions options) {
-    byte[] json = PAYLOADS.encode("the input of workflow \"" + id + "\"", type.inputType(), input);
+    byte[] json =
+        PAYLOADS
+            .inEdition(type.edition())
+            .encode("the input of workflow \"" + id + "\"", type.inputType(), input);
     long run = start(type.name(), type.version(), id, json, options);
-    return handleOf(id, run, type.resultType());
+    return handleOf(id, run, type.resultType(), type.edition());
   }
 
   @Override
@@ -339,7 +343,8 @@ public final class ProtocolClient implements RaftoralClient {
       Class<R> resultClass,
       @Nullable Object value) {
     String result =
-        startAndUpdateJson(type, id, input, update, json("the value of update " + update, value));
+        startAndUpdateJson(
+            type, id, input, update, json("the value of update " + update, value, type.edition()));
     return (R)
         PAYLOADS.decode(
             "the result of update " + update + " of workflow \"" + id + "\"",
@@ -353,7 +358,9 @@ public final class ProtocolClient implements RaftoralClient {
   public <I> String startAndUpdateJson(
       WorkflowType<I, ?> type, String id, I input, String update, String json) {
     byte[] inputJson =
-        PAYLOADS.encode("the input of workflow \"" + id + "\"", type.inputType(), input);
+        PAYLOADS
+            .inEdition(type.edition())
+            .encode("the input of workflow \"" + id + "\"", type.inputType(), input);
     return sendStartAndUpdate(type.name(), type.version(), id, inputJson, update, json);
   }
 
@@ -421,12 +428,15 @@ public final class ProtocolClient implements RaftoralClient {
   @Override
   public <I, O extends @Nullable Object> CompletableFuture<WorkflowHandle<O>> startAsync(
       WorkflowType<I, O> type, String id, I input) {
-    byte[] json = PAYLOADS.encode("the input of workflow \"" + id + "\"", type.inputType(), input);
+    byte[] json =
+        PAYLOADS
+            .inEdition(type.edition())
+            .encode("the input of workflow \"" + id + "\"", type.inputType(), input);
     StartCall start = prepareStart(type.name(), type.version(), id, json, options);
     return async.submit(
         start.call(),
         start.request(),
-        request -> handleOf(id, sendStart(request), type.resultType()));
+        request -> handleOf(id, sendStart(request), type.resultType(), type.edition()));
   }
 
   CompletableFuture<@Nullable Void> signalAsync(
@@ -640,23 +650,29 @@ public final class ProtocolClient implements RaftoralClient {
 
   @Override
   public <O extends @Nullable Object> WorkflowHandle<O> handle(String id, Class<O> resultClass) {
-    return handleOf(id, Request.AwaitEnd.ANY, resultClass);
+    return handleOf(id, Request.AwaitEnd.ANY, resultClass, 1);
   }
 
   @Override
   public <O extends @Nullable Object> WorkflowHandle<O> handle(String id, TypeRef<O> result) {
-    return handleOf(id, Request.AwaitEnd.ANY, result.type());
+    return handleOf(id, Request.AwaitEnd.ANY, result.type(), 1);
   }
 
   @SuppressWarnings("TypeParameterUnusedInFormals") // callers pass a resultType that matches O
   private <O extends @Nullable Object> WorkflowHandle<O> handleOf(
-      String id, long run, Type resultType) {
-    return handle(id, run, json -> ProtocolClient.<O>result(id, resultType, json));
+      String id, long run, Type resultType, int edition) {
+    return handle(
+        id, run, resultType, edition, json -> ProtocolClient.<O>result(id, resultType, json));
   }
 
   @Override
   public WorkflowHandle<String> handle(String id) {
-    return handle(id, Request.AwaitEnd.ANY, json -> new String(json, StandardCharsets.UTF_8));
+    return handle(
+        id,
+        Request.AwaitEnd.ANY,
+        String.class,
+        1,
+        json -> new String(json, StandardCharsets.UTF_8));
   }
 
   @Override
@@ -873,18 +889,19 @@ public final class ProtocolClient implements RaftoralClient {
    *     Request.AwaitEnd#ANY} if unknown
    */
   private <O extends @Nullable Object> WorkflowHandle<O> handle(
-      String id, long run, Function<byte[], O> decoder) {
+      String id, long run, Type resultType, int edition, Function<byte[], O> decoder) {
     Request.AwaitEnd request = new Request.AwaitEnd(id, run);
     return new RunHandle<>(
         this,
+        edition,
         timeout,
         id,
-        wait -> intercepted(request, () -> result(request, wait, decoder)),
-        wait -> submit(request, sent -> result(sent, wait, decoder)));
+        wait -> intercepted(request, () -> result(request, wait, resultType, decoder)),
+        wait -> submit(request, sent -> result(sent, wait, resultType, decoder)));
   }
 
   private <O extends @Nullable Object> O result(
-      Request.AwaitEnd request, Duration wait, Function<byte[], O> decoder) {
+      Request.AwaitEnd request, Duration wait, Type resultType, Function<byte[], O> decoder) {
     RequestNullCheck.check(request);
     String id = request.workflowId();
     return switch (requester.ask(request, Deadline.after(wait))) {
@@ -897,7 +914,13 @@ public final class ProtocolClient implements RaftoralClient {
                     completed.resultJson(),
                     DecodingLoss.ALL_DECLARED)
                 : null;
-        if (loss != null) {
+        boolean isView =
+            !completed.resultType().isEmpty()
+                && !completed.resultType().equals(resultType.getTypeName());
+        if (loss != null && isView) {
+          ValueWarnings.once(
+              loss, "a " + completed.resultType() + " is read as another class: " + loss);
+        } else if (loss != null) {
           throw new PayloadException(
               "the result of workflow \"" + id + "\" cannot be read: " + loss);
         }
@@ -988,11 +1011,15 @@ public final class ProtocolClient implements RaftoralClient {
   }
 
   static String json(String what, @Nullable Object value) {
+    return json(what, value, 1);
+  }
+
+  static String json(String what, @Nullable Object value, int edition) {
     Class<?> type =
         value == null
             ? Void.class
             : value instanceof Enum<?> constant ? constant.getDeclaringClass() : value.getClass();
-    return Payloads.text(PAYLOADS.encode(what, type, value));
+    return Payloads.text(PAYLOADS.inEdition(edition).encode(what, type, value));
   }
 
   private Answer ask(Request request) {

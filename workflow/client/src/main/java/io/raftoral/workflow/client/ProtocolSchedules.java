@@ -63,7 +63,9 @@ final class ProtocolSchedules implements Schedules {
   }
 
   private <I> byte[] json(String id, WorkflowType<I, ? extends @Nullable Object> type, I input) {
-    return payloads.encode("the input of schedule \"" + id + "\"", type.inputType(), input);
+    return payloads
+        .inEdition(type.edition())
+        .encode("the input of schedule \"" + id + "\"", type.inputType(), input);
   }
 
   @Override

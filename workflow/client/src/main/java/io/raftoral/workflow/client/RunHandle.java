@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 /** A handle that addresses a run by its workflow ID. */
 final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, AsyncMessages {
   private final ProtocolClient client;
+
+  /** The edition of the workflow type; 1 if the handle was created without the type. */
+  private final int edition;
+
   private final Duration timeout;
   private final String id;
   private final Function<Duration, O> results;
@@ -27,11 +31,13 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
    */
   RunHandle(
       ProtocolClient client,
+      int edition,
       Duration timeout,
       String id,
       Function<Duration, O> results,
       Function<Duration, CompletableFuture<O>> asyncResults) {
     this.client = client;
+    this.edition = edition;
     this.timeout = timeout;
     this.id = id;
     this.results = results;
@@ -182,7 +188,7 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
   }
 
   private String json(String what, @Nullable Object value) {
-    return ProtocolClient.json(what + " for workflow \"" + id + "\"", value);
+    return ProtocolClient.json(what + " for workflow \"" + id + "\"", value, edition);
   }
 
   @SuppressWarnings({

@@ -175,7 +175,9 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
     return switch (answer) {
       case Answer.Completed completed when needsOpening(completed.resultJson()) ->
           new Answer.Completed(
-              envelopes.open("the result", completed.resultJson()), completed.rejectsRenames());
+              envelopes.open("the result", completed.resultJson()),
+              completed.rejectsRenames(),
+              completed.resultType());
       case Answer.Answered answered when needsOpening(answered.json()) ->
           new Answer.Answered(envelopes.open("the answer", answered.json()));
       case Answer.Failed failed -> {

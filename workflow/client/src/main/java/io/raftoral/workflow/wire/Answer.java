@@ -154,8 +154,14 @@ public sealed interface Answer {
    * The run has completed.
    *
    * @param resultJson not to be changed
+   * @param resultType the name of the result type that the node has registered; empty if unknown
    */
-  record Completed(byte[] resultJson, boolean rejectsRenames) implements Answer {
+  record Completed(byte[] resultJson, boolean rejectsRenames, String resultType) implements Answer {
+    /** A result whose type is unknown. */
+    public Completed(byte[] resultJson, boolean rejectsRenames) {
+      this(resultJson, rejectsRenames, "");
+    }
+
     /** The result of a run from before format 5, in which a renamed property reads as absent. */
     public Completed(byte[] resultJson) {
       this(resultJson, false);

@@ -200,7 +200,7 @@ public final class WorkflowEngine implements StateMachine {
         new SearchableFields(
             reader, this.types::searchable, this.types.searchable(), config.envelopes());
     requests = new EngineRequests(config, this.types, capabilities, reader, clock);
-    waits = new Waits(reader, this::isAwake);
+    waits = new Waits(reader, this::isAwake, this.types);
     index =
         new RunIndex(
             config.node(),

@@ -263,7 +263,9 @@ final class Queries {
       }
       return seal(
           info.workflowId(),
-          Payloads.ofRequests().encode("the result of " + what, query.resultType(), answer));
+          Payloads.ofRequests()
+              .inEdition(info.rules().edition())
+              .encode("the result of " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
       throw known;
     } catch (Exception | StackOverflowError | AssertionError failed) {
@@ -323,7 +325,7 @@ final class Queries {
     }
 
     private @Nullable Object decode(String what, Type type, byte[] json) {
-      Payloads payloads = Payloads.of(info.format());
+      Payloads payloads = Payloads.of(info.format(), info.rules().hasCorrections());
       byte[] plain = open(what, json);
       Object value = payloads.decode(what, type, plain);
       refuseIfPresent(

@@ -7,8 +7,18 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import org.jspecify.annotations.Nullable;
 
-/** The final status and result of a run. */
-public record RunEnd(String workflowId, long run, RunStatus status, Result outcome, int format) {
+/**
+ * The final status and result of a run.
+ *
+ * @param resultType the name of the result type that this node has registered; empty if unknown
+ */
+public record RunEnd(
+    String workflowId, long run, RunStatus status, Result outcome, int format, String resultType) {
+  /** An end whose result type is unknown. */
+  public RunEnd(String workflowId, long run, RunStatus status, Result outcome, int format) {
+    this(workflowId, run, status, outcome, format, "");
+  }
+
   /** Returns the result as JSON; null unless the run completed. */
   public @Nullable String result() {
     return outcome instanceof Result.Value value ? Payloads.text(value.json()) : null;
@@ -27,7 +37,8 @@ public record RunEnd(String workflowId, long run, RunStatus status, Result outco
   /** Returns the response for clients that await the run's result. */
   public Answer answer() {
     return switch (outcome) {
-      case Result.Value value -> new Answer.Completed(value.json(), format >= Format.FIFTH);
+      case Result.Value value ->
+          new Answer.Completed(value.json(), format >= Format.FIFTH, resultType);
       case Result.Failure failure -> Answer.Failed.of(status, failure);
       case Result.Unknown _ ->
           throw new IllegalStateException(

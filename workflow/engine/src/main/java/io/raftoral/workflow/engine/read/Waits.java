@@ -3,7 +3,9 @@ package io.raftoral.workflow.engine.read;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.request.RequestErrors;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -32,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 public final class Waits {
   private final StateReader reader;
   private final AwakeRuns awake;
+  private final WorkflowTypes types;
   private final Waiters<EndKey, RunEnd> ends = new Waiters<>();
   private final Waiters<UpdateKey, Result> updates = new Waiters<>();
   private final Waiters<Long, @Nullable Void> indexes = new Waiters<>();
@@ -69,6 +72,12 @@ public final class Waits {
   }
 
   public Waits(StateReader reader, AwakeRuns awake) {
+    this(reader, awake, new WorkflowTypes(List.of()));
+  }
+
+  /** Also reports the result types of the given workflow types. */
+  public Waits(StateReader reader, AwakeRuns awake, WorkflowTypes types) {
+    this.types = types;
     this.reader = reader;
     this.awake = awake;
   }
@@ -144,8 +153,18 @@ public final class Waits {
     if (info != null && status.ended() && status != RunStatus.CONTINUED_AS_NEW) {
       onRunEnded(
           new RunEnd(
-              id, info.run(), status, reader.result(info, reader.head(info)), info.format()));
+              id,
+              info.run(),
+              status,
+              reader.result(info, reader.head(info)),
+              info.format(),
+              resultType(info)));
     }
+  }
+
+  private String resultType(RunInfo info) {
+    WorkflowType<?, ?> type = types.find(info.type(), info.version());
+    return type == null ? "" : type.resultType().getTypeName();
   }
 
   private void completeIfAnswered(UpdateKey update) {
@@ -182,7 +201,8 @@ public final class Waits {
               ended.info().run(),
               ended.status(),
               ended.result(),
-              ended.info().format()));
+              ended.info().format(),
+              resultType(ended.info())));
     }
   }
 

@@ -344,7 +344,9 @@ final class Commands {
       return;
     }
     try {
-      var _ = Payloads.of(info.format()).decode("the value of signal " + signal, type, json);
+      var _ =
+          Payloads.of(info.format(), info.rules().hasCorrections())
+              .decode("the value of signal " + signal, type, json);
       if (CompletionToken.isResponse(signal)) {
         PropertyNames.check("the response", type, json);
       }
