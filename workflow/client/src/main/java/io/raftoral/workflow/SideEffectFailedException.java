@@ -1,8 +1,8 @@
 package io.raftoral.workflow;
 
 /**
- * Thrown to workflow code when a side effect fails. The original exception is recorded by class name, so that every
- * replica sees the same failure.
+ * Thrown to workflow code when a side effect fails. The original exception is recorded by class
+ * name, so that every replica sees the same failure.
  */
 public final class SideEffectFailedException extends RaftoralException {
   private static final long serialVersionUID = 1L;
@@ -13,9 +13,16 @@ public final class SideEffectFailedException extends RaftoralException {
   /** The message of the original exception. */
   private final String failureMessage;
 
-  /** Creates an exception from the side effect's name and the class name and message of the original exception. */
+  /**
+   * Creates an exception from the side effect's name and the class name and message of the original
+   * exception.
+   */
   public SideEffectFailedException(String effect, String failureType, String failureMessage) {
-    super(effect + " failed: " + failureType + (failureMessage.isEmpty() ? "" : ": " + failureMessage));
+    super(
+        effect
+            + " failed: "
+            + failureType
+            + (failureMessage.isEmpty() ? "" : ": " + failureMessage));
     this.failureType = failureType;
     this.failureMessage = failureMessage;
   }
@@ -30,16 +37,20 @@ public final class SideEffectFailedException extends RaftoralException {
     return failureMessage;
   }
 
-  /** Returns whether the original exception was of exactly the given class. */
+  /**
+   * Returns whether the original exception was of exactly the given class. A task failure with a
+   * retry delay also counts as a {@link RetryLaterException}.
+   */
   public boolean is(Class<? extends Throwable> type) {
-    return failureType.equals(type.getName());
+    return type == RetryLaterException.class ? isA(type) : failureType.equals(type.getName());
   }
 
   /**
-   * Returns whether the original exception was of the given class or a subclass. For runs that predate the upgrade of
-   * all nodes to release 0.2.0, only the exact class matches.
+   * Returns whether the original exception was of the given class or a subclass. For runs that
+   * predate the upgrade of all nodes to release 0.2.0, only the exact class matches.
    */
   public boolean isA(Class<? extends Throwable> type) {
-    return is(type) || getCause() instanceof RecordedException recorded && recorded.isA(type);
+    return failureType.equals(type.getName())
+        || getCause() instanceof RecordedException recorded && recorded.isA(type);
   }
 }

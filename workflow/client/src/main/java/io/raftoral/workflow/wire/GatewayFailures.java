@@ -74,8 +74,11 @@ public final class GatewayFailures {
   /**
    * Removes the wrapper that {@link #encode} has added. A {@link RetryLaterException} that a Java
    * handler has thrown has stack frames, and is returned unchanged.
+   *
+   * @param format from format 6, the failure keeps the wrapper's type as a supertype, for code that
+   *     was written for release 0.4.0. Nodes of 0.5.0 would interpret it differently
    */
-  public static Result.Failure unwrap(Result.Failure failure) {
+  public static Result.Failure unwrap(Result.Failure failure, int format) {
     Result.Failure workerFailure = failure.origin().cause();
     if (workerFailure == null
         || !isRetryLater(failure)
@@ -85,9 +88,17 @@ public final class GatewayFailures {
       return failure;
     }
     List<String> supertypes = new ArrayList<>(workerFailure.supertypes());
-    supertypes.add(RETRY_AFTER + failure.origin().fields().getOrDefault(DELAY_FIELD, "0"));
-    return new Result.Failure(
-        workerFailure.type(), workerFailure.message(), supertypes, workerFailure.origin());
+    String delayMs = failure.origin().fields().getOrDefault(DELAY_FIELD, "0");
+    supertypes.add(RETRY_AFTER + delayMs);
+    Result.Origin origin = workerFailure.origin();
+    if (format >= Format.SIXTH) {
+      supertypes.add(failure.type());
+      // Workflow code sees the supertypes only of a failure that has an origin.
+      if (origin.equals(Result.Origin.UNKNOWN)) {
+        origin = new Result.Origin(List.of(), null, List.of(), failure.origin().fields());
+      }
+    }
+    return new Result.Failure(workerFailure.type(), workerFailure.message(), supertypes, origin);
   }
 
   private static boolean isRetryLater(Result.Failure failure) {

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param progress the schedule's mutable state
  * @param revision identifies this state for conditional changes; set only in responses
  * @param queue the queue for its runs; null if they start immediately, and before format 3
+ * @param inputWrites the latest changes of the input, oldest first; empty in responses, and before
+ *     format 6
  */
 public record Schedule(
     String id,
@@ -39,11 +41,36 @@ public record Schedule(
     long createdMs,
     Progress progress,
     String revision,
-    @Nullable QueueEntry queue) {
+    @Nullable QueueEntry queue,
+    List<InputWrite> inputWrites) {
   /** The placeholder for an absent time. */
   public static final long NEVER = -1;
 
   private static final String REVISION_SEPARATOR = "-";
+
+  /** The maximum number of {@link #inputWrites}. */
+  public static final int MAX_INPUT_WRITES = 16;
+
+  /** When an input was written, and for which version of the workflow type. */
+  public record InputWrite(long timeMs, int version) {}
+
+  /** Creates a schedule without input writes. */
+  public Schedule(
+      String id,
+      String type,
+      byte[] input,
+      ScheduleTiming timing,
+      OverlapPolicy overlap,
+      long catchUpMs,
+      Map<String, String> headers,
+      long createdMs,
+      Progress progress,
+      String revision,
+      @Nullable QueueEntry queue) {
+    this(
+        id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision, queue,
+        List.of());
+  }
 
   /** Creates a schedule without a revision. */
   public Schedule(
@@ -62,8 +89,27 @@ public record Schedule(
   /** Returns a copy with another queue, or with none. */
   public Schedule withQueue(@Nullable QueueEntry newValue) {
     return new Schedule(
-        id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision,
-        newValue);
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        newValue,
+        inputWrites);
+  }
+
+  /** Returns a copy with the last {@link #MAX_INPUT_WRITES} of the given writes. */
+  public Schedule withInputWrites(List<InputWrite> writes) {
+    List<InputWrite> kept =
+        writes.stream().skip(Math.max(0, writes.size() - MAX_INPUT_WRITES)).toList();
+    return new Schedule(
+        id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision, queue,
+        kept);
   }
 
   /**
@@ -255,7 +301,18 @@ public record Schedule(
   /** Returns a copy with other progress. */
   public Schedule with(Progress newValue) {
     return new Schedule(
-        id, type, input, timing, overlap, catchUpMs, headers, createdMs, newValue, "", queue);
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        newValue,
+        "",
+        queue,
+        inputWrites);
   }
 
   /** Returns a copy without the input, which keeps listings small. */
@@ -381,6 +438,12 @@ public record Schedule(
       case ScheduleTiming.Cron cron -> builder.setCron(cron.expression()).setZone(cron.zone());
       case ScheduleTiming.Every every -> builder.setEveryMs(every.period().toMillis());
     }
+    inputWrites.forEach(
+        write ->
+            builder.addInputWrites(
+                WorkflowProto.Schedule.InputWrite.newBuilder()
+                    .setTimeMs(write.timeMs)
+                    .setTypeVersion(write.version)));
     if (queue != null) {
       builder.setQueue(QueueCodec.encode(queue));
     }
@@ -423,7 +486,10 @@ public record Schedule(
             in.hasPassedMs() ? in.getPassedMs() : NEVER,
             in.getEndsList().stream().map(End::decode).toList()),
         in.getRevision(),
-        in.hasQueue() ? QueueCodec.decode(in.getQueue()) : null);
+        in.hasQueue() ? QueueCodec.decode(in.getQueue()) : null,
+        in.getInputWritesList().stream()
+            .map(write -> new InputWrite(write.getTimeMs(), write.getTypeVersion()))
+            .toList());
   }
 
   private static ScheduleTiming timing(WorkflowProto.Schedule in) {

@@ -303,23 +303,58 @@ public final class SchemaChanges {
         writer.origin().previous() == RunInfo.Origin.NO_RUN && !writer.origin().schedule().isEmpty()
             ? reader.schedule(writer.origin().schedule())
             : null;
-    return schedule != null && schedule.createdMs() <= writer.startedMs()
-        ? checkScheduleOrder(schedule)
+    return schedule != null && inputsKnownSinceMs(schedule) <= writer.startedMs()
+        ? checkScheduleOrder(schedule, writer.startedMs())
         : parameterChange(
             DeclaredNames.ENTRY,
             period ->
                 period.version == writer.version() && period.since.firstRun() <= writer.run());
   }
 
-  /** Checks the entry method's parameters against those that it had when a schedule was created. */
+  private static long inputsKnownSinceMs(Schedule schedule) {
+    return schedule.inputWrites().size() < Schedule.MAX_INPUT_WRITES
+        ? schedule.createdMs()
+        : schedule.inputWrites().getFirst().timeMs();
+  }
+
+  /**
+   * Checks the entry method's parameters against those for which a schedule's input was written.
+   */
   public @Nullable String checkScheduleOrder(Schedule schedule) {
-    Predicate<Period> earlier = period -> period.since.timeMs() <= schedule.createdMs();
-    int newest = history.stream().filter(earlier).mapToInt(Period::version).max().orElse(version);
+    return checkScheduleOrder(schedule, Long.MAX_VALUE);
+  }
+
+  /** Checks the input that a schedule had at the given time. */
+  private @Nullable String checkScheduleOrder(Schedule schedule, long atMs) {
+    Schedule.InputWrite write =
+        schedule.inputWrites().reversed().stream()
+            .filter(each -> each.timeMs() <= atMs)
+            .findFirst()
+            .orElseGet(() -> creationOf(schedule));
+    // An input may be written for a version whose rollout finishes only later.
+    List<Period> periods =
+        history.stream().filter(period -> period.version == write.version()).toList();
+    long timeMs =
+        periods.isEmpty() ? 0 : Math.max(write.timeMs(), periods.getFirst().since.timeMs());
     String problem =
-        parameterChange(DeclaredNames.ENTRY, earlier.and(period -> period.version == newest));
+        parameterChange(
+            DeclaredNames.ENTRY,
+            period -> period.version == write.version() && period.since.timeMs() <= timeMs);
     return problem == null
         ? null
-        : problem + ", or delete the schedule and create it again after the rollout";
+        : problem
+            + ", or put the schedule again with a new input, or delete the schedule and create it again after the rollout";
+  }
+
+  /** Infers the input write of a schedule that was created before format 6. */
+  private Schedule.InputWrite creationOf(Schedule schedule) {
+    return new Schedule.InputWrite(
+        schedule.createdMs(),
+        history.stream()
+            .filter(period -> period.since.timeMs() <= schedule.createdMs())
+            .mapToInt(Period::version)
+            .max()
+            .orElse(version));
   }
 
   /**

@@ -622,6 +622,7 @@ public final class ReplayGate {
         status.gated()
             ? "The node takes no work: deploy compatible code, or run raftoral cluster accept-build "
                 + config.node()
+                + " (with replayCheck(REPORT), a node takes work regardless)"
             : "These runs block or fail when this node owns them: deploy compatible code";
     return "build "
         + status.id()

@@ -273,7 +273,11 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private Outcome timeOutBeforeStart() {
     return toOutcome(
-        logFailure(new TimeoutException("the timeout expired while the task waited for a worker")));
+        logFailure(
+            new TimeoutException(
+                "the timeout expired while the task waited for a worker. Since release 0.5.0 a total"
+                    + " timeout includes that wait: to allow for it, raise withTotalTimeout, and limit each"
+                    + " attempt with withTimeout")));
   }
 
   /**

@@ -57,7 +57,7 @@ final class TaskResults {
    */
   static Result.Failure toRecord(RunEnvironment context, Result.Failure failure) {
     return context.services().capabilities().format() >= Format.FOURTH
-        ? GatewayFailures.unwrap(failure)
+        ? GatewayFailures.unwrap(failure, context.services().capabilities().format())
         : failure;
   }
 }

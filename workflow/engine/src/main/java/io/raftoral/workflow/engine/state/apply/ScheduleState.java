@@ -120,7 +120,8 @@ final class ScheduleState {
                 definition.headers(),
                 existing.createdMs(),
                 after)
-            .withQueue(definition.queue());
+            .withQueue(definition.queue())
+            .withInputWrites(definition.inputWrites());
     long dueMs = before.nextMs();
     if (keepsTimes || dueMs == Schedule.NEVER || dueMs > writer.clockMs()) {
       return changed;
