@@ -2,11 +2,14 @@ package io.raftoral.workflow;
 
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -26,8 +29,6 @@ final class RestartPoint {
   private static final Set<String> BETWEEN_ATTEMPT_KINDS =
       Set.of("timer-set", "timer-fired", "now", "intent");
 
-  private static final long NONE = -1;
-
   private long lastMainPosition;
 
   /** An effect whose attempts have all failed so far, and the position before its first one. */
@@ -36,8 +37,13 @@ final class RestartPoint {
   /** Keyed by branch path, because the entries of a run's branches can be interleaved. */
   private final Map<String, FailingEffect> failingByBranch = new HashMap<>();
 
-  /** The position before the first attempt of the last failed side effect, or {@link #NONE}. */
-  private long positionBeforeFailure = NONE;
+  /** The positions before the first attempts of the failed side effects. */
+  private final NavigableSet<Long> positionsBeforeFailures = new TreeSet<>();
+
+  /** The positions before the updates that took steps and were answered. */
+  private final Set<Long> answeredUpdates = new HashSet<>();
+
+  private final Set<Long> updatePositions = new HashSet<>();
 
   private RestartPoint() {}
 
@@ -50,9 +56,10 @@ final class RestartPoint {
       }
     }
     List.copyOf(point.failingByBranch.keySet()).forEach(point::endEffect);
-    return point.positionBeforeFailure == NONE
+    point.positionsBeforeFailures.removeAll(point.answeredUpdates);
+    return point.positionsBeforeFailures.isEmpty()
         ? point.lastMainPosition
-        : point.positionBeforeFailure;
+        : point.positionsBeforeFailures.last();
   }
 
   private void add(HistoryEntry entry) {
@@ -60,6 +67,12 @@ final class RestartPoint {
     // A parallel branch restarts at its fork in the main branch. The branch path begins with the
     // position of that fork.
     long position = dot < 0 ? entry.position() : Long.parseLong(entry.branch().substring(0, dot));
+    if (entry.kind().equals("update") && dot < 0) {
+      updatePositions.add(position);
+    } else if (entry.kind().equals("answer") && updatePositions.remove(position)) {
+      // The update has returned its failure to the caller, so it is not why the run failed.
+      answeredUpdates.add(position - 1);
+    }
     if (entry.kind().equals("effect")) {
       FailingEffect previousEffect = failingByBranch.get(entry.branch());
       if (previousEffect != null && !previousEffect.effect.equals(entry.name())) {
@@ -81,7 +94,7 @@ final class RestartPoint {
   private void endEffect(String branch) {
     FailingEffect failedEffect = failingByBranch.remove(branch);
     if (failedEffect != null) {
-      positionBeforeFailure = Math.max(positionBeforeFailure, failedEffect.position);
+      positionsBeforeFailures.add(failedEffect.position);
     }
   }
 

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param kind "effect", "compute" or "code" while executing; "retry" while a failed side effect
  *     awaits its next attempt; "timer", "signal", "child", "condition" or "branches" while waiting
  *     for one of those; "queue" while waiting for a permit; "worker" while a task waits for a
- *     worker; "memory" while waiting for the memory budget; or "blocked". Later releases may add
- *     kinds
+ *     worker; "memory" while waiting for the memory budget; "cancelled" for a run that is still
+ *     open an hour after its cancellation; or "blocked". Later releases may add kinds
  * @param name the name of the side effect, signal, child, queue or computation; empty for other
  *     kinds
  * @param attempt the number of the side effect's current or next attempt, starting at 1; 0 for
@@ -82,7 +82,7 @@ public record RunActivity(
    */
   public @Nullable Instant stuckSince() {
     return switch (kind) {
-      case "effect", "retry", "worker", "compute", "code", "blocked" -> {
+      case "effect", "retry", "worker", "compute", "code", "blocked", "cancelled" -> {
         Instant startTime = failingSince == null ? since : failingSince;
         yield reportedAt != null && reportedAt.isAfter(startTime) ? reportedAt : startTime;
       }

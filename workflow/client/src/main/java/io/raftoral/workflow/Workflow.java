@@ -528,6 +528,28 @@ public final class Workflow {
   }
 
   /**
+   * Runs cleanup that cancellation does not interrupt; see {@link
+   * WorkflowContext#shielded(Shielded.Call)}.
+   */
+  public static <T extends @Nullable Object, E extends Exception> T shielded(
+      Shielded.Call<T, E> code) throws E {
+    return context().shielded(code);
+  }
+
+  /** Runs cleanup without a result; see {@link WorkflowContext#shielded(Shielded.Call)}. */
+  public static <E extends Exception> void shielded(Shielded.Block<E> code) throws E {
+    context().shielded(code);
+  }
+
+  /**
+   * Returns whether an exception is the failure of a step; see {@link
+   * WorkflowContext#isStepFailure}.
+   */
+  public static boolean isStepFailure(Throwable thrown) {
+    return context().isStepFailure(thrown);
+  }
+
+  /**
    * Ends this run and starts a new one with the same ID and an empty journal; see {@link
    * WorkflowContext#continueAsNew}.
    */
@@ -570,9 +592,9 @@ public final class Workflow {
   }
 
   /**
-   * Returns whether no signal or update handler is waiting, except the calling one. Handlers that
-   * still wait when the run ends are cancelled, so await this condition before returning or
-   * continuing as new.
+   * Returns whether every signal and update that has a handler has been handled, except by the
+   * calling handler. Await this condition before continuing as new, which cancels waiting handlers.
+   * A check takes a journal position unless another handler is open.
    */
   public static boolean handlersFinished() {
     return context().handlersFinished();

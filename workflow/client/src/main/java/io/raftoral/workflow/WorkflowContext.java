@@ -401,6 +401,37 @@ public interface WorkflowContext {
   <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E;
 
   /**
+   * Runs cleanup that cancellation does not interrupt. In edition 2, cancelled code can start steps
+   * and wait only here and in compensations. A cancellation that arrives meanwhile is thrown by the
+   * next step or wait after the block. The call takes no journal position.
+   */
+  default <T extends @Nullable Object, E extends Exception> T shielded(Shielded.Call<T, E> code)
+      throws E {
+    return code.call();
+  }
+
+  /** Runs cleanup without a result; see {@link #shielded(Shielded.Call)}. */
+  default <E extends Exception> void shielded(Shielded.Block<E> code) throws E {
+    shielded(
+        () -> {
+          code.run();
+          return true;
+        });
+  }
+
+  /**
+   * Returns whether an exception is the recorded failure of a side effect, task, computation,
+   * completion or child workflow, whatever its class. It is false for a cancellation, an unknown
+   * outcome, and an exception that workflow code has thrown itself.
+   */
+  default boolean isStepFailure(Throwable thrown) {
+    Throwable cause = thrown.getCause();
+    return thrown instanceof SideEffectFailedException
+        || thrown instanceof WorkflowFailedException
+        || thrown instanceof BranchFailedException && cause != null && isStepFailure(cause);
+  }
+
+  /**
    * Returns the number of journal positions that the run has used (with {@link Scheduling#THREADS},
    * this branch), which is the same on every replica. A run should {@linkplain #continueAsNew
    * continue as new} well before it reaches the journal limit.
@@ -520,9 +551,9 @@ public interface WorkflowContext {
   void commit();
 
   /**
-   * Returns whether no signal or update handler is waiting, except the calling one. Handlers that
-   * still wait when the run ends are cancelled, so await this condition before returning or
-   * continuing as new.
+   * Returns whether every signal and update that has a handler has been handled, except by the
+   * calling handler. Await this condition before continuing as new, which cancels waiting handlers.
+   * A check takes a journal position unless another handler is open.
    */
   default boolean handlersFinished() {
     return true;

@@ -9,7 +9,13 @@ public enum FormatFeature {
   COOPERATIVE_RUNS(Format.FIFTH),
 
   /** Runs record their edition. */
-  EDITIONS(Format.SIXTH);
+  EDITIONS(Format.SIXTH),
+
+  /** Runs store warnings and the time of their cancellation. */
+  RUN_WARNINGS(Format.SIXTH),
+
+  /** A restarted run waits for a child that is still compensating, and then replaces it. */
+  CHILD_REPLACEMENT(Format.SIXTH);
 
   private final int since;
 

@@ -1,9 +1,11 @@
 package io.raftoral.workflow.metrics;
 
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import java.time.Duration;
 import java.util.Locale;
@@ -202,6 +204,16 @@ final class LatencyTimers implements LatencyRecorder {
   @Override
   public void processPaused(long nanos) {
     pauses.record(nanos, TimeUnit.NANOSECONDS);
+  }
+
+  @Override
+  public void runWarned(String workflowType, RunWarning warning) {
+    Counter.builder("raftoral.engine.run.warnings")
+        .description("Warnings of runs that this node owned, such as unhandled messages")
+        .tags(commonTags)
+        .tags("type", types.bounded(workflowType), "kind", warning.kind())
+        .register(registry)
+        .increment((double) warning.count());
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -51,6 +52,9 @@ public interface LatencyRecorder {
 
   /** Records a pause of the whole process. */
   void processPaused(long nanos);
+
+  /** Records a warning of a run that this node owns. */
+  default void runWarned(String workflowType, RunWarning warning) {}
 
   /** Reports that a queue with this name exists. Called repeatedly. */
   default void queueSeen(String name) {}
@@ -110,6 +114,11 @@ public interface LatencyRecorder {
     @Override
     public void processPaused(long nanos) {
       forEachRecorder(recorder -> recorder.processPaused(nanos));
+    }
+
+    @Override
+    public void runWarned(String workflowType, RunWarning warning) {
+      forEachRecorder(recorder -> recorder.runWarned(workflowType, warning));
     }
 
     @Override

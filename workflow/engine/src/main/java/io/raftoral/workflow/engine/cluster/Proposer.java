@@ -34,6 +34,7 @@ public final class Proposer {
 
   private final Group group;
   private final Ownership ownership;
+  private final MessageHolds messageHolds;
   private final EngineRuntime runtime;
   private final LatencyRecorder latencies;
   private final AtomicReference<@Nullable Sample> currentSample = new AtomicReference<>();
@@ -52,6 +53,7 @@ public final class Proposer {
       Group group, Ownership ownership, EngineRuntime runtime, LatencyRecorder latencies) {
     this.group = group;
     this.ownership = ownership;
+    messageHolds = new MessageHolds(runtime);
     this.runtime = runtime;
     this.latencies = latencies;
     overloadedUntilNanos = new AtomicLong(runtime.nanoTime());
@@ -212,5 +214,9 @@ public final class Proposer {
    */
   public boolean isOverloaded() {
     return overloadedUntilNanos.get() - runtime.nanoTime() > 0;
+  }
+
+  public MessageHolds messageHolds() {
+    return messageHolds;
   }
 }

@@ -229,7 +229,12 @@ public final class WorkflowTypes {
 
   /** Logs a problem of a type's code for the first run that has it. */
   public void warnOnce(RunInfo run, String problem) {
-    if (warnings.add(run.type() + " " + run.version() + " " + problem)) {
+    warnOnce(run, problem, problem);
+  }
+
+  /** Logs the first problem of each kind in a type's code. */
+  public void warnOnce(RunInfo run, String kind, String problem) {
+    if (warnings.add(run.type() + " " + run.version() + " " + kind)) {
       LOG.warn("workflow {} of type {} {}", run.workflowId(), run.type(), problem);
     }
   }

@@ -90,6 +90,7 @@ public final class Runs {
   private final SleepingRuns sleeping;
   private final Watchdog watchdog;
   private final Retention retention;
+  private final WarningReporter warnings;
   private final SlotHandoff slotHandoff;
   private final VersionProbe versionProbe;
   private final JournalReplays replays;
@@ -152,6 +153,7 @@ public final class Runs {
             changes,
             crashGuard,
             memory);
+    warnings = new WarningReporter(services);
 
     sleeping = new SleepingRuns(services, hosts.values(), memory);
     watchdog = new Watchdog(services, hosts.values());
@@ -317,7 +319,7 @@ public final class Runs {
         RunHost host = cachedHost(rejected.run());
         if (host != null) {
           host.onProposalRejected(
-              rejected.branch(), rejected.author(), rejected.position(), rejected.reason().name());
+              rejected.branch(), rejected.author(), rejected.position(), rejected.reason());
         }
       }
       case Applied.FellAsleep asleep -> {
@@ -362,6 +364,7 @@ public final class Runs {
         }
       }
       case Applied.Expiring expiring -> retention.prefetchExpiring(expiring.runs());
+      case Applied.Warned warned -> warnings.onApplied(warned);
       case Applied.Removed removed -> {}
       case Applied.RequestHandled requested -> {}
       case Applied.Announced announced -> {}
@@ -765,6 +768,17 @@ public final class Runs {
   /** Whether this node executes no workflow code. */
   public boolean isSafeMode() {
     return services.crashGuard().isSafeMode();
+  }
+
+  /** Describes the signal handlers that have failed recently; null if there are none. */
+  public @Nullable String failedHandlers() {
+    return warnings.failedHandlers();
+  }
+
+  /** Returns {@link RunHead.Requests#cancelledMs} of an awake run, without reading the store. */
+  public long cancelledMs(long run) {
+    RunHost host = hosts.get(run);
+    return host == null ? 0 : host.requests().cancelledMs();
   }
 
   /** The memory budget of these runs. */

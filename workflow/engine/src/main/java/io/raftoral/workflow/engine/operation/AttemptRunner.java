@@ -8,6 +8,7 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectVerifier;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
@@ -68,6 +69,9 @@ final class AttemptRunner<T extends @Nullable Object> {
    * returns.
    */
   private boolean bodyStarted;
+
+  /** Whether a cancellation arrived while the attempt waited for its intent, lease or thread. */
+  private volatile boolean bodySkipped;
 
   /**
    * Whether the body's latency is being measured. The first thread that sees the attempt end
@@ -236,7 +240,10 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
     Result encoded =
         context.encodeResult(
-            "the input of task " + options.name(), call.type().inputType(), call.input());
+            context.checkedPayloads(),
+            "the input of task " + options.name(),
+            call.type().inputType(),
+            call.input());
     if (!(encoded instanceof Result.Value json)) {
       return toOutcome(
           RetryRules.markNonRetryable((Result.Failure) encoded, "; the task was not run"));
@@ -309,7 +316,7 @@ final class AttemptRunner<T extends @Nullable Object> {
         && !branch.effects().acquireExecutionRight(options.name())) {
       return toOutcome(verify());
     }
-    String unreadable = context.payloads().unreadable(options.type());
+    String unreadable = context.checkedPayloads().unreadable(options.type());
     if (unreadable != null) {
       String message =
           "effect "
@@ -351,7 +358,7 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
     if (execution.cancelled()
         && execution.thrown() != null
-        && options.delivery() == Delivery.AT_LEAST_ONCE) {
+        && (bodySkipped || options.delivery() == Delivery.AT_LEAST_ONCE)) {
       recordLatency(LatencyRecorder.EffectEnd.CANCELLED);
       return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
     }
@@ -450,6 +457,14 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private Result encodeResult(String what, @Nullable T value) {
     Result result = attempt.codec.encode(what, value);
+    String loss =
+        result instanceof Result.Value encoded && context.info().rules().isEdition2()
+            ? context.payloads().findLoss(options.type(), value, encoded.json())
+            : null;
+    if (loss != null) {
+      attempt.reportUnrecordedState(
+          RunWarning.CODE, what + " does not survive a JSON round trip: " + loss);
+    }
     return result instanceof Result.Failure lost
         ? RetryRules.markNonRetryable(lost, "; the effect was carried out, and is not run again")
         : result;
@@ -528,6 +543,10 @@ final class AttemptRunner<T extends @Nullable Object> {
               () -> {
                 try (WorkflowLog.MdcScope _ =
                     WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
+                  if (remote == null && running.cancelled()) {
+                    bodySkipped = true;
+                    throw new InterruptedException("it was cancelled while it waited to start");
+                  }
                   value.set(
                       ScopedValue.where(Current.EFFECT, effect)
                           .call(() -> invoke(effect, what, cancellable)));

@@ -4,6 +4,7 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -57,6 +58,7 @@ final class BranchWaits {
 
   /** Waits for a signal until the deadline, or forever if that is {@link #NO_TIMER}. */
   @Nullable Outcome awaitSignal(String signal, Type type, long deadlineMs) {
+    context.lastTurn().onAcceptingMessages(context.branch());
     return await(
         timedWait(Operation.Purpose.SIGNAL, signal, deadlineMs, null),
         signal,
@@ -78,20 +80,62 @@ final class BranchWaits {
 
   /** Handles the messages in the inbox, which precede a due timer. A cancellation stays pending. */
   void handlePendingMessages() {
-    var _ =
-        await(
-            timedWait(Operation.Purpose.TIMER, "", 0, null),
-            new Branch.AwaitedEvent() {
-              @Override
-              public Outcome poll() {
-                return new Outcome.TimerFired(context.services().clock().nowMs());
-              }
+    Branch.AwaitedEvent due =
+        new Branch.AwaitedEvent() {
+          @Override
+          public Outcome poll() {
+            return new Outcome.TimerFired(context.services().clock().nowMs());
+          }
 
-              @Override
-              public boolean defersCancel() {
-                return true;
-              }
-            });
+          @Override
+          public boolean defersCancel() {
+            return true;
+          }
+        };
+    var _ =
+        handleMessagesUntil(
+            timedWait(Operation.Purpose.TIMER, "", 0, null),
+            "",
+            Void.class,
+            due,
+            () -> false,
+            null,
+            false);
+  }
+
+  /** Handles the inbox of a run that is about to end, and delays further messages. */
+  void handleMessagesBeforeEnd() {
+    Branch main = context.branch();
+    if (main.journal().isLive()) {
+      main.incarnation().host().holdMessages();
+    }
+    handlePendingMessages();
+  }
+
+  /**
+   * Handles the messages that have overtaken the run's end, if the journal notes that here; see
+   * {@link LastTurn}. Returns whether it does.
+   */
+  boolean handleOvertakingMessages(Branch branch) {
+    boolean overtaken = isOvertaken(branch);
+    while (isOvertaken(branch)) {
+      branch.journal().clearMessagesFirst();
+      handleMessagesBeforeEnd();
+    }
+    return overtaken;
+  }
+
+  private static boolean isOvertaken(Branch branch) {
+    return branch.journal().areMessagesFirst() && branch.path().equals(BranchPath.MAIN);
+  }
+
+  /** Waits for the handlers of a run whose code has returned. They receive any cancellation. */
+  void awaitHandlers(BooleanSupplier finished) {
+    Branch main = context.branch();
+    context.lastTurn().onYield(main);
+    var _ =
+        handleMessagesUntil(
+            Operation.AwaitJoin::new, "", Void.class, () -> null, finished, finished, false);
   }
 
   private static OperationFactory timedWait(
@@ -144,19 +188,68 @@ final class BranchWaits {
       Type type,
       Branch.AwaitedEvent event,
       BooleanSupplier done) {
-    if (done.getAsBoolean()) {
-      return null;
+    context.startMessages().beforeOperation();
+    while (!done.getAsBoolean()) {
+      Branch branch = context.branch();
+      context.startMessages().onYield();
+      // An effect's own thread must not touch the scheduler.
+      branch.scope().checkNotNested();
+      Operation.Purpose purpose = null;
+      if (factory.create(Set.of(), 0) instanceof Operation.Wait wait) {
+        branch.scope().refuseIfCancelled(wait);
+        purpose = wait.purpose();
+      }
+      boolean isCondition = purpose == Operation.Purpose.CONDITION;
+      // A condition may consume what it waits for, so it must not be evaluated before the
+      // overtaking messages.
+      BooleanSupplier ends = isCondition ? () -> isOvertaken(branch) || done.getAsBoolean() : done;
+      context.lastTurn().onYield(branch);
+      Outcome outcome =
+          handleMessagesUntil(
+              factory,
+              signal,
+              type,
+              event,
+              ends,
+              isCondition ? ends : null,
+              isCondition
+                  || purpose == Operation.Purpose.TIMER
+                  || purpose == Operation.Purpose.SIGNAL);
+      boolean byCondition = isCondition && outcome == null;
+      boolean overtaken = handleOvertakingMessages(branch);
+      // Edition 1 code resumes directly after the message that it awaits, and may rely on that.
+      if (context.info().rules().isEdition2()
+          || !(byCondition || outcome instanceof Outcome.Received)) {
+        context.lastTurn().onResumed(branch);
+      }
+      if (!(overtaken && byCondition)) {
+        return outcome;
+      }
     }
+    return null;
+  }
+
+  /**
+   * Implements a wait whose {@code done} is false now.
+   *
+   * @param watched the condition for the scheduler to evaluate, or null
+   * @param throwsFailedSteps whether a handler's failed step may end the wait
+   */
+  private @Nullable Outcome handleMessagesUntil(
+      OperationFactory factory,
+      String signal,
+      Type type,
+      Branch.AwaitedEvent event,
+      BooleanSupplier done,
+      @Nullable BooleanSupplier watched,
+      boolean throwsFailedSteps) {
     Branch branch = context.branch();
-    context.startMessages().onYield();
     BranchTurn turn = branch.turn();
     long sinceMs = branch.journal().operationStartMs();
-    // An effect's own thread must not touch the scheduler.
-    branch.scope().checkNotNested();
     try {
       boolean evaluated = true;
       while (true) {
-        HandlerBranches.throwHandlerFailure(branch);
+        HandlerBranches.throwHandlerFailure(branch, throwsFailedSteps);
         reportMutations(branch);
         Set<String> signals = branch.scope().handledNames();
         if (!signal.isEmpty()) {
@@ -164,21 +257,23 @@ final class BranchWaits {
           signals.add(signal);
         }
         Operation operation = factory.create(signals, sinceMs);
-        if (turn != null
-            && evaluated
-            && operation instanceof Operation.Wait wait
-            && wait.purpose() == Operation.Purpose.CONDITION) {
-          turn.watch(done);
+        if (turn != null && evaluated && watched != null) {
+          turn.watch(watched);
         }
         Outcome outcome = branch.await(operation, new SignalOrEvent(signals, signal, type, event));
         if (outcome instanceof Outcome.Received received
             && !received.entry().name().equals(signal)) {
           dispatcher.handle(received);
         } else if (outcome != null || branch.requireTurn().isConditionMet()) {
+          if (outcome instanceof Outcome.TimerFired) {
+            context.lastTurn().onNoMessage(branch, signal);
+          }
           return outcome;
         }
         // After a cooperative handler, the scheduler decides when the condition is evaluated.
-        evaluated = turn == null || outcome == null && !branch.scope().hasHandlerFailure();
+        evaluated =
+            (turn == null || outcome == null)
+                && !branch.scope().hasHandlerFailure(throwsFailedSteps);
         if (evaluated && done.getAsBoolean()) {
           return null;
         }
@@ -258,7 +353,7 @@ final class BranchWaits {
     }
 
     private @Nullable InboxEntry nextSignal() {
-      return signals.isEmpty() ? null : dispatcher.firstUnclaimed(this::accepts);
+      return signals.isEmpty() ? null : context.firstUnclaimed(this::accepts);
     }
 
     /**
@@ -268,7 +363,7 @@ final class BranchWaits {
      */
     private @Nullable InboxEntry storedSignalBefore(Outcome eventOutcome) {
       return eventOutcome instanceof Outcome.ChildEnded && !signals.isEmpty()
-          ? dispatcher.firstUnclaimedInStore(this::accepts)
+          ? context.firstUnclaimedInStore(this::accepts)
           : null;
     }
 

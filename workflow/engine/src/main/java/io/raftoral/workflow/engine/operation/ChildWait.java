@@ -87,7 +87,7 @@ final class ChildWait implements Branch.AwaitedEvent {
     // replace.
     return child == null
             || child.origin().parent() != parent.family()
-            || parent.isRestartOfParentOf(child)
+            || reader.isChildFromBeforeRestart(parent, child)
         ? null
         : outcomeIfEnded(child);
   }

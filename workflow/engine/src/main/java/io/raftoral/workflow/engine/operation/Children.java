@@ -3,9 +3,12 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
@@ -16,11 +19,14 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Starts and awaits child workflows for one incarnation of the parent run. */
@@ -33,6 +39,9 @@ final class Children {
 
   private static final String UNAVAILABLE = RefusedException.Code.UNAVAILABLE.name();
 
+  /** Marks a start that is repeated once the previous child with that ID has ended. */
+  private static final String POSTPONED = "POSTPONED";
+
   private static final long MIN_ROLLOUT_PAUSE_MS = 20;
   private static final long MAX_ROLLOUT_PAUSE_MS = 1_000;
 
@@ -43,6 +52,9 @@ final class Children {
    * itself.
    */
   private final LinkedHashMap<String, ChildStart> unappliedStarts = new LinkedHashMap<>();
+
+  /** The IDs that a restarted run has used, including in its copied entries; otherwise empty. */
+  private final Set<String> usedSinceRestart = ConcurrentHashMap.newKeySet();
 
   Children(RunContext context) {
     this.context = context;
@@ -63,7 +75,7 @@ final class Children {
               + "\" has a deduplication key, which only runs can have that a client starts");
     }
     String what = "the input of child " + id;
-    byte[] json = context.payloads().encodeStable(what, type.inputType(), input);
+    byte[] json = context.checkedPayloads().encodeStable(what, type.inputType(), input);
     if (context.checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw RunContext.toException(what, tooLarge);
     }
@@ -78,6 +90,10 @@ final class Children {
                 new Operation.StartChild(start, typedInput), () -> decideStart(start, typedInput));
     if (outcome instanceof Outcome.ChildEnded refused
         && refused.result() instanceof Result.Failure refusal) {
+      if (refusal.isA(POSTPONED)) {
+        var _ = awaitEnd(id);
+        return start(type, id, input, onClose, queue);
+      }
       throw new RefusedException(
           refusal.isA(ID_IN_USE)
               ? RefusedException.Code.ID_IN_USE
@@ -86,7 +102,25 @@ final class Children {
                   : RefusedException.Code.UNKNOWN_TYPE,
           refusal.message());
     }
+    if (context.info().origin().restartOf() != RunInfo.Origin.NO_RUN) {
+      usedSinceRestart.add(id);
+    }
     return handleFor(id, type.resultType());
+  }
+
+  private Outcome.ChildEnded awaitEnd(String id) {
+    return (Outcome.ChildEnded)
+        context
+            .waits()
+            .await(
+                (signals, sinceMs) ->
+                    new Operation.Wait(
+                        Operation.Purpose.CHILD,
+                        id,
+                        signals,
+                        new Operation.Span(sinceMs, RunHead.NEVER),
+                        null),
+                new ChildWait(context, id));
   }
 
   /**
@@ -114,7 +148,8 @@ final class Children {
       boolean rollingOut = capabilities.deployments().isRollingOut(context.info());
       version = capabilities.compatibleVersion(start.type(), start.version());
       if (version != ClusterCapabilities.NONE
-          || !rollingOut && capabilities.hasSeenAllAnnouncements()) {
+          ? !EditionRollout.isPending(capabilities, start.type(), version)
+          : !rollingOut && capabilities.hasSeenAllAnnouncements()) {
         break;
       }
       String cancel = context.branch().scope().pendingCancel();
@@ -128,36 +163,24 @@ final class Children {
     }
     if (version == ClusterCapabilities.NONE) {
       List<String> membersWithoutType = capabilities.membersLacking(start.type());
-      String message =
-          "child \""
-              + start.workflowId()
-              + "\" was not started: workflow type "
+      return refused(
+          start,
+          "workflow type "
               + start.type()
               + " is not registered on "
               + String.join(", ", membersWithoutType)
-              + "; register it on every node";
-      return new Outcome.ChildEnded(
-          start.workflowId(),
-          new Result.Failure(RefusedException.class.getName(), message, List.of()));
+              + "; register it on every node");
     }
     String queueRejection = start.queue() == null ? null : queueRejectionReason(start.queue());
     if (queueRejection != null) {
-      String message = "child \"" + start.workflowId() + "\" was not started: " + queueRejection;
-      return new Outcome.ChildEnded(
-          start.workflowId(),
-          new Result.Failure(RefusedException.class.getName(), message, List.of(UNAVAILABLE)));
+      return refused(start, queueRejection, UNAVAILABLE);
+    }
+    if (isStillCompensating(start.workflowId())) {
+      return refused(start, "its previous run is cancelled, and has to end first", POSTPONED);
     }
     String conflict = context.info().format() == Format.FIRST ? null : findConflict(start, input);
     if (conflict != null) {
-      String message =
-          "child \""
-              + start.workflowId()
-              + "\" was not started: this run has started a child of that id with another "
-              + conflict
-              + "; choose another id";
-      return new Outcome.ChildEnded(
-          start.workflowId(),
-          new Result.Failure(RefusedException.class.getName(), message, List.of(ID_IN_USE)));
+      return refused(start, conflict + "; choose another id", ID_IN_USE);
     }
     return new Outcome.ChildStarted(
         new ChildStart(
@@ -168,6 +191,33 @@ final class Children {
             start.timeoutMs(),
             effectivePolicy(start.onParentClose()),
             start.queue()));
+  }
+
+  private static Outcome refused(ChildStart start, String reason, String... code) {
+    String message = "child \"" + start.workflowId() + "\" was not started: " + reason;
+    return new Outcome.ChildEnded(
+        start.workflowId(),
+        new Result.Failure(RefusedException.class.getName(), message, List.of(code)));
+  }
+
+  /** Whether a restarted run would adopt a child that the failure of its source has cancelled. */
+  private boolean isStillCompensating(String id) {
+    if (context.info().origin().restartOf() == RunInfo.Origin.NO_RUN
+        || !FormatFeature.CHILD_REPLACEMENT.isIn(context.services().capabilities().format())) {
+      return false;
+    }
+    StateReader reader = context.services().reader();
+    RunInfo child = reader.info(id);
+    RunHead head =
+        child != null && isFromBeforeRestart(child)
+            ? reader.headOrNull(child.slot(), child.run())
+            : null;
+    return head != null && !head.status().ended() && head.requests().cancelReason() != null;
+  }
+
+  private boolean isFromBeforeRestart(RunInfo child) {
+    return !usedSinceRestart.contains(child.workflowId())
+        && context.services().reader().isChildFromBeforeRestart(context.info(), child);
   }
 
   /**
@@ -198,9 +248,9 @@ final class Children {
   }
 
   /**
-   * Returns what differs ("type" or "input") from a child that this run has already started under
-   * the same ID. Returns null if there is no such child or the start is identical. Runs of the
-   * first format skip this check and get the first child's result.
+   * Returns why the ID cannot be used, or null. Edition 1 refuses only an ID that this run has used
+   * with another type or input. Runs of the first format skip this check and get the first child's
+   * result.
    */
   private @Nullable String findConflict(ChildStart start, TypedValue input) {
     StateReader reader = context.services().reader();
@@ -221,6 +271,15 @@ final class Children {
       }
     }
     RunInfo known = reader.info(start.workflowId());
+    if (context.info().rules().isEdition2()) {
+      if (known != null && isFromBeforeRestart(known)) {
+        // A finished child is replaced, and an open one is adopted.
+        return reader.isOpen(known.workflowId(), known.run())
+            ? difference(start, input, known.type(), known.startInput())
+            : null;
+      }
+      return known == null && earlierStart == null ? null : "its id is in use";
+    }
     if (known == null) {
       return earlierStart == null
           ? null
@@ -235,13 +294,13 @@ final class Children {
   private @Nullable String difference(
       ChildStart start, TypedValue input, String type, byte[] stored) {
     if (!start.type().equals(type)) {
-      return "type";
+      return "this run has started a child of that id with another type";
     }
     byte[] earlierInput = context.decrypt("the input of " + start.workflowId(), stored);
     return Arrays.equals(start.input(), earlierInput)
             || input.differsOnlyInProperties(start.input(), earlierInput)
         ? null
-        : "input";
+        : "this run has started a child of that id with another input";
   }
 
   private final class Child<O extends @Nullable Object> implements ChildWorkflow<O> {
@@ -265,19 +324,16 @@ final class Children {
     public O result() {
       Outcome.ChildEnded known = cachedOutcome;
       if (known == null) {
-        Outcome outcome =
-            context
-                .waits()
-                .await(
-                    (signals, sinceMs) ->
-                        new Operation.Wait(
-                            Operation.Purpose.CHILD,
-                            id,
-                            signals,
-                            new Operation.Span(sinceMs, RunHead.NEVER),
-                            null),
-                    new ChildWait(context, id));
-        known = (Outcome.ChildEnded) outcome;
+        known = awaitEnd(id);
+        if (known.status() == RunStatus.CANCELLED
+            && isCancelledWithParent()
+            && context.branch().scope().hasObservedCancel()) {
+          context.warn(
+              RunWarning.CHILD_CANCELLED,
+              "child \""
+                  + id
+                  + "\" was cancelled with this run; to let it finish, start it with ParentClosePolicy.TERMINATE");
+        }
         cachedOutcome = known;
       }
       if (known.result() instanceof Result.Failure failure) {
@@ -299,6 +355,13 @@ final class Children {
     @Override
     public void cancel(String reason) {
       sender().cancel(reason);
+    }
+
+    private boolean isCancelledWithParent() {
+      RunInfo child = context.services().reader().info(id);
+      return child != null
+          && child.origin().onParentClose().isCancelledWithParent()
+          && context.incarnation.host().requests().cancelReason() != null;
     }
 
     private MessageSender sender() {

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -43,7 +44,8 @@ final class CooperativeFork<T extends @Nullable Object> {
   /** The exception that the parent receives, or null. */
   private @Nullable Throwable failure;
 
-  private boolean reportsCancelledBranch;
+  /** The scope of the branch whose result the parent receives, or null. */
+  private @Nullable BranchScope reported;
 
   CooperativeFork(
       RunContext context, Outcome.Join join, List<? extends Callable<? extends T>> branchBodies) {
@@ -79,8 +81,8 @@ final class CooperativeFork<T extends @Nullable Object> {
     if (parent.journal().replayNext(new Operation.Join(decidedBy)) == null) {
       parent.journal().produce(new Outcome.Joined(decidedBy));
     }
-    if (reportsCancelledBranch) {
-      parent.scope().markCancelDelivered();
+    if (reported != null) {
+      parent.scope().inheritCancel(reported);
     }
     if (failure != null) {
       throw ForkJoin.toUnchecked(failure);
@@ -153,7 +155,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     // If one branch has to succeed and all fail, the parent receives the failure of the first.
     if (decides || join == Outcome.Join.ANY && index == 0) {
       failure = thrown;
-      reportsCancelledBranch = branch.scope().wasCancelled();
+      reported = branch.scope();
     }
     if (decides) {
       decidedBy = index;

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import java.util.List;
@@ -31,8 +32,25 @@ record CooperativeScheduler(RunContext context) implements BranchScheduler {
 
   @Override
   public boolean handlersFinished() {
-    BranchTurn turn = context.branch().turn();
-    return turn == null || turn.areOtherHandlersFinished();
+    Branch branch = context.branch();
+    BranchTurn turn = branch.turn();
+    if (turn != null && !turn.areOtherHandlersFinished()) {
+      return false;
+    }
+    if (!context.hasCorrections() || branch.scope().isNested()) {
+      return true;
+    }
+    // Replicas see different inboxes, so the answer is recorded.
+
+    boolean finished =
+        context.<Boolean>compute(
+            "handlers finished",
+            Boolean.class,
+            () -> context.firstUnclaimed(each -> branch.scope().isHandled(each.name())) == null);
+    if (finished) {
+      context.lastTurn().onNoMessage(branch, "");
+    }
+    return finished;
   }
 
   @Override

@@ -1,5 +1,8 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
+import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -9,7 +12,9 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.WarningCodec;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -132,7 +137,8 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   /** Runs or replays the attempt and returns its result. */
   Result perform() {
-    HandlerBranches.throwHandlerFailure(branch);
+    HandlerBranches.throwHandlerFailure(branch, false);
+    context.lastTurn().onYield(branch);
     Operation.Span span =
         new Operation.Span(
             sinceMs,
@@ -150,19 +156,65 @@ final class EffectAttempt<T extends @Nullable Object> {
       done = (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);
     } catch (Throwable thrown) {
       // A cancellation takes precedence over the exception of a handler.
-      var _ = branch.scope().takeHandlerFailure();
+      var _ = branch.scope().takeHandlerFailure(false);
       throw thrown;
     }
     context.counts().add(done.counts());
     handling = done.handling();
-    HandlerBranches.throwHandlerFailure(branch);
+    blockOnUnrecordedState();
+    HandlerBranches.throwHandlerFailure(branch, false);
+    var _ = context.waits().handleOvertakingMessages(branch);
+    context.lastTurn().onResumed(branch);
     return done.result();
+  }
+
+  /**
+   * Keeps the code from continuing with state that only one replica has. An exception could make it
+   * repeat the effect, so the run waits for corrected code instead.
+   */
+  private void blockOnUnrecordedState() {
+    EntryNotes notes = branch.journal().lastNotes();
+    if (notes.hasBlockedCode() && notes.getBlockedCode() == codeFingerprint()) {
+      throw branch
+          .journal()
+          .blocker()
+          .block(
+              RunProblem.of(
+                  RunProblem.Kind.DIVERGED,
+                  notes.getWarningsList().getLast().getMessage()
+                      + ". The outcome is recorded, and the run resumes when corrected code is deployed"));
+    }
+  }
+
+  /** Reports state that the effect has produced and that its outcome lacks. */
+  void reportUnrecordedState(String kind, String problem) {
+    if (context.info().rules().isEdition2()) {
+      branch
+          .journal()
+          .annotateNext(
+              EntryNotes.newBuilder()
+                  .addWarnings(WarningCodec.encode(new RunWarning(kind, problem, 1)))
+                  .setBlockedCode(codeFingerprint())
+                  .build());
+    } else {
+      context.warn(kind, problem);
+    }
+  }
+
+  private int codeFingerprint() {
+    return branch.incarnation().host().code().fingerprint();
   }
 
   private Outcome execute() {
     ranHere = true;
     AttemptRunner<T> runner = new AttemptRunner<>(context, options, this);
-    return failureToRepeat == null ? runner.run() : runner.toOutcome(failureToRepeat);
+    Outcome outcome = failureToRepeat == null ? runner.run() : runner.toOutcome(failureToRepeat);
+    String write =
+        options.body() instanceof ExceptionRebuilder woven ? woven.unrecordedWrite() : null;
+    if (write != null) {
+      reportUnrecordedState(RunWarning.EFFECT_WRITE, write);
+    }
+    return outcome;
   }
 
   /** Calls the handler of a signal or update that was received before the outcome. */
@@ -195,7 +247,7 @@ final class EffectAttempt<T extends @Nullable Object> {
       long lastChangeCount = host.changeCount();
       boolean canHandleMessages =
           !signals.isEmpty()
-              && !branch.scope().hasHandlerFailure()
+              && !branch.scope().hasHandlerFailure(false)
               && !branch.scope().isJournalFull();
       InboxEntry entry = canHandleMessages ? context.signals().claimNext(signals) : null;
       if (entry != null) {

@@ -1,22 +1,44 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.OutcomeUnknownException;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchJournal;
+import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.BranchTurn;
+import io.raftoral.workflow.engine.replica.CancelledCodeAborted;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * Runs each signal or update handler of a cooperative run in a branch of its own, which ends no
  * later than the branch that registered the handler.
  */
-record HandlerBranches(RunContext context) {
-  private static final Logger LOG = QueuedLog.of(HandlerBranches.class);
+final class HandlerBranches {
+  /** The name of the entry after which a run whose code has returned handles its inbox. */
+  static final String REMAINING_MESSAGES = "handle remaining messages";
+
+  private final RunContext context;
+
+  private volatile boolean hasMainReturned;
+
+  /** Whether the run's result is final, so that exceptions of handlers are only reported. */
+  private volatile boolean isDraining;
+
+  HandlerBranches(RunContext context) {
+    this.context = context;
+  }
 
   /** Starts a handler, and returns once it waits or has ended. */
   void start(String name, Runnable handler) {
@@ -24,29 +46,76 @@ record HandlerBranches(RunContext context) {
     registeringBranch.requireTurn().callHandler(() -> run(registeringBranch, name, handler));
   }
 
-  /**
-   * Runs a handler in its branch. If a signal handler throws, the branch that registered it
-   * rethrows the exception from its current wait.
-   */
   private void run(Branch registeringBranch, String name, Runnable handler) {
     Branch branch = context.branch();
     try {
-      var _ = Interception.runBranch(context, Executors.callable(handler, true));
+      var _ = runCode(Executors.callable(handler, true));
+      branch.requireTurn().recordHandlerEnd();
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
+      if (thrown instanceof WorkflowCancelledException && branch.scope().wasCancelled()) {
+        context.warn(
+            RunWarning.UNHANDLED_MESSAGE,
+            "the handler of signal "
+                + name
+                + " was cancelled before it finished; to let handlers finish, await Workflow.handlersFinished() before the run ends");
+      } else if (onFailure(registeringBranch, name, thrown)) {
+        registeringBranch.requireTurn().interruptWait();
+      }
       if (!(thrown instanceof ContinueAsNew)) {
         ForkJoin.recordEnd(branch, context.toFailure(thrown));
       }
-      if (!(thrown instanceof WorkflowCancelledException && branch.scope().wasCancelled())) {
-        registeringBranch.scope().addHandlerFailure(thrown);
-        registeringBranch.requireTurn().interruptWait();
-      } else if (branch.journal().isLive()) {
-        LOG.warn(
-            "the handler of signal {} in {} was cancelled before it finished; to let handlers finish, await Workflow.handlersFinished() before the run ends",
-            name,
-            context.workflowId());
-      }
+    }
+  }
+
+  private <T extends @Nullable Object> T runCode(Callable<? extends T> code) throws Exception {
+    return Interception.<T>runBranch(context, () -> CancelledCodeAborted.<T>confine(code));
+  }
+
+  /**
+   * Deals with an exception that has left a signal handler. It is reported, unless it interrupts
+   * the registering branch at once, as edition 1 code may intend.
+   *
+   * @return whether that branch has to rethrow it
+   */
+  boolean onFailure(Branch registeringBranch, String signal, Throwable thrown) {
+    BranchScope scope = registeringBranch.scope();
+    boolean continues = thrown instanceof ContinueAsNew;
+    boolean isRethrown = !isDraining && (continues || !context.info().rules().isEdition2());
+    boolean isStep =
+        context.hasCorrections()
+            && context.scheduler().allowsStepsInHandlers()
+            && (context.isStepFailure(thrown)
+                || thrown instanceof OutcomeUnknownException
+                || thrown instanceof RefusedException);
+    if (!isRethrown
+        || !continues
+            && (isStep || scope.defersHandlerFailures() || scope.hasHandlerFailure(false))) {
+      context.warn(
+          RunWarning.HANDLER_FAILED,
+          "the handler of signal "
+              + signal
+              + " failed with "
+              + thrown.getClass().getName()
+              + "; the history has the details");
+    }
+    if (isRethrown && isStep) {
+      scope.addHandlerStepFailure(thrown);
+    } else if (isRethrown) {
+      scope.addHandlerFailure(thrown);
+    }
+    return isRethrown;
+  }
+
+  /** Reports a signal that the main code can no longer react to. */
+  void warnIfLate(InboxEntry message) {
+    if (hasMainReturned && !message.update()) {
+      context.warn(
+          RunWarning.LATE_MESSAGE,
+          "signal "
+              + message.name()
+              + " was handled after the workflow's code had returned, so the result does not reflect it");
     }
   }
 
@@ -55,13 +124,13 @@ record HandlerBranches(RunContext context) {
     Branch branch = context.branch();
     T result;
     try {
-      result = Interception.<T>runBranch(context, code);
+      result = this.<T>runCode(code);
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (ContinueAsNew continuation) {
       // The next run's input is final, so a handler that continued now would lose its changes.
       cancelHandlers(branch);
-      throwHandlerFailure(branch);
+      throwHandlerFailure(branch, true);
       throw continuation;
     } catch (Throwable thrown) {
       if (hasOpenHandlers(branch)) {
@@ -70,12 +139,67 @@ record HandlerBranches(RunContext context) {
       }
       throw thrown;
     }
-    if (hasOpenHandlers(branch)) {
-      branch.requireTurn().yieldToOthers();
-      cancelHandlers(branch);
+    boolean isMain = branch.path().equals(BranchPath.MAIN);
+    if (isMain) {
+      hasMainReturned = true;
     }
-    throwHandlerFailure(branch);
+    finishHandlers(branch, isMain);
+    throwHandlerFailure(branch, true);
+    while (isMain && hasRemainingMessages(branch)) {
+      isDraining = true;
+      try {
+        context.waits().handleMessagesBeforeEnd();
+      } catch (LimitExceededException _) {
+        // The journal is full. The applier reports the messages that remain.
+      }
+      finishHandlers(branch, true);
+    }
     return result;
+  }
+
+  /**
+   * Ends the handlers of a branch whose code has returned. An edition 2 run waits for them, except
+   * for those that await a condition which its code can no longer fulfil.
+   */
+  private void finishHandlers(Branch branch, boolean isMain) {
+    if (!hasOpenHandlers(branch)) {
+      return;
+    }
+    BranchTurn turn = branch.requireTurn();
+    turn.yieldToOthers();
+    while (isMain && context.info().rules().isEdition2() && !turn.areChildrenAwaitingConditions()) {
+      try {
+        context.waits().awaitHandlers(turn::areChildrenAwaitingConditions);
+      } catch (ContinueAsNew | LimitExceededException interrupted) {
+        cancelHandlers(branch);
+        throw interrupted;
+      }
+      turn.yieldToOthers();
+    }
+    cancelHandlers(branch);
+  }
+
+  /**
+   * Replays or decides whether handlers run for messages that are too late for {@link LastTurn}.
+   */
+  private boolean hasRemainingMessages(Branch main) {
+    Set<String> handled = main.scope().handledNames();
+    if (!context.hasCorrections() || handled.isEmpty()) {
+      return false;
+    }
+    BranchJournal journal = main.journal();
+    Outcome next = journal.peekNext();
+    boolean remain =
+        next != null
+            ? next instanceof Outcome.Computed && next.name().equals(REMAINING_MESSAGES)
+            : journal.isLive()
+                && context.lastTurn().mayDelayEnd(main)
+                && !context.lastTurn().canRedo(main)
+                && context.firstUnclaimed(each -> handled.contains(each.name())) != null;
+    if (remain && journal.replayNext(new Operation.Compute(REMAINING_MESSAGES)) == null) {
+      journal.produce(new Outcome.Computed(REMAINING_MESSAGES, ForkJoin.DONE));
+    }
+    return remain;
   }
 
   private static boolean hasOpenHandlers(Branch branch) {
@@ -92,8 +216,8 @@ record HandlerBranches(RunContext context) {
   }
 
   /** Throws the exception that one of the branch's signal handlers has thrown, if there is one. */
-  static void throwHandlerFailure(Branch branch) {
-    Throwable failure = branch.scope().takeHandlerFailure();
+  static void throwHandlerFailure(Branch branch, boolean includingSteps) {
+    Throwable failure = branch.scope().takeHandlerFailure(includingSteps);
     if (failure != null) {
       throw Interception.<RuntimeException>sneakyThrow(failure);
     }

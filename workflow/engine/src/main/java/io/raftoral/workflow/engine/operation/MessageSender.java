@@ -8,8 +8,12 @@ import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.apply.Signals;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.MessageSent;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -63,7 +67,7 @@ final class MessageSender {
     RunEnvironment.checkName("signal", signal);
     String what = "the value of signal " + signal + " for " + id;
     // Encoded as a client would, because the target may have another format than the sender.
-    Payloads payloads = Payloads.ofRequests();
+    Payloads payloads = Payloads.ofRequests().inEdition(context.info().rules().edition());
     byte[] json = payloads.encodeStable(what, type, value);
     if (context.checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw RunEnvironment.toException(what, tooLarge);
@@ -81,14 +85,37 @@ final class MessageSender {
     MessageSent recorded =
         (MessageSent)
             context.branch().perform(new Operation.Send(message, typed), () -> decide(message));
-    Result.Failure refusal = recorded.refusal();
+    Result.Failure refusal = (needsVerdict(recorded) ? awaitVerdict() : recorded).refusal();
     if (refusal != null) {
       throw new RefusedException(Code.valueOf(refusal.supertypes().getFirst()), refusal.message());
     }
   }
 
+  /**
+   * Whether this replica has just sent a signal that the applier refuses if the target has ended.
+   */
+  private boolean needsVerdict(MessageSent sent) {
+    return context.info().rules().isEdition2()
+        && sent.refusal() == null
+        && !sent.isCancel()
+        && context.branch().journal().hasBeenActive();
+  }
+
+  private MessageSent awaitVerdict() {
+    BranchJournal journal = context.branch().journal();
+    journal.awaitOutputCommit();
+    List<JournalEntry> stored =
+        context
+            .services()
+            .reader()
+            .journal(
+                context.info(), BranchPath.MAIN, journal.position(), journal.position() + 1, 1);
+    context.branch().incarnation().checkAlive();
+    return (MessageSent) stored.getFirst().outcome();
+  }
+
   /** Checks the target, and returns the outcome to record. */
-  private MessageSent decide(MessageSent message) {
+  private Outcome decide(MessageSent message) {
     Branch branch = context.branch();
     // The state must include what this run has done so far, such as starting the target.
     branch.journal().awaitOutputCommit();
@@ -97,27 +124,31 @@ final class MessageSender {
     }
     StateReader reader = context.services().reader();
     for (long waitedMs = 0; waitedMs < FULL_INBOX_TIMEOUT_MS; waitedMs += PAUSE_MS) {
+      String cancel = branch.scope().pendingCancel();
+      if (cancel != null && !message.isCancel() && context.info().rules().isEdition2()) {
+        return new Outcome.Cancelled(cancel);
+      }
       RunInfo target = reader.info(id);
       RunHead head = target == null ? null : reader.headOrNull(target.slot(), target.run());
       if (target == null || head == null) {
-        return refused(message, Code.UNKNOWN_WORKFLOW, "no workflow has this ID; start it first");
+        return message.refused(Code.UNKNOWN_WORKFLOW, "no workflow has this ID; start it first");
       }
       if (!isIntendedTarget.test(target)) {
-        return refused(
-            message, Code.ID_IN_USE, "it is not a child of this run; give the child an unused ID");
+        return message.refused(
+            Code.ID_IN_USE, "it is not a child of this run; give the child an unused ID");
       }
       if (message.isCancel()) {
         return message;
       }
       if (head.status().ended() && head.status() != RunStatus.CONTINUED_AS_NEW) {
-        return refused(message, Code.RUN_ENDED, "it has ended");
+        return message.refused(Code.RUN_ENDED, "it has ended");
       }
       if (head.requests().pending() < Signals.MAX_PENDING) {
         return validate(message, target);
       }
       branch.pause(PAUSE_MS);
     }
-    return refused(message, Code.OVERLOADED, "it has too many pending signals; try again later");
+    return message.refused(Code.OVERLOADED, "it has too many pending signals; try again later");
   }
 
   /** Refuses a value that the target would ignore, if the target declares its type. */
@@ -132,27 +163,14 @@ final class MessageSender {
       return message;
     }
     try {
-      var _ = Payloads.of(target.format()).decode("a signal", declared, message.value());
+      var _ =
+          Payloads.of(target.format(), target.rules().hasCorrections())
+              .decode("a signal", declared, message.value());
       return new MessageSent(id, message.signal(), message.value(), true, null);
     } catch (PayloadException _) {
       // The exception may quote the value, and refusals are not encrypted.
-      return refused(
-          message, Code.BAD_REQUEST, "the value cannot be read as " + declared.getTypeName());
+      return message.refused(
+          Code.BAD_REQUEST, "the value cannot be read as " + declared.getTypeName());
     }
-  }
-
-  /**
-   * Returns the outcome of a refused message. As for a refused child start, the error code is
-   * recorded in place of the exception's supertypes.
-   */
-  private MessageSent refused(MessageSent message, Code code, String reason) {
-    String action = message.isCancel() ? "cancelled" : "sent signal " + message.signal();
-    String text = "workflow \"" + id + "\" was not " + action + ": " + reason;
-    return new MessageSent(
-        id,
-        message.signal(),
-        message.value(),
-        false,
-        new Result.Failure(RefusedException.class.getName(), text, List.of(code.name())));
   }
 }

@@ -44,7 +44,13 @@ final class ResultCodec<T extends @Nullable Object> {
    * and read back.
    */
   Result encode(String what, @Nullable T value) {
-    Result result = context.encodeResult(what, type, value);
+    // A side effect has already happened, so lost state must not turn it into a failure.
+    Result result =
+        context.encodeResult(
+            kind.equals("effect") ? context.payloads() : context.checkedPayloads(),
+            what,
+            type,
+            value);
     if (result instanceof Result.Value encoded) {
       try {
         verifiedValue = read(encoded);

@@ -11,6 +11,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.bytecode.CodeRelease;
+import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.ContinueAsNew;
@@ -140,6 +141,11 @@ public final class RunCode implements RunProgram {
       }
 
       @Override
+      public void beforeOperation() {
+        context.startMessages().beforeOperation();
+      }
+
+      @Override
       public void run(BooleanSupplier timedOut) {
         RunCode.this.run(context, timedOut);
       }
@@ -162,6 +168,10 @@ public final class RunCode implements RunProgram {
     }
     Operation.End operation = run(type, context);
     branch.incarnation().guard().onCodeEnded(operation.end());
+    if (branch.incarnation().host().servesQueries()) {
+      // A query needs the final state, even if this build would compute another result from it.
+      branch.parkUntil(() -> false);
+    }
     if (branch.journal().replayNext(operation) == null) {
       Outcome.Ended end = operation.end();
       if (end.transfersChildren() && services.capabilities().format() < Format.THIRD) {
@@ -174,6 +184,13 @@ public final class RunCode implements RunProgram {
       Outcome.Ended storedEnd =
           logAndConvertEnd(!continues && timedOut.getAsBoolean() ? timedOutEnd(end.result()) : end);
       int next = continues ? nextVersion((Result.Value) end.result()) : Outcome.Ended.SAME_VERSION;
+      while (continues
+          && EditionRollout.isPending(
+              services.capabilities(),
+              info.type(),
+              next == Outcome.Ended.SAME_VERSION ? info.version() : next)) {
+        branch.pause(ANNOUNCEMENT_POLL_MS);
+      }
       String release =
           services.capabilities().format() < Format.THIRD ? "" : CodeRelease.of(type.code());
       Map<String, Long> counts =
@@ -182,9 +199,10 @@ public final class RunCode implements RunProgram {
               : Map.of();
       Outcome.Reencrypted reencrypted =
           continues ? reencrypt(branch, (Result.Value) end.result()) : Outcome.Reencrypted.NONE;
-      branch
-          .journal()
-          .produce(
+      context
+          .lastTurn()
+          .produceEnd(
+              branch,
               new Outcome.Ended(
                   storedEnd.status(),
                   storedEnd.result(),
@@ -218,13 +236,20 @@ public final class RunCode implements RunProgram {
   private <I, O extends @Nullable Object> Operation.End run(
       WorkflowType<I, O> workflowType, RunContext context) {
     try {
-      Payloads payloads = Payloads.of(info.format());
+      Payloads payloads = context.checkedPayloads();
       I input = (I) decodeInput(workflowType.inputType(), context);
       if (info.origin().delayMs() > 0) {
         context.sleep(Duration.ofMillis(info.origin().delayMs()));
       }
       O result =
-          context.handlers().<O>runAndFinishHandlers(() -> workflowType.code().run(context, input));
+          context
+              .handlers()
+              .<O>runAndFinishHandlers(
+                  () -> {
+                    O returned = workflowType.code().run(context, input);
+                    context.startMessages().onYield();
+                    return returned;
+                  });
       byte[] json =
           payloads.encode("the result of " + info.workflowId(), workflowType.resultType(), result);
       int max = services.maxValueBytes(info);

@@ -8,7 +8,9 @@ import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Saga;
+import io.raftoral.workflow.Shielded;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
@@ -34,10 +36,13 @@ import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.WeakHashMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -61,6 +66,12 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
   private final StartMessages startMessages;
 
   private final RunCounts counts;
+  private final HandlerBranches handlers = new HandlerBranches(this);
+  private final LastTurn lastTurn = new LastTurn(this);
+
+  /** The exceptions that were rebuilt from recorded failures. Created on first use. */
+  private final AtomicReference<@Nullable Set<Throwable>> stepFailures = new AtomicReference<>();
+
   private volatile @Nullable Logger logger;
   private volatile @Nullable Object workflowObject;
 
@@ -182,6 +193,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
 
   @Override
   public boolean await(BooleanSupplier condition, Duration timeout) {
+    startMessages.beforeOperation();
     return condition.getAsBoolean()
         || waits.await(
             Operation.Purpose.CONDITION, condition, setTimer(Math.max(0, saturatedMs(timeout))));
@@ -327,7 +339,29 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
 
   @Override
   public <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E {
-    return branch().scope().runSaga(steps);
+    Branch branch = branch();
+    return branch
+        .scope()
+        .<T, E>runSaga(
+            saga -> {
+              T result = steps.run(saga);
+              if (hasCorrections()) {
+                HandlerBranches.throwHandlerFailure(branch, true);
+              }
+              return result;
+            });
+  }
+
+  @Override
+  public <T extends @Nullable Object, E extends Exception> T shielded(Shielded.Call<T, E> code)
+      throws E {
+    return branch().scope().runShielded(code);
+  }
+
+  @Override
+  public boolean isStepFailure(Throwable thrown) {
+    Set<Throwable> rebuilt = stepFailures.get();
+    return rebuilt != null && rebuilt.contains(thrown) || RunOfFormat.super.isStepFailure(thrown);
   }
 
   @Override
@@ -352,9 +386,10 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
       throw new IllegalStateException(
           "only the main branch of " + info.workflowId() + " can continue as a new run");
     }
+    branch.scope().throwIfStillCancelled();
     String what = "the input with which " + info.workflowId() + " continues";
     Type type = incarnation.host().code().nextInputType(input);
-    byte[] json = payloads.encodeStable(what, type, input);
+    byte[] json = checkedPayloads().encodeStable(what, type, input);
     if (checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw toException(what, tooLarge);
     }
@@ -519,7 +554,11 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
   }
 
   HandlerBranches handlers() {
-    return new HandlerBranches(this);
+    return handlers;
+  }
+
+  LastTurn lastTurn() {
+    return lastTurn;
   }
 
   SignalDispatcher signals() {
@@ -557,7 +596,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
 
   @Override
   public void report(String problem) {
-    services.capabilities().types().warnOnce(info, problem);
+    warn(RunWarning.CODE, problem);
   }
 
   @Override
@@ -568,6 +607,9 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
   @Override
   public void onFailureRebuilt(Throwable rebuilt) {
     suspension().exempt(incarnation.host(), rebuilt);
+    stepFailures.compareAndSet(
+        null, Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>())));
+    Objects.requireNonNull(stepFailures.get()).add(rebuilt);
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Suspension;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
@@ -16,6 +17,7 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** What every operation needs: the run's information, services, codecs and current branch. */
@@ -31,7 +33,7 @@ abstract class RunEnvironment {
     this.incarnation = incarnation;
     this.info = info;
     this.services = services;
-    payloads = Payloads.of(info.format());
+    payloads = Payloads.of(info.format(), info.rules().hasCorrections());
   }
 
   public String workflowId() {
@@ -67,6 +69,11 @@ abstract class RunEnvironment {
     return payloads;
   }
 
+  /** Returns the codec for values from workflow code, which in edition 2 must not lose state. */
+  Payloads checkedPayloads() {
+    return payloads.inEdition(info.rules().edition());
+  }
+
   /** Returns the branch of the calling thread. */
   public Branch branch() {
     Branch branch = Branch.current();
@@ -85,6 +92,29 @@ abstract class RunEnvironment {
     return branch;
   }
 
+  /** Returns the oldest matching message that no branch has claimed, or null. */
+  @Nullable InboxEntry firstUnclaimed(Predicate<InboxEntry> filter) {
+    return incarnation
+        .host()
+        .findSignal(entry -> filter.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+  }
+
+  /**
+   * Like {@link #firstUnclaimed}, but includes stored messages of which the run has not been
+   * notified yet.
+   */
+  @Nullable InboxEntry firstUnclaimedInStore(Predicate<InboxEntry> filter) {
+    return incarnation
+        .host()
+        .findStoredSignal(
+            entry -> filter.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+  }
+
+  /** See {@link Incarnation#warn}. */
+  void warn(String kind, String message) {
+    incarnation.warn(kind, message);
+  }
+
   Suspension suspension() {
     return incarnation.host().code().suspension();
   }
@@ -93,9 +123,12 @@ abstract class RunEnvironment {
    * Encodes a value as JSON. Returns a failure if the value is too large or cannot be serialized.
    */
   Result encodeResult(String what, Type type, @Nullable Object value) {
+    return encodeResult(payloads, what, type, value);
+  }
+
+  Result encodeResult(Payloads codec, String what, Type type, @Nullable Object value) {
     try {
-      return checkPayloadSize(
-          what, payloads.encode(what + " in " + info.workflowId(), type, value));
+      return checkPayloadSize(what, codec.encode(what + " in " + info.workflowId(), type, value));
     } catch (Throwable failed) {
       // Includes errors from the value's own code: only the active replica sees them, so they must
       // be recorded.

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Initialization;
@@ -23,7 +24,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -91,6 +91,7 @@ final class SignalDispatcher {
               + " has a handler already");
     }
     context.scheduler().prepareForHandlers();
+    context.lastTurn().onAcceptingMessages(context.branch());
     scope.registerHandler(name, handler);
     if (context.workflowObject() == null) {
       context.startMessages().decide();
@@ -102,8 +103,13 @@ final class SignalDispatcher {
   void handle(Outcome.Received received) {
     InboxEntry entry = received.entry();
     if (!received.decodeError().isEmpty()) {
+      BranchTurn turn = context.branch().turn();
+      if (turn != null && context.hasCorrections()) {
+        turn.onMessageIgnored();
+      }
       return;
     }
+    context.handlers().warnIfLate(entry);
     context.scheduler().startHandler(entry.name(), () -> runHandler(entry));
   }
 
@@ -115,22 +121,36 @@ final class SignalDispatcher {
     }
     Result result;
     TypedValue returned = null;
+    boolean isAnswered = entry.update();
+    // A signal with the name of an update must not bypass the validator.
+    boolean isValidated = entry.update() || handler.update() && context.hasCorrections();
     scope.runningHandler = entry.name();
     try {
       Object argument = deliver(entry, handler.argument());
       Result.Failure rejection =
-          entry.update()
+          isValidated
               ? UpdateValidation.rejection(
                   context, entry.requestId(), () -> handler.validator().accept(argument))
               : null;
       if (rejection != null) {
         result = rejection;
+        isAnswered = true;
+        if (!entry.update()) {
+          context.warn(
+              RunWarning.UNHANDLED_MESSAGE,
+              "signal "
+                  + entry.name()
+                  + " was rejected by the validator of the update with that name; send it as an update to get the error");
+        }
       } else {
         Object handlerResult = handler.code().apply(argument);
         returned = new TypedValue(context.payloads(), handler.result(), handlerResult);
         result =
             context.encodeResult(
-                "the answer to update " + entry.name(), handler.result(), handlerResult);
+                context.checkedPayloads(),
+                "the answer to update " + entry.name(),
+                handler.result(),
+                handlerResult);
         if (result instanceof Result.Failure encodingFailure
             && context.info().format() != Format.FIRST) {
           // Must not be mistaken for a rejection: the handler's changes remain.
@@ -161,7 +181,7 @@ final class SignalDispatcher {
     } finally {
       scope.runningHandler = null;
     }
-    if (entry.update()) {
+    if (isAnswered) {
       Result answer = result;
       context
           .branch()
@@ -289,7 +309,7 @@ final class SignalDispatcher {
    * after a successful claim.
    */
   @Nullable InboxEntry claimNext(Set<String> signals) {
-    InboxEntry entry = firstUnclaimed(each -> signals.contains(each.name()));
+    InboxEntry entry = context.firstUnclaimed(each -> signals.contains(each.name()));
     if (entry == null) {
       return null;
     }
@@ -300,26 +320,6 @@ final class SignalDispatcher {
             ? branch.incarnation().tryClaimSignal(entry.sequence())
             : !branch.journal().isNextPositionReserved() && turn.tryAcquireFor(entry);
     return claimed ? entry : null;
-  }
-
-  /** Returns the oldest matching message that no branch has claimed, or null. */
-  @Nullable InboxEntry firstUnclaimed(Predicate<InboxEntry> filter) {
-    Incarnation incarnation = context.branch().incarnation();
-    return incarnation
-        .host()
-        .findSignal(entry -> filter.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
-  }
-
-  /**
-   * Like {@link #firstUnclaimed}, but includes stored messages of which the run has not been
-   * notified yet.
-   */
-  @Nullable InboxEntry firstUnclaimedInStore(Predicate<InboxEntry> filter) {
-    Incarnation incarnation = context.branch().incarnation();
-    return incarnation
-        .host()
-        .findStoredSignal(
-            entry -> filter.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
   }
 
   @SuppressWarnings({
@@ -377,10 +377,12 @@ final class SignalDispatcher {
   <T> Optional<T> poll(String signal, Type type) {
     checkReceivable(signal);
     seenMessages().recordSignal(signal, type);
+    context.lastTurn().onAcceptingMessages(context.branch());
     while (true) {
       Outcome outcome =
           context.branch().perform(new Operation.Poll(signal), () -> pollInbox(signal, type));
       if (!(outcome instanceof Outcome.Received received)) {
+        context.lastTurn().onNoMessage(context.branch(), signal);
         return Optional.empty();
       }
       Optional<Value> value = read(received, type);
@@ -393,7 +395,7 @@ final class SignalDispatcher {
   private Outcome pollInbox(String signal, Type type) {
     while (true) {
       InboxEntry entry =
-          firstUnclaimed(waiting -> !waiting.update() && waiting.name().equals(signal));
+          context.firstUnclaimed(waiting -> !waiting.update() && waiting.name().equals(signal));
       if (entry == null) {
         return new Outcome.NothingReceived(signal);
       }

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.ThreadFork;
@@ -9,6 +10,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.Result;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +37,7 @@ final class ThreadScheduler implements BranchScheduler {
    */
   private static final class Task<T extends @Nullable Object> {
     private final Callable<? extends T> code;
-    private boolean cancelled;
+    private @Nullable BranchScope scope;
     private @Nullable T value;
     private @Nullable Throwable thrown;
 
@@ -53,7 +55,16 @@ final class ThreadScheduler implements BranchScheduler {
 
   @Override
   public void startHandler(String name, Runnable handler) {
-    handler.run();
+    try {
+      handler.run();
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      throw discarded;
+    } catch (Throwable thrown) {
+      if (!context.hasCorrections()) {
+        throw thrown;
+      }
+      context.handlers().onFailure(context.branch(), name, thrown);
+    }
   }
 
   @Override
@@ -148,8 +159,8 @@ final class ThreadScheduler implements BranchScheduler {
     fork.awaitEnd();
     // If one branch had to succeed and all failed, the parent receives the failure of the first.
     int reportedIndex = join == Outcome.Join.ALL ? decidedBy : Math.max(0, decidedBy);
-    if (reportedIndex != ForkJoin.NO_DECIDING_BRANCH && tasks.get(reportedIndex).cancelled) {
-      parent.scope().markCancelDelivered();
+    if (reportedIndex != ForkJoin.NO_DECIDING_BRANCH) {
+      parent.scope().inheritCancel(Objects.requireNonNull(tasks.get(reportedIndex).scope));
     }
     return decidedBy;
   }
@@ -172,7 +183,7 @@ final class ThreadScheduler implements BranchScheduler {
       result = context.toFailure(thrown);
     }
     ForkJoin.recordEnd(branch, result);
-    task.cancelled = branch.scope().wasCancelled();
+    task.scope = branch.scope();
     return !task.failed();
   }
 }

@@ -34,6 +34,9 @@ final class UpdateValidation {
     } catch (Throwable thrown) {
       validatorFailure = context.toFailure(thrown);
     }
+    if (context.branch().journal().isPastHandlerEnd()) {
+      return null;
+    }
     Outcome next = context.branch().journal().peekNext();
     if (next == null || next instanceof Outcome.LimitReached) {
       return validatorFailure == null || context.format() < Format.FIFTH

@@ -111,7 +111,7 @@ public final class Variable<T extends @Nullable Object>
     String what = "variable " + name;
     byte[] json =
         context
-            .payloads()
+            .checkedPayloads()
             .encodeStable(what + " of " + context.info().workflowId(), encodingType(), newValue);
     Outcome outcome =
         writer.perform(

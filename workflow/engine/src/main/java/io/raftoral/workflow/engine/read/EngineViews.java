@@ -483,7 +483,8 @@ public final class EngineViews {
         end.run(),
         end.status(),
         new Result.Value(envelopes.seal(readable)),
-        end.format());
+        end.format(),
+        end.resultType());
   }
 
   /** Returns the state of this node's replica of a run, including the reason if it is blocked. */

@@ -6,6 +6,7 @@ import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.replica.QueryReplica;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.Settlement;
+import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
@@ -100,7 +101,19 @@ public final class QueryTask implements AutoCloseable {
             && !query.isSettle()
             && settledPoint.position != Settlement.NOT_STARTED
             && queries.needsReplay(info, query.name());
-    return info != null && needsReplay ? replay(info, settledPoint.position) : Step.READY;
+    return info != null && needsReplay
+        ? replay(info, replayTarget(head, settledPoint.position))
+        : Step.READY;
+  }
+
+  /**
+   * Includes an end that the run's code has recorded. Otherwise code with an additional step would
+   * stop there, and show a state that the run has left.
+   */
+  private static long replayTarget(RunHead head, long position) {
+    Outcome.Author author = head.main().lastAuthor();
+    boolean endedByCode = head.status().ended() && author != null && author.incarnation() != 0;
+    return endedByCode && position == head.main().next() - 2 ? position + 1 : position;
   }
 
   private Step replay(RunInfo info, long position) {

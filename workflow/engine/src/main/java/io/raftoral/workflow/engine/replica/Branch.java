@@ -337,6 +337,11 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
       existingTransfers.onNextOperation();
     }
     scope.checkAllowed(operation);
+    if (operation.isStep() || operation instanceof Operation.SetTimer) {
+      scope.refuseIfCancelled(operation);
+    }
+    journal.checkHandlerIsOpen(operation);
+    incarnation.beforeOperation();
     if (effectDepth == 0) {
       operationPosition = journal.position();
     }
@@ -606,6 +611,9 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   private void markParked(boolean idle, long untilMs) {
     releaseTransfers();
     journal.writer().sendLingering();
+    if (turn == null) {
+      journal.writer().endTurn();
+    }
     parked = true;
     seenOverdue = false;
     idleUntilMs = idle ? untilMs : NOT_IDLE;
@@ -702,6 +710,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   public void flushLingering() {
     try (ShortLock _ = host.hold()) {
       journal.writer().sendLingering();
+      journal.writer().limitHold();
     }
   }
 

@@ -96,7 +96,7 @@ public final class BranchEffects {
     private long token;
     private volatile boolean finished;
     private boolean timedOut;
-    private boolean cancelled;
+    private volatile boolean cancelled;
 
     /** Whether the workflow stopped waiting for the effect while the body was still running. */
     private boolean abandoned;

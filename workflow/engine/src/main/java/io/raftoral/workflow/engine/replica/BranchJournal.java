@@ -1,5 +1,8 @@
 package io.raftoral.workflow.engine.replica;
 
+import com.google.protobuf.ByteString;
+import io.raftoral.proto.v1.WorkflowProto.EndGuard;
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.runtime.ShortLock;
@@ -50,6 +53,12 @@ public final class BranchJournal {
 
   /** When the entry that was replayed last was first applied, on the group's clock. */
   private long replayedEntryMs;
+
+  /** The notes for the next entry that this branch produces. */
+  private EntryNotes nextNotes = EntryNotes.getDefaultInstance();
+
+  /** The notes of the entry that this branch replayed or produced last. */
+  private EntryNotes lastNotes = EntryNotes.getDefaultInstance();
 
   /** The event that the thread waits for at the end of the journal, or null. Read by any thread. */
   private volatile Branch.@Nullable AwaitedEvent awaitedEvent;
@@ -120,7 +129,7 @@ public final class BranchJournal {
    *     #chooseVersion}
    */
   public int replayVersion(Operation.MarkVersion operation) {
-    if (host.isProbe() && isPastMarkerAtEnd(operation)) {
+    if (isPastHandlerEnd() || host.isProbe() && isPastMarkerAtEnd(operation)) {
       return 0;
     }
     if (!awaitEntryOrActive(true)) {
@@ -316,6 +325,19 @@ public final class BranchJournal {
     }
   }
 
+  /** Whether this branch is a handler that, according to the journal, took no further step. */
+  public boolean isPastHandlerEnd() {
+    BranchTurn turn = branch.turn();
+    return turn != null && turn.hasRecordedEnd();
+  }
+
+  /** Keeps a step that was added to a handler from being executed for past messages. */
+  void checkHandlerIsOpen(Operation operation) {
+    if (isPastHandlerEnd()) {
+      throw blocker.block(operation.divergenceAfterHandlerEnd(position(), services::sealOrRedact));
+    }
+  }
+
   /** Whether an entry names this branch. */
   private boolean isOwn(JournalEntry entry) {
     BranchTurn turn = branch.turn();
@@ -381,6 +403,11 @@ public final class BranchJournal {
       blocker.onStepMatched();
     }
     reader.onReplayed();
+    lastNotes = entry.tag().notes();
+    branch.incarnation().warnings().clear();
+    if (lastNotes.getEndedHandlersCount() > 0) {
+      branch.requireTurn().turns().onHandlerEndsReplayed(lastNotes.getEndedHandlersList());
+    }
     branch.markProgress();
     count(entry.outcome());
     // An intent that a restart has copied belongs to the source run, whose effect had a different
@@ -474,13 +501,33 @@ public final class BranchJournal {
 
   /** Appends an outcome with its {@linkplain Outcome.EntryTag#keyPosition key position}. */
   void produce(Outcome outcome, long keyPosition) {
+    produce(outcome, keyPosition, null);
+  }
+
+  /**
+   * Appends the end of the run.
+   *
+   * @param guard called under the run's lock, so that {@link #isHeld} stays valid; returns null for
+   *     an unconditional end
+   */
+  public void produceEnd(Outcome.Ended end, Supplier<@Nullable EndGuard> guard) {
+    produce(end, 0, guard);
+  }
+
+  private void produce(
+      Outcome outcome, long keyPosition, @Nullable Supplier<@Nullable EndGuard> endGuard) {
+    lastNotes = branch.incarnation().warnings().moveTo(nextNotes);
+    nextNotes = EntryNotes.getDefaultInstance();
     long next = position() + 1;
     BranchTurn turn = branch.turn();
     Outcome.EntryTag tag =
         turn == null
-            ? Outcome.EntryTag.NONE
+            ? Outcome.EntryTag.NONE.withNotes(lastNotes)
             : new Outcome.EntryTag(
-                turn.entryPath(), keyPosition == next ? 0 : keyPosition, turn.turns().isHalted());
+                turn.entryPath(),
+                keyPosition == next ? 0 : keyPosition,
+                turn.turns().isHalted(),
+                lastNotes);
     Outcome outcomeWithReferences = offload(outcome);
     byte[] encoded =
         OutcomeCodec.encode(branch.withCodec(() -> services.seal(outcomeWithReferences)), tag);
@@ -491,18 +538,69 @@ public final class BranchJournal {
       // is unknown.
       boolean mayLinger =
           outcome instanceof Outcome.EffectDone && !hasIntentEntry && !reader.hasIntent();
+      EndGuard guard = endGuard == null ? null : endGuard.get();
+      if (guard != null) {
+        encoded =
+            OutcomeCodec.addNotes(
+                    ByteString.copyFrom(encoded),
+                    EntryNotes.newBuilder().setEndGuard(guard).build())
+                .toByteArray();
+      }
       // Keep this order, so that a stack overflow anywhere below leaves the thread's state
       // consistent.
       writer.addToBatch(encoded);
       reader.onProduced(next);
       count(outcome);
       writer.send(mayLinger);
+      if (endGuard != null) {
+        writer.endTurn();
+      }
       windowFull = writer.isWindowFull();
     }
     if (windowFull) {
       branch.parkUntil(writer::flushUnlessWindowOpen);
     }
     branch.markProgress();
+  }
+
+  /** Adds notes to the outcome that this branch is about to produce. */
+  public void annotateNext(EntryNotes notes) {
+    nextNotes = notes;
+  }
+
+  public EntryNotes lastNotes() {
+    return lastNotes;
+  }
+
+  /** Has this journal's turns sent as a whole; see {@link JournalWriter}. */
+  public void holdTurns() {
+    writer.holdTurns();
+  }
+
+  /** Whether a position would share its checkpoint with an outcome that is produced now. */
+  public boolean isHeld(long position) {
+    try (ShortLock _ = host.hold()) {
+      return writer.isHeld(position);
+    }
+  }
+
+  /** Whether the main branch has to handle the pending messages before it resumes from here. */
+  public boolean areMessagesFirst() {
+    return reader.areMessagesFirst();
+  }
+
+  public void clearMessagesFirst() {
+    reader.clearMessagesFirst();
+  }
+
+  /**
+   * Releases the held outcomes if this branch's code is about to wait for them. Requires the lock.
+   */
+  private void endOwnTurn() {
+    BranchTurn turn = branch.turn();
+    if (turn == null || turn.isExecuting()) {
+      writer.endTurn();
+    }
   }
 
   /** Accounts for an outcome that was replayed or produced. */
@@ -533,6 +631,7 @@ public final class BranchJournal {
         return true;
       }
       sequence = order.nextSequence();
+      endOwnTurn();
       writer.flush();
     }
     boolean[] committed = {false};
@@ -591,7 +690,7 @@ public final class BranchJournal {
   }
 
   /** Whether the branch has become active, and so no longer reads the journal. */
-  boolean hasBeenActive() {
+  public boolean hasBeenActive() {
     return writer.isActive();
   }
 

@@ -5,9 +5,12 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunLimits;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Saga;
+import io.raftoral.workflow.Shielded;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
@@ -43,6 +46,9 @@ public final class BranchScope {
    */
   private static final int ITEM_ALLOWANCE = 20;
 
+  /** How often cancelled code may catch its cancellation in edition 2. */
+  private static final int MAX_REFUSALS = 100;
+
   /** Why a branch was started. */
   enum Kind {
     BRANCH,
@@ -68,6 +74,12 @@ public final class BranchScope {
    * An exception that a signal handler has thrown, and that has yet to be rethrown in this branch.
    */
   private volatile @Nullable Throwable handlerFailure;
+
+  /**
+   * Like {@link #handlerFailure}, for a handler's failed step. It must not pass for the failure of
+   * one of this branch's steps, so only a wait or the end of a saga body or branch rethrows it.
+   */
+  private @Nullable Throwable handlerStepFailure;
 
   /**
    * Also read by an effect that runs on a separate thread, and by queries. Allocated on first use.
@@ -118,11 +130,22 @@ public final class BranchScope {
   /** Whether this branch's own cancellation has been delivered. */
   private boolean ownCancelDelivered;
 
-  /**
-   * The number of nested sagas that are compensating. No cancellation is delivered until it is
-   * zero.
-   */
+  /** The reason of the cancellation that this branch's code has received, or null. */
+  private @Nullable String observedCancel;
+
+  private int refusals;
+
+  /** The number of nested sagas that are compensating. */
   private int compensationDepth;
+
+  /**
+   * The number of nested compensations and shielded blocks. No cancellation is delivered until it
+   * is zero.
+   */
+  private int shieldDepth;
+
+  /** Whether this branch is part of a compensation or a shielded block of an ancestor. */
+  private final boolean forkedInShield;
 
   /** Whether this branch was forked by a compensation in an ancestor. */
   private final boolean forkedByCompensation;
@@ -165,11 +188,12 @@ public final class BranchScope {
       handledByAncestors.addAll(parent.handledNames());
     }
     forkedByCompensation = parent != null && parent.isCompensating();
-    outerCancelDelivered =
-        parent != null
-            && (parent.outerCancelDelivered
-                || parent.ownCancelDelivered
-                || parent.compensationDepth > 0);
+    // In edition 2, a handler is not part of the cleanup during which its message arrives.
+    BranchScope enclosing =
+        kind == Kind.HANDLER && host.info().rules().isEdition2() ? null : parent;
+    forkedInShield =
+        parent != null && (parent.forkedInShield || enclosing != null && enclosing.shieldDepth > 0);
+    outerCancelDelivered = forkedInShield || enclosing != null && enclosing.wasCancelled();
   }
 
   /** Throws if {@code operation} is not allowed now. */
@@ -212,6 +236,11 @@ public final class BranchScope {
     }
   }
 
+  /** Whether the caller is inside an effect, a computation or an interceptor. */
+  public boolean isNested() {
+    return describeEnclosingCall() != null;
+  }
+
   private @Nullable String describeEnclosingCall() {
     if (Current.EFFECT.isBound()) {
       // The effect may be on a separate thread, while the branch executes something else.
@@ -251,7 +280,11 @@ public final class BranchScope {
     executingOperation = null;
     try {
       handler.run();
-      branch.markYield();
+      if (branch.turn() == null && hasHandlerFailure(false)) {
+        branch.markYield(YieldPoint.Kind.EFFECT, Set.of());
+      } else {
+        branch.markYield();
+      }
     } catch (Throwable failed) {
       // No further message is handled until the effect has ended.
       branch.markYield(YieldPoint.Kind.EFFECT, Set.of());
@@ -322,6 +355,7 @@ public final class BranchScope {
         throw new LimitExceededException(reached.message());
       }
       case Outcome.Cancelled cancelled -> {
+        observedCancel = cancelled.reason();
         markCancelDelivered();
         throw new WorkflowCancelledException(cancelled.reason());
       }
@@ -333,7 +367,7 @@ public final class BranchScope {
 
   /** The reason of a cancellation that has not been delivered and can be now, or null. */
   public @Nullable String pendingCancel() {
-    if (compensationDepth > 0) {
+    if (shieldDepth > 0) {
       return null;
     }
     String outer =
@@ -348,7 +382,7 @@ public final class BranchScope {
    * cooperative run.
    */
   boolean isOwnCancelPending() {
-    return ownCancelReason != null && !ownCancelDelivered && compensationDepth == 0;
+    return ownCancelReason != null && !ownCancelDelivered && shieldDepth == 0;
   }
 
   /** Delivers this branch's own cancellation without an entry, which replay does not need. */
@@ -371,6 +405,67 @@ public final class BranchScope {
     ownCancelDelivered = true;
   }
 
+  /** Takes over the cancellation of the branch whose result a join reports. */
+  public void inheritCancel(BranchScope reported) {
+    if (reported.observedCancel != null) {
+      observedCancel = reported.observedCancel;
+    }
+    // A shielded branch counts as cancelled although it has received nothing. Before format 6, a
+    // fork in a compensation therefore hid a later cancellation.
+    boolean hidesCancel = reported.forkedByCompensation && !host.info().rules().hasCorrections();
+    if (reported.observedCancel != null
+        || reported.wasCancelled() && (!reported.forkedInShield || hidesCancel)) {
+      markCancelDelivered();
+    }
+  }
+
+  /** Whether this branch's code has received a cancellation. */
+  public boolean hasObservedCancel() {
+    return observedCancel != null;
+  }
+
+  /**
+   * In edition 2, throws the cancellation again instead of starting an unshielded step or wait.
+   * Replay needs no entry for that.
+   */
+  public void refuseIfCancelled(Operation operation) {
+    if (shieldDepth == 0 && observedCancel != null && host.info().rules().isEdition2()) {
+      if (operation.isStep()) {
+        branch
+            .incarnation()
+            .warn(
+                RunWarning.STEP_REFUSED,
+                "\""
+                    + operation.describe(_ -> "").strip()
+                    + "\" was not started, because the code is cancelled; rethrow WorkflowCancelledException, and put cleanup in Workflow.shielded");
+      }
+      throwIfStillCancelled();
+    }
+  }
+
+  /** In edition 2, throws the cancellation that the code has received earlier, if there is one. */
+  public void throwIfStillCancelled() {
+    if (observedCancel != null && host.info().rules().isEdition2()) {
+      branch.incarnation().checkAlive();
+      if (++refusals >= MAX_REFUSALS) {
+        throw new CancelledCodeAborted(observedCancel);
+      }
+      throw new WorkflowCancelledException(observedCancel);
+    }
+  }
+
+  /** Runs code that no cancellation from outside interrupts. Records nothing. */
+  public <T extends @Nullable Object, E extends Exception> T runShielded(Shielded.Call<T, E> code)
+      throws E {
+    checkNotNested();
+    shieldDepth++;
+    try {
+      return code.call();
+    } finally {
+      shieldDepth--;
+    }
+  }
+
   /**
    * Runs the steps of a saga, and its compensations if they fail. The saga needs no journal entry
    * of its own: replay registers the compensations again, and they perform operations like any
@@ -388,10 +483,12 @@ public final class BranchScope {
       suspendIfListed(failed);
       // Cancellation is deferred until compensation has finished.
       compensationDepth++;
+      shieldDepth++;
       try {
         compensate(compensations, failed);
       } finally {
         compensationDepth--;
+        shieldDepth--;
       }
       throw failed;
     } finally {
@@ -441,11 +538,13 @@ public final class BranchScope {
   }
 
   /**
-   * Whether the run's cancellation cannot interrupt this branch: it is compensating, or has already
+   * Whether the run's cancellation cannot interrupt this branch: it is shielded, or has already
    * received it. Not deterministic.
    */
   public boolean isCleaningUp() {
-    return isCompensating() || host.cancelReason() != null && pendingCancel() == null;
+    return shieldDepth > 0
+        || forkedInShield
+        || host.cancelReason() != null && pendingCancel() == null;
   }
 
   public boolean wasCancelled() {
@@ -478,15 +577,35 @@ public final class BranchScope {
     }
   }
 
-  public boolean hasHandlerFailure() {
-    return handlerFailure != null;
+  /** Keeps the first failed step of this branch's signal handlers. */
+  public void addHandlerStepFailure(Throwable thrown) {
+    if (handlerStepFailure == null) {
+      handlerStepFailure = thrown;
+    }
   }
 
-  /** Returns and clears the exception of a signal handler; null if there is none. */
-  public @Nullable Throwable takeHandlerFailure() {
+  /** Whether the exceptions of handlers have to wait, because they would abandon cleanup. */
+  public boolean defersHandlerFailures() {
+    ExecutionRules rules = host.info().rules();
+    return rules.hasCorrections() && (rules.isEdition2() ? shieldDepth : compensationDepth) > 0;
+  }
+
+  /** Whether an exception of a signal handler can be rethrown now. */
+  public boolean hasHandlerFailure(boolean includingSteps) {
+    return (handlerFailure != null || includingSteps && handlerStepFailure != null)
+        && !defersHandlerFailures();
+  }
+
+  /** Returns and clears an exception of a signal handler; null if none can be rethrown now. */
+  public @Nullable Throwable takeHandlerFailure(boolean includingSteps) {
+    if (!hasHandlerFailure(includingSteps)) {
+      return null;
+    }
     Throwable failure = handlerFailure;
-    if (failure != null) {
-      handlerFailure = null;
+    handlerFailure = null;
+    if (failure == null) {
+      failure = handlerStepFailure;
+      handlerStepFailure = null;
     }
     return failure;
   }

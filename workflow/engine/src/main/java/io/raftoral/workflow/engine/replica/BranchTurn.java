@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.engine.replica.Turns.Grant;
@@ -161,6 +162,51 @@ public final class BranchTurn {
   /** Whether a branch or handler that this branch started is unfinished. */
   public boolean hasChildren() {
     return !children.isEmpty();
+  }
+
+  /** For a handler, the position of its message. */
+  long messagePosition() {
+    return branch.path().path().getLast().position();
+  }
+
+  boolean hasRecordedEnd() {
+    return branch.scope().isHandler() && turns.hasRecordedEnd(this);
+  }
+
+  /**
+   * Notes in the latest entry that this handler has returned, unless that entry is sent already.
+   */
+  public void recordHandlerEnd() {
+    try (ShortLock _ = host.hold()) {
+      branch
+          .journal()
+          .writer()
+          .annotateLast(EntryNotes.newBuilder().addEndedHandlers(messagePosition()).build());
+    }
+  }
+
+  /** Whether every descendant waits for a condition without a timeout, or for such branches. */
+  public boolean areChildrenAwaitingConditions() {
+    return children.stream()
+        .allMatch(child -> child.awaitsCondition() && child.areChildrenAwaitingConditions());
+  }
+
+  private boolean awaitsCondition() {
+    return waiter != null
+        && (waiter.operation() instanceof Operation.AwaitJoin
+            || waiter.operation() instanceof Operation.Wait wait
+                && wait.purpose() == Operation.Purpose.CONDITION
+                && wait.span().untilMs() == RunHead.NEVER);
+  }
+
+  /** Called when a message has left the inbox without a handler, which a condition may observe. */
+  public void onMessageIgnored() {
+    turns.invalidateConditions();
+  }
+
+  /** Whether the branch holds the turn and its thread has noticed that. Requires the lock. */
+  boolean isExecuting() {
+    return turns.holder() == this && grant == null;
   }
 
   /** Whether no handler is open, except the one that this branch belongs to. */

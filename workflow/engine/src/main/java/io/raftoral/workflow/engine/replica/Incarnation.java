@@ -4,11 +4,14 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -39,11 +42,14 @@ public final class Incarnation {
   /** How often a replica that lacks an encryption key checks for it. */
   private static final long KEY_CHECK_MS = 5_000;
 
+  private static final int MAX_WARNING_CHARS = 1_000;
+
   private final RunHost host;
   private final RunServices services;
   private final long number;
   private final RunProgram.Execution execution;
   private final ReplayGuard guard = new ReplayGuard(this);
+  private final PendingWarnings warnings = new PendingWarnings();
 
   /**
    * Unwinds a thread whose incarnation was discarded. It is an {@link Error}, so that ordinary
@@ -125,8 +131,25 @@ public final class Incarnation {
     return execution.context();
   }
 
+  void beforeOperation() {
+    execution.beforeOperation();
+  }
+
   public ReplayGuard guard() {
     return guard;
+  }
+
+  PendingWarnings warnings() {
+    return warnings;
+  }
+
+  /** Stores a warning with the run's next entry. The message must contain no payload values. */
+  public void warn(String kind, String message) {
+    if (FormatFeature.RUN_WARNINGS.isIn(services.capabilities().format())) {
+      warnings.add(new RunWarning(kind, Texts.cut(message, MAX_WARNING_CHARS), 1));
+    } else {
+      services.capabilities().types().warnOnce(host.info(), kind, "has a problem: " + message);
+    }
   }
 
   public RunHost host() {
@@ -215,6 +238,15 @@ public final class Incarnation {
         claimedSignals = new HashSet<>();
       }
       return claimedSignals.add(sequence);
+    }
+  }
+
+  /**
+   * The sequence number of the newest known message. The store can be ahead of the notifications.
+   */
+  public long lastKnownMessage() {
+    try (ShortLock _ = host.hold()) {
+      return claimedSignals.stream().reduce(host.requests().signals(), Math::max);
     }
   }
 

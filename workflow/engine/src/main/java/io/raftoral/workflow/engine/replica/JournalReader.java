@@ -59,6 +59,9 @@ final class JournalReader {
   private volatile long position;
   private long lastOutcomeMs;
 
+  /** The position that is noted as {@code messages_first}, until the main branch has obeyed it. */
+  private long messagesFirstAt = -1;
+
   JournalReader(RunHost host, StateReader store, BranchPath path, BranchHead head, long startedMs) {
     this.host = host;
     this.store = store;
@@ -98,6 +101,17 @@ final class JournalReader {
     // Entries that a restart carried over are older than the run.
     lastOutcomeMs = Math.max(lastOutcomeMs, entry.timeMs());
     position = entry.position();
+    if (entry.tag().notes().getMessagesFirst()) {
+      messagesFirstAt = position;
+    }
+  }
+
+  boolean areMessagesFirst() {
+    return messagesFirstAt == position;
+  }
+
+  void clearMessagesFirst() {
+    messagesFirstAt = -1;
   }
 
   /** Moves past an outcome that this incarnation has produced. */

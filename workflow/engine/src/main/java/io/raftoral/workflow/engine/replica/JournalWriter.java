@@ -2,9 +2,12 @@ package io.raftoral.workflow.engine.replica;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.workflow.engine.owners.CommandRelay;
+import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import java.util.ArrayList;
@@ -19,6 +22,10 @@ import org.jspecify.annotations.Nullable;
  * is full, or the thread has to wait. A single assignment is therefore not delayed, and a busy
  * workflow fills its entries, without a timer. Only the outcome of an effect lingers briefly,
  * because the next outcome usually follows immediately.
+ *
+ * <p><b>Whole turns.</b> Once a run accepts messages, the outcomes of the current turn are held
+ * until its code pauses. If the turn ends the run, the applier can then drop it in favour of a
+ * message that has just arrived. A turn that is very large or slow is sent in parts.
  *
  * <p><b>Retries.</b> A proposal that is refused because the leader is overloaded or transferring
  * leadership is resent after a backoff, provided it is the only one in flight. For the journal,
@@ -45,6 +52,11 @@ final class JournalWriter {
    * backlog in a few hundred milliseconds, and would be idle if all runs waited longer.
    */
   private static final long MAX_BACKOFF_MS = 160;
+
+  /** How long the outcomes of an unfinished turn are held at most. */
+  private static final long MAX_HOLD_MS = 1_000;
+
+  private static final long NOTHING_HELD = Long.MAX_VALUE;
 
   /** The branch under which the journal is stored. */
   private final Branch branch;
@@ -99,6 +111,17 @@ final class JournalWriter {
   /** The number of consecutive refusals. */
   @GuardedByRun private int refusals;
 
+  private volatile boolean holdsTurns;
+
+  /** The first position of the batch that belongs to the unfinished turn. */
+  @GuardedByRun private long heldFrom = NOTHING_HELD;
+
+  @GuardedByRun private int heldBytes;
+  @GuardedByRun private long heldSequence;
+
+  /** The {@link #heldFrom} for which a time limit was last scheduled. */
+  @GuardedByRun private long timedHold;
+
   JournalWriter(Branch branch, RunHost host, RunServices services, long emptyBase) {
     this.branch = branch;
     this.host = host;
@@ -121,10 +144,70 @@ final class JournalWriter {
 
   /** Sends the batch if it is due, unless its only outcome may wait briefly for the next one. */
   void send(boolean mayLinger) {
-    if (mayLinger) {
+    if (holdsTurns) {
+      holdLast();
+    } else if (mayLinger) {
       linger();
     } else {
       flushIfDue();
+    }
+  }
+
+  /** Sends whole turns from now on. */
+  void holdTurns() {
+    holdsTurns = true;
+  }
+
+  private void holdLast() {
+    if (heldFrom == NOTHING_HELD) {
+      heldFrom = lastProduced;
+      heldSequence = order().nextSequence();
+      services.lingerBuffer().add(branch);
+    }
+    heldBytes += batch.getLast().size();
+    if (lastProduced - heldFrom + 1 >= MAX_BATCH || heldBytes >= MAX_BATCH_BYTES) {
+      endTurn();
+    }
+    updateOutcomeOrder();
+  }
+
+  /** Whether this position is held, and so will share a checkpoint with the next outcome. */
+  boolean isHeld(long position) {
+    return position >= heldFrom;
+  }
+
+  /** Adds notes to the last outcome, if that is still held. */
+  void annotateLast(EntryNotes notes) {
+    if (isHeld(lastProduced)) {
+      batch.add(OutcomeCodec.addNotes(batch.removeLast(), notes));
+    }
+  }
+
+  /** Releases the held outcomes. */
+  void endTurn() {
+    if (heldFrom != NOTHING_HELD) {
+      heldFrom = NOTHING_HELD;
+      heldBytes = 0;
+      flushIfDue();
+    }
+  }
+
+  /** Called after the linger time. Few turns last that long, so only those get a timer. */
+  void limitHold() {
+    long held = heldFrom;
+    if (held != NOTHING_HELD && held != timedHold) {
+      timedHold = held;
+      services
+          .runtime()
+          .schedule(
+              MAX_HOLD_MS,
+              () -> {
+                try (ShortLock _ = host.hold()) {
+                  if (heldFrom == held) {
+                    endTurn();
+                  }
+                }
+              });
     }
   }
 
@@ -189,10 +272,11 @@ final class JournalWriter {
     }
   }
 
-  /** Sends the batch, unless a refused proposal has not been applied yet. */
+  /** Sends the batch up to the held turn, unless a refused proposal has not been applied yet. */
   void flush() {
     lingering = false;
-    if (batch.isEmpty() || isBackingOff() || awaitsGroupCommit()) {
+    int count = (int) Math.min(batch.size(), heldFrom - batchFirstPosition);
+    if (count == 0 || isBackingOff() || awaitsGroupCommit()) {
       return;
     }
     byte[] command =
@@ -205,11 +289,13 @@ final class JournalWriter {
                 author(),
                 base,
                 batchFirstPosition,
-                batch));
-    Proposal proposal = new Proposal(command, batchFirstPosition, batchBytes, batchSequence);
-    batch = List.of();
-    batchBytes = 0;
-    batchSequence = OutcomeOrder.NONE;
+                batch.subList(0, count)));
+    Proposal proposal =
+        new Proposal(command, batchFirstPosition, batchBytes - heldBytes, batchSequence);
+    batch = count == batch.size() ? List.of() : new ArrayList<>(batch.subList(count, batch.size()));
+    batchFirstPosition += count;
+    batchBytes = heldBytes;
+    batchSequence = batch.isEmpty() ? OutcomeOrder.NONE : heldSequence;
     propose(proposal);
   }
 
@@ -351,6 +437,8 @@ final class JournalWriter {
 
   /** Drops the unsent batch, and any proposal that is waiting to be resent. */
   void dropUnsent() {
+    heldFrom = NOTHING_HELD;
+    heldBytes = 0;
     lingering = false;
     batch = List.of();
     batchBytes = 0;

@@ -37,7 +37,7 @@ public sealed interface Operation {
       return !(this instanceof End || this instanceof BranchEnd || this instanceof Join);
     }
     if (recorded instanceof Outcome.Cancelled) {
-      return isCancellable();
+      return isCancellable() || this instanceof Send;
     }
     return switch (this) {
       case Assign a ->
@@ -175,6 +175,14 @@ public sealed interface Operation {
         || this instanceof StartChild;
   }
 
+  /** Whether this operation starts work outside the run's own code. */
+  default boolean isStep() {
+    return this instanceof Effect
+        || this instanceof Fork
+        || this instanceof StartChild
+        || this instanceof Send send && !send.message.isCancel();
+  }
+
   /**
    * Compares values by content, but failures only by type: messages may differ harmlessly, for
    * example in an address.
@@ -257,6 +265,27 @@ public sealed interface Operation {
         message,
         recorded.position(),
         describe(recorded.outcome(), values),
+        describe(values),
+        line,
+        List.of());
+  }
+
+  /** Builds the report for a step of a handler that has already ended in the journal. */
+  default RunProblem divergenceAfterHandlerEnd(long position, UnaryOperator<String> values) {
+    String line = ApplicationFrames.line();
+    String message =
+        "the replay diverged at journal position "
+            + position
+            + ": the journal records the end of a handler, but its code requests \""
+            + describe(values)
+            + "\" at "
+            + (line.isEmpty() ? "an unknown line" : line)
+            + "; guard the new step with changed(...) and redeploy, so that it is not executed for past messages";
+    return new RunProblem(
+        RunProblem.Kind.DIVERGED,
+        message,
+        position,
+        "end of the handler",
         describe(values),
         line,
         List.of());

@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.weave.RunOfFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class QueryReplica {
   private final RunHost host;
   private long position;
+  private final StateReader reader;
 
   /** Starts replaying up to {@code position}, which must be applied. */
   public QueryReplica(
@@ -28,10 +30,11 @@ public final class QueryReplica {
       Watchdog watchdog,
       long position) {
     this.position = position;
+    reader = services.reader();
     host =
         new RunHost(
             services, info, RunHead.openAt(position), code, Epoch.NONE, sleepScheduler, watchdog);
-    host.startProbe();
+    host.startForQueries();
   }
 
   public RunInfo info() {
@@ -64,11 +67,15 @@ public final class QueryReplica {
 
   /** Returns why the replica has stopped short of its position, or null if it has reached it. */
   public @Nullable String failure() {
+    boolean isFinished = !reader.isOpen(info().workflowId(), info().run());
     try (ShortLock _ = host.hold()) {
       Branch main = main();
       RunProblem problem = host.blockage().problem();
       if (main != null) {
         return main.journal().reader().isAtEnd()
+                || main.incarnation().guard().hasCodeEnded()
+                    && main.journal().position() == position - 1
+                    && isFinished
             ? null
             : "the code waits before the end of the journal";
       }

@@ -100,6 +100,10 @@ public final class ReplayGuard {
     }
   }
 
+  boolean hasCodeEnded() {
+    return end != null;
+  }
+
   /** Called when the entry method has returned or thrown. */
   public void onCodeEnded(Outcome.Ended endOutcome) {
     end = endOutcome;

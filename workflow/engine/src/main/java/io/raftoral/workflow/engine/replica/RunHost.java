@@ -6,6 +6,7 @@ import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.quarantine.GuardedRun;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
@@ -37,6 +38,7 @@ public final class RunHost implements GuardedRun {
   private final ShortLock lock = ShortLock.outer();
   private final RunServices services;
   private volatile boolean isProbe;
+  private volatile boolean servesQueries;
 
   private volatile boolean mayHaveStoredProgress = true;
   private final RunInfo info;
@@ -110,6 +112,11 @@ public final class RunHost implements GuardedRun {
 
   /** Whether this node does not shadow the run, because of an operator or a large value. */
   @GuardedByRun private boolean skipped;
+
+  @GuardedByRun private boolean holdsMessages;
+
+  /** How often a message has overtaken the run's end since its code last continued. */
+  @GuardedByRun private int overtakenEnds;
 
   public RunHost(
       RunServices services,
@@ -231,6 +238,16 @@ public final class RunHost implements GuardedRun {
     }
   }
 
+  /** Starts this replica as a probe whose code stops before it compares the run's result. */
+  void startForQueries() {
+    servesQueries = true;
+    startProbe();
+  }
+
+  public boolean servesQueries() {
+    return servesQueries;
+  }
+
   /** Whether this replica was started by {@link #startProbe}. */
   public boolean isProbe() {
     return isProbe;
@@ -327,6 +344,7 @@ public final class RunHost implements GuardedRun {
    * replays the journal.
    */
   private void deactivate() {
+    releaseMessages();
     activeEpoch = Epoch.NONE;
     residency.ownerChanged();
     draining = null;
@@ -484,10 +502,15 @@ public final class RunHost implements GuardedRun {
   }
 
   /** Called when the applier has rejected a proposal. */
-  public void onProposalRejected(BranchPath path, Author author, long position, String reason) {
+  public void onProposalRejected(
+      BranchPath path, Author author, long position, Applied.RejectionReason reason) {
     try (ShortLock _ = lock.hold()) {
       if (current != null && current.hasAuthor(author)) {
         current.onProposalApplied(path, position);
+        if (reason == Applied.RejectionReason.MESSAGE_PENDING) {
+          overtakenEnds++;
+          holdMessages();
+        }
         discardAndRebuild("a proposal was rejected (" + reason + ")");
       } else {
         onDrainingProposalApplied(author, path, position);
@@ -527,6 +550,7 @@ public final class RunHost implements GuardedRun {
   }
 
   private void markClosed() {
+    releaseMessages();
     closed = true;
     draining = null;
     blockage.end();
@@ -857,6 +881,37 @@ public final class RunHost implements GuardedRun {
    */
   public @Nullable InboxEntry findStoredSignal(Predicate<InboxEntry> filter) {
     return services.reader().findSignal(info, firstSignal, Long.MAX_VALUE, filter);
+  }
+
+  /** On the owner, delays further messages until the run ends or {@link #releaseMessages}. */
+  public void holdMessages() {
+    try (ShortLock _ = lock.hold()) {
+      if (isActive() && !closed) {
+        holdsMessages = true;
+        services.proposer().messageHolds().hold(info.workflowId());
+      }
+    }
+  }
+
+  public void releaseMessages() {
+    try (ShortLock _ = lock.hold()) {
+      if (holdsMessages) {
+        holdsMessages = false;
+        overtakenEnds = 0;
+        services.proposer().messageHolds().release(info.workflowId());
+      }
+    }
+  }
+
+  public int overtakenEnds() {
+    try (ShortLock _ = lock.hold()) {
+      return overtakenEnds;
+    }
+  }
+
+  /** The signal counts and cancellation status as of the last notification. */
+  public RunHead.Requests requests() {
+    return requests;
   }
 
   /** Why the run was cancelled, or null. */

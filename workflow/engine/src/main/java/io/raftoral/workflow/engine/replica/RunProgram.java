@@ -48,6 +48,9 @@ public interface RunProgram {
     /** The context that the code sees, shared by all branches. */
     WorkflowContext context();
 
+    /** Called on a branch's thread before it performs an operation. */
+    void beforeOperation();
+
     /** Runs the code to its end, on the main branch's thread, and records the result. */
     void run(BooleanSupplier timedOut);
   }

@@ -113,7 +113,9 @@ public final class Suspension {
    * they report recorded outcomes, such as a cancellation or a failed child.
    */
   private boolean isListed(Throwable thrown) {
-    if (types.isEmpty() || thrown instanceof RaftoralException) {
+    if (types.isEmpty()
+        || thrown instanceof RaftoralException
+        || thrown instanceof CancelledCodeAborted) {
       return false;
     }
     // Weaving copies the classes that are nested in a workflow class.

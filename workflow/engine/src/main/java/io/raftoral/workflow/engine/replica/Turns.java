@@ -1,9 +1,11 @@
 package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.engine.runtime.ShortLock;
+import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -63,6 +65,9 @@ final class Turns {
   private long latestMs;
 
   private int openHandlers;
+
+  /** The open handlers whose end the journal has recorded, by the positions of their messages. */
+  private final Set<Long> recordedEnds = new HashSet<>();
 
   /**
    * The branches that continue once no other can, oldest first: their event was recorded while they
@@ -155,12 +160,21 @@ final class Turns {
   /** Frees the turn for the next event. No branch may be able to resume. */
   void release() {
     try (ShortLock _ = host.hold()) {
+      main.journal().writer().endTurn();
       JournalEntry next = reader.peek();
       if (pauseWanted && next == null) {
         capturePause(Set.of());
       }
-      if (next != null) {
-        BranchTurn target = waitingBranch(next);
+      BranchTurn target = next == null ? null : waitingBranch(next);
+      if (next != null
+          && next.outcome() instanceof Outcome.Received
+          && exclusive != null
+          && target != null
+          && !mayResume(target)) {
+        // No message is recorded during a handler's side effect, so the code has gained that
+        // effect.
+        grant(exclusive, Grant.UNEXPECTED_ENTRY);
+      } else if (next != null) {
         grant(
             target == null ? main.requireTurn() : target,
             target == null ? Grant.UNEXPECTED_ENTRY : Grant.ENTRY);
@@ -235,7 +249,21 @@ final class Turns {
     openHandlers++;
   }
 
+  void onHandlerEndsReplayed(List<Long> messagePositions) {
+    recordedEnds.addAll(messagePositions);
+  }
+
+  boolean hasRecordedEnd(BranchTurn handler) {
+    return recordedEnds.contains(handler.messagePosition());
+  }
+
+  /** Has all conditions evaluated again, although no code has run. */
+  void invalidateConditions() {
+    resumptions++;
+  }
+
   void onHandlerFinished(BranchTurn handler) {
+    recordedEnds.remove(handler.messagePosition());
     openHandlers--;
     if (exclusive == handler) {
       handler.wakeFollowers();

@@ -207,7 +207,14 @@ public final class EngineRequests {
       return answer;
     }
     Proposal proposal = admit(request, command, existingRun);
-    if (forOwner) {
+    boolean isMessage =
+        command instanceof Command.Signal
+            || command instanceof Command.StartWithOptions start && !start.signal().isEmpty();
+    if (forOwner && isMessage) {
+      currentProposer
+          .messageHolds()
+          .submit(request.workflowId(), () -> currentProposer.proposeAsOwner(command, proposal));
+    } else if (forOwner) {
       currentProposer.proposeAsOwner(command, proposal);
     } else {
       currentProposer.propose(command, proposal);

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.request;
 
 import com.google.protobuf.ByteString;
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
@@ -77,10 +78,16 @@ final class RestartCommands {
       }
     }
 
-    void add(RunInfo source, BranchPath branch, JournalEntry entry) {
+    void add(RunInfo source, BranchPath branch, JournalEntry entry, boolean isLast) {
+      // What follows the last entry is decided by the new run, whose handlers may have more steps.
+      EntryNotes notes =
+          isLast
+              ? entry.tag().notes().toBuilder().clearEndedHandlers().clearMessagesFirst().build()
+              : entry.tag().notes();
       ByteString encoded =
           ByteString.copyFrom(
-              OutcomeCodec.encode(reencryption.outcome(entry.outcome()), entry.tag()));
+              OutcomeCodec.encode(
+                  reencryption.outcome(entry.outcome()), entry.tag().withNotes(notes)));
       timesMs.computeIfAbsent(branch, any -> new ArrayList<>()).add(entry.timeMs());
       outcomes.computeIfAbsent(branch, any -> new ArrayList<>()).add(encoded);
       addBytes(source, encoded.size());
@@ -281,7 +288,7 @@ final class RestartCommands {
                 : branch.path().getFirst().position();
         if (mainPosition <= position) {
           copy.trackFork(branch, mainPosition, branchEntry.entry().outcome());
-          copy.add(source, branch, branchEntry.entry());
+          copy.add(source, branch, branchEntry.entry(), mainPosition == position);
         } else if (branchEntry.entry().outcome() instanceof Outcome.Received received) {
           if (!dropsSignals) {
             copy.add(source, received.entry());

@@ -4,6 +4,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -306,7 +307,8 @@ public final class Scheduler {
       return;
     }
     int version = capabilities.scheduleVersion(schedule);
-    if (version == ClusterCapabilities.NONE) {
+    if (version == ClusterCapabilities.NONE
+        || EditionRollout.isPending(capabilities, schedule.type(), version)) {
       if (logFailure) {
         int awaitedVersion = schedule.progress().version();
         List<String> membersWithoutType =

@@ -7,6 +7,7 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.OrderedFieldWriter;
@@ -34,6 +35,7 @@ import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.UnknownCommandException;
+import io.raftoral.workflow.wire.WarningCodec;
 import io.raftoral.workflow.wire.WireCodec;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -380,6 +382,36 @@ public final class Applier {
       reject(c.run(), c.branch(), c.author(), c.first(), violation);
       return;
     }
+    List<ByteString> corrected = CheckpointConflicts.resolve(writer, run, c, outcomes.getLast());
+    if (corrected == null) {
+      append(run, c, outcomes);
+      return;
+    }
+    if (!corrected.isEmpty()) {
+      append(
+          run,
+          new Command.Checkpoint(
+              c.timeMs(),
+              c.run(),
+              c.slot(),
+              c.branch(),
+              c.author(),
+              c.base(),
+              c.first(),
+              corrected),
+          corrected.stream().map(OutcomeCodec::decode).toList());
+    }
+    if (corrected.size() < outcomes.size()) {
+      reject(
+          c.run(),
+          c.branch(),
+          c.author(),
+          c.first() + corrected.size(),
+          Applied.RejectionReason.MESSAGE_PENDING);
+    }
+  }
+
+  private void append(OpenRun run, Command.Checkpoint c, List<Outcome> outcomes) {
     boolean step = isPlainStep(run, c.branch(), outcomes);
     if (step) {
       writer.recordStep(run);
@@ -460,9 +492,22 @@ public final class Applier {
   /** Applies the changes that an accepted outcome makes outside the journal. */
   private void applyOutcome(OpenRun run, Command.Checkpoint c, JournalEntry entry) {
     long position = entry.position();
+    for (int i = 0; i < entry.tag().notes().getWarningsCount(); i++) {
+      writer.warnings.add(run.info, WarningCodec.decode(entry.tag().notes().getWarnings(i)));
+    }
     switch (entry.outcome()) {
       case Outcome.Assigned assigned -> run.recordAssignment(assigned, c.branch(), position);
-      case Outcome.Received received -> signals.markReceived(run, received.entry().sequence());
+      case Outcome.Received received -> {
+        signals.markReceived(run, received.entry().sequence());
+        if (!received.decodeError().isEmpty()) {
+          writer.warnings.add(
+              run.info,
+              RunWarning.UNHANDLED_MESSAGE,
+              "signal "
+                  + received.name()
+                  + " was ignored, because its value is unreadable; the history shows why");
+        }
+      }
       case Outcome.Answered answered -> signals.recordAnswer(run, answered);
       case Outcome.Forked forked -> run.recordFork(forked, c.branch(), position, c.author());
       case Outcome.ChildStarted child -> starts.startChild(run, child.start());

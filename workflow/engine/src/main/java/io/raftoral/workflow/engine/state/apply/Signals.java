@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.apply;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
@@ -21,6 +22,7 @@ import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -166,8 +168,7 @@ public final class Signals {
 
   /**
    * Delivers a message atomically with the sender's checkpoint. The sender has checked the target.
-   * If the target has ended since, the message is dropped, like one that was still in its inbox
-   * when it ended.
+   * If the target has ended since, the sender gets a warning; see also {@link CheckpointConflicts}.
    *
    * @param position identifies the message in the sender's journal
    */
@@ -175,6 +176,16 @@ public final class Signals {
     RunInfo info = message.refusal() == null ? writer.info(message.workflowId()) : null;
     OpenRun run = info == null ? null : writer.openRun(info);
     if (run == null) {
+      if (message.refusal() == null && !message.isCancel()) {
+        writer.warnings.add(
+            sender.info,
+            RunWarning.UNDELIVERED_MESSAGE,
+            "workflow \""
+                + message.workflowId()
+                + "\" ended before signal "
+                + message.signal()
+                + " arrived; in edition 2, the sender gets an exception");
+      }
       return;
     }
     if (message.isCancel()) {
@@ -244,7 +255,10 @@ public final class Signals {
    */
   void transferToContinuation(OpenRun from, OpenRun to, Map<Long, byte[]> reencrypted) {
     copyRecentRequests(from.info, to.info);
-    String cancelReason = from.asks().unobservedCancelReason();
+    String cancelReason =
+        from.info.rules().isEdition2()
+            ? from.asks().cancelReason()
+            : from.asks().unobservedCancelReason();
     if (cancelReason != null) {
       requestCancel(to, cancelReason);
     }
@@ -301,7 +315,11 @@ public final class Signals {
     }
     writer.recordChangeAndWake(run);
     boolean first = run.asks().cancelReason() == null;
-    run.asks(run.asks().withCancelRequested(reason));
+    run.asks(
+        run.asks()
+            .withCancelRequested(
+                reason,
+                FormatFeature.RUN_WARNINGS.isIn(writer.meta.format()) ? writer.clockMs() : 0));
     writer.events.add(new Applied.RequestsChanged(run.info, run.asks()));
     if (first && writer.meta.format() >= Format.FIFTH) {
       forEachOpenChild(run, child -> passOnCancellation(run, child));

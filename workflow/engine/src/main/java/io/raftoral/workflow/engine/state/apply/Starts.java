@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
@@ -168,14 +169,19 @@ final class Starts {
 
   /**
    * Starts a child atomically with the checkpoint that records it. If the ID is in use, nothing is
-   * started, which the parent detects later. The exception is a finished child of the run from
-   * which the parent was restarted: it is replaced.
+   * started, and the parent gets a warning. The exception is a finished child of the run from which
+   * the parent was restarted: it is replaced.
    */
   void startChild(OpenRun parent, Outcome.ChildStart child) {
     RunInfo runWithSameId = writer.info(child.workflowId());
-    if (runWithSameId == null
-        || parent.info.isRestartOfParentOf(runWithSameId)
-            && writer.openRun(runWithSameId) == null) {
+    if (runWithSameId != null && !writer.isChildFromBeforeRestart(parent.info, runWithSameId)) {
+      writer.warnings.add(
+          parent.info,
+          RunWarning.CHILD_NOT_STARTED,
+          "child \""
+              + child.workflowId()
+              + "\" was not started, because its ID is in use; give each child its own ID, or call child(id, type) for an existing one");
+    } else if (runWithSameId == null || writer.openRun(runWithSameId) == null) {
       RunInfo.Origin origin =
           new RunInfo.Origin(
               writer.deadlineMs(child.timeoutMs(), 0),

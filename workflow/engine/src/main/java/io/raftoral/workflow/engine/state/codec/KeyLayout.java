@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 slot:2 'R' run:8 7 child's slot:2 child's run:8     empty: index of open children
  * group:8 slot:2 'R' run:8 8 depth:1 (fork:4 child:4)*        ProgressRecord, of the branch's effect
  * group:8 slot:2 'R' run:8 9 node's name                      Divergence, of the node's replica
+ * group:8 slot:2 'R' run:8 10                                 RunWarnings
  * group:8 slot:2 'T' deadline:8 run:8 depth:1 (…)* pos:8       empty: index of timers; format 1 only
  * group:8 slot:2 'Z' wake:8 run:8                              empty: index of sleeping runs
  * group:8 0xFFFF 'A'                                           Owners: the owner table
@@ -94,6 +95,7 @@ public final class KeyLayout {
   private static final byte CHILD = 7;
   private static final byte PROGRESS = 8;
   private static final byte DIVERGENCE = 9;
+  private static final byte WARNINGS = 10;
 
   /** The keys in {@code [from, to)}. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -416,6 +418,10 @@ public final class KeyLayout {
   public byte[] progress(int slot, long run, BranchPath branch) {
     byte[] path = path(branch);
     return runKey(slot, run, PROGRESS, path.length).put(path).array();
+  }
+
+  public byte[] warnings(int slot, long run) {
+    return runKey(slot, run, WARNINGS, 0).array();
   }
 
   public byte[] divergence(int slot, long run, String node) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnsafeByteOperations;
 import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -67,16 +68,29 @@ public final class OutcomeCodec {
     if (tag.equals(Outcome.EntryTag.NONE)) {
       return encode(outcome);
     }
+    return encodeTag(tag).concat(UnsafeByteOperations.unsafeWrap(encode(outcome))).toByteArray();
+  }
+
+  private static ByteString encodeTag(Outcome.EntryTag tag) {
+    if (tag.equals(Outcome.EntryTag.NONE)) {
+      return ByteString.EMPTY;
+    }
+    WorkflowProto.EntryTag.Builder out =
+        WorkflowProto.EntryTag.newBuilder()
+            .setBranch(UnsafeByteOperations.unsafeWrap(tag.branch().encode()))
+            .setKeyPosition(tag.keyPosition())
+            .setOutOfTurn(tag.outOfTurn());
     return WorkflowProto.Outcome.newBuilder()
-        .setTag(
-            WorkflowProto.EntryTag.newBuilder()
-                .setBranch(UnsafeByteOperations.unsafeWrap(tag.branch().encode()))
-                .setKeyPosition(tag.keyPosition())
-                .setOutOfTurn(tag.outOfTurn()))
+        .setTag(tag.notes().getSerializedSize() == 0 ? out : out.setNotes(tag.notes()))
         .build()
-        .toByteString()
-        .concat(UnsafeByteOperations.unsafeWrap(encode(outcome)))
-        .toByteArray();
+        .toByteString();
+  }
+
+  /** Returns an encoded outcome with additional notes. */
+  public static ByteString addNotes(ByteString encoded, EntryNotes added) {
+    Outcome.EntryTag tag = decodeTag(encoded);
+    return encodeTag(tag.withNotes(tag.notes().toBuilder().mergeFrom(added).build()))
+        .concat(encoded.substring(encodeTag(tag).size()));
   }
 
   /** Returns the tag of an encoded outcome. */
@@ -93,7 +107,8 @@ public final class OutcomeCodec {
       return new Outcome.EntryTag(
           BranchPath.decode(tag.getBranch().toByteArray()),
           tag.getKeyPosition(),
-          tag.getOutOfTurn());
+          tag.getOutOfTurn(),
+          tag.getNotes());
     } catch (IOException malformed) {
       throw new UnknownCommandException(
           "an outcome whose tag cannot be read (" + malformed.getMessage() + ")");

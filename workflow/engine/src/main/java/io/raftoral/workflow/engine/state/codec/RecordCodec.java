@@ -273,6 +273,7 @@ public final class RecordCodec {
             .setCancelHeard(requests.cancelObserved())
             .setTimedOut(requests.timedOut())
             .setChildrenCancelledMs(requests.childrenCancelledMs())
+            .setCancelledMs(requests.cancelledMs())
             .setEndedMs(head.endedMs())
             .setNeedsLookup(head.needsLookup())
             .setRelease(head.release())
@@ -305,7 +306,8 @@ public final class RecordCodec {
             head.hasCancelReason() ? head.getCancelReason() : null,
             head.getCancelHeard(),
             head.getTimedOut(),
-            head.getChildrenCancelledMs()),
+            head.getChildrenCancelledMs(),
+            head.getCancelledMs()),
         head.getActivitiesList().stream().map(WireCodec::decode).toList(),
         head.getRelease(),
         List.copyOf(head.getTurnsList()),

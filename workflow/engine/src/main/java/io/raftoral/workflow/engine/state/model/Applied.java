@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.state.model;
 
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
@@ -43,6 +44,9 @@ public sealed interface Applied {
    */
   record Rejected(long run, BranchPath branch, Author author, long position, RejectionReason reason)
       implements Applied {}
+
+  /** A run got a warning. {@code isFirst} is false if that only increased a count. */
+  record Warned(RunInfo info, RunWarning warning, boolean isFirst, long atMs) implements Applied {}
 
   /** An in-flight side effect reported progress. */
   record ProgressReported(long run, BranchPath branch, long atMs) implements Applied {}
@@ -280,6 +284,8 @@ public sealed interface Applied {
     NOT_OPEN,
     /** An outcome receives a signal that is not in the inbox. */
     NO_SIGNAL,
+    /** A message arrived while the run was deciding to end. Earlier outcomes may be accepted. */
+    MESSAGE_PENDING,
     /** The command has no outcomes, or has a final outcome in the wrong position or branch. */
     MALFORMED
   }

@@ -1,9 +1,12 @@
 package io.raftoral.workflow.engine.state.model;
 
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.wire.Result;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
@@ -44,10 +47,16 @@ public sealed interface Outcome {
    * @param keyPosition for the outcome of a side effect, the position in its operation key; 0 if
    *     that is the entry's own
    * @param outOfTurn whether the entry was recorded in the middle of another branch's turn
+   * @param notes facts that take no position of their own; any run may have them
    */
-  record EntryTag(BranchPath branch, long keyPosition, boolean outOfTurn) {
+  record EntryTag(BranchPath branch, long keyPosition, boolean outOfTurn, EntryNotes notes) {
     /** The tag of an ordinary entry of the journal's own branch, which is not stored. */
-    public static final EntryTag NONE = new EntryTag(BranchPath.MAIN, 0, false);
+    public static final EntryTag NONE =
+        new EntryTag(BranchPath.MAIN, 0, false, EntryNotes.getDefaultInstance());
+
+    public EntryTag withNotes(EntryNotes changed) {
+      return changed.equals(notes) ? this : new EntryTag(branch, keyPosition, outOfTurn, changed);
+    }
   }
 
   /**
@@ -352,6 +361,21 @@ public sealed interface Outcome {
       implements Outcome {
     /** The signal name of a cancellation request. */
     public static final String CANCEL = "";
+
+    /**
+     * Returns this message as refused. As for a refused child start, the error code is recorded in
+     * place of the exception's supertypes.
+     */
+    public MessageSent refused(RefusedException.Code code, String reason) {
+      String action = isCancel() ? "cancelled" : "sent signal " + signal;
+      String text = "workflow \"" + workflowId + "\" was not " + action + ": " + reason;
+      return new MessageSent(
+          workflowId,
+          signal,
+          value,
+          false,
+          new Result.Failure(RefusedException.class.getName(), text, List.of(code.name())));
+    }
 
     public boolean isCancel() {
       return signal.equals(CANCEL);

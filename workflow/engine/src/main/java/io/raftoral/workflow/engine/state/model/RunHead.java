@@ -67,6 +67,7 @@ public record RunHead(
    * @param timedOut whether the run has passed its deadline and was given extra time to compensate
    * @param childrenCancelledMs when the cancellation first reached a child, on the group's clock; 0
    *     if it has not
+   * @param cancelledMs when cancellation was first requested; 0 if it was not, or before format 6
    */
   public record Requests(
       long signals,
@@ -74,40 +75,52 @@ public record RunHead(
       @Nullable String cancelReason,
       boolean cancelObserved,
       boolean timedOut,
-      long childrenCancelledMs) {
-    public static final Requests NONE = new Requests(0, 0, null, false, false, 0);
+      long childrenCancelledMs,
+      long cancelledMs) {
+    public static final Requests NONE = new Requests(0, 0, null, false, false, 0, 0);
 
     public Requests withSignalAdded() {
       return new Requests(
-          signals + 1, pending + 1, cancelReason, cancelObserved, timedOut, childrenCancelledMs);
+          signals + 1,
+          pending + 1,
+          cancelReason,
+          cancelObserved,
+          timedOut,
+          childrenCancelledMs,
+          cancelledMs);
     }
 
     public Requests withSignalReceived() {
       return new Requests(
-          signals, pending - 1, cancelReason, cancelObserved, timedOut, childrenCancelledMs);
-    }
-
-    public Requests withCancelRequested(String reason) {
-      return new Requests(
           signals,
-          pending,
-          cancelReason == null ? reason : cancelReason,
+          pending - 1,
+          cancelReason,
           cancelObserved,
           timedOut,
-          childrenCancelledMs);
+          childrenCancelledMs,
+          cancelledMs);
+    }
+
+    public Requests withCancelRequested(String reason, long atMs) {
+      return cancelReason != null
+          ? this
+          : new Requests(
+              signals, pending, reason, cancelObserved, timedOut, childrenCancelledMs, atMs);
     }
 
     public Requests withCancelObserved() {
-      return new Requests(signals, pending, cancelReason, true, timedOut, childrenCancelledMs);
+      return new Requests(
+          signals, pending, cancelReason, true, timedOut, childrenCancelledMs, cancelledMs);
     }
 
     public Requests withTimedOut() {
       return new Requests(
-          signals, pending, cancelReason, cancelObserved, true, childrenCancelledMs);
+          signals, pending, cancelReason, cancelObserved, true, childrenCancelledMs, cancelledMs);
     }
 
     public Requests withChildrenCancelled(long atMs) {
-      return new Requests(signals, pending, cancelReason, cancelObserved, timedOut, atMs);
+      return new Requests(
+          signals, pending, cancelReason, cancelObserved, timedOut, atMs, cancelledMs);
     }
 
     /**

@@ -10,6 +10,7 @@ import io.raftoral.workflow.QueueWait;
 import io.raftoral.workflow.RunAction;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.codec.ExecutionCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.QueueKeys;
@@ -35,6 +36,7 @@ import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.UnknownCommandException;
+import io.raftoral.workflow.wire.WarningCodec;
 import io.raftoral.workflow.wire.WireCodec;
 import java.nio.ByteBuffer;
 import java.time.Instant;
@@ -729,6 +731,28 @@ public sealed class StateReader permits StateWriter {
             found.add(
                 WireCodec.decode(RecordCodec.parse(WorkflowProto.Divergence.parser(), value))));
     return found;
+  }
+
+  /** Returns a run's warnings, oldest first. */
+  public List<RunWarning> warnings(RunInfo info) {
+    byte[] stored = get(keys.warnings(info.slot(), info.run()));
+    return stored == null
+        ? List.of()
+        : WarningCodec.decode(RecordCodec.parse(WorkflowProto.RunWarnings.parser(), stored));
+  }
+
+  /**
+   * Whether {@code child} was started by the run from which {@code parent} was restarted, so that
+   * the parent may adopt or replace it. Edition 2 follows repeated restarts.
+   */
+  public boolean isChildFromBeforeRestart(RunInfo parent, RunInfo child) {
+    RunInfo run = parent;
+    while (run != null && !run.isRestartOfParentOf(child)) {
+      long source = run.origin().restartOf();
+      boolean isRestart = source != RunInfo.Origin.NO_RUN && source == run.origin().previous();
+      run = isRestart && parent.rules().isEdition2() ? info(run.slot(), source) : null;
+    }
+    return run != null;
   }
 
   /** Returns a reader for the indexes of time-triggered work. */

@@ -68,6 +68,7 @@ public final class StateWriter extends StateReader {
   public final ExpiryIndex expiry;
 
   public final ExporterTable exporters;
+  public final WarningTable warnings = new WarningTable(this);
 
   private final IdFilter ids;
 
@@ -726,6 +727,9 @@ public final class StateWriter extends StateReader {
     if (run.isAsleep()) {
       run.wake();
       meta = meta.plusRuns(0, 0, -1);
+    }
+    if (run.asks().pending() > 0 && status != RunStatus.CONTINUED_AS_NEW) {
+      warnings.addPendingMessages(info);
     }
     abandonParkedWaiters(run);
     RunHead head = run.end(status, clockMs(), release);

@@ -1,0 +1,141 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.proto.v1.WorkflowProto.EndGuard;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchJournal;
+import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Keeps a run from missing a message that arrives while its code decides to end.
+ *
+ * <p>Take {@code while (await(() -> !work.isEmpty(), idle)) process()}. The timer fires, the loop
+ * exits, and a signal is committed just before the run's end. Running its handler now would only
+ * add work that nothing processes. So the end carries an {@link EndGuard}, and the applier drops
+ * the turn back to the point at which the main branch could last have seen the message. The owner
+ * replays the run, and the code decides again. Temporal's {@code UnhandledCommand} works in the
+ * same way.
+ *
+ * <p>A timeout or an empty poll is simply dropped. Any other event, such as a side effect's
+ * outcome, is kept with the note {@code messages_first}. Nothing outside has seen the dropped
+ * outcomes, because effects, responses and queries all wait for the commit.
+ *
+ * <p>Confined to the main branch's thread; calls from other branches are ignored.
+ */
+final class LastTurn {
+  /**
+   * Other workflows' signals cannot be delayed, so a steady stream of them must not keep the run
+   * open forever.
+   */
+  private static final int MAX_OVERTAKEN_ENDS = 16;
+
+  private static final long NONE = 0;
+
+  private final RunEnvironment run;
+
+  /** The position of the timeout or poll at which the code found no message. */
+  private long missedAt = NONE;
+
+  /** The signals without a handler that the code has looked for since {@link #missedAt}. */
+  private Set<String> missedSignals = Set.of();
+
+  /** The position from which the main branch last resumed. */
+  private long resumedAt = NONE;
+
+  private boolean acceptsMessages;
+
+  LastTurn(RunEnvironment run) {
+    this.run = run;
+  }
+
+  /** Called before the code registers a handler, or looks for a signal. */
+  void onAcceptingMessages(Branch branch) {
+    if (run.info().rules().hasCorrections()) {
+      branch.journal().holdTurns();
+      if (branch.scope().belongsToMain()) {
+        acceptsMessages = true;
+      }
+    }
+  }
+
+  private boolean tracks(Branch branch) {
+    return acceptsMessages && branch.path().equals(BranchPath.MAIN);
+  }
+
+  /** Called when the code starts a wait or a side effect, and so has decided not to end. */
+  void onYield(Branch branch) {
+    if (tracks(branch)) {
+      resumedAt = NONE;
+      if (branch.journal().hasBeenActive()) {
+        branch.incarnation().host().releaseMessages();
+      }
+    }
+  }
+
+  /** Called after a timeout or an empty poll. {@code signal} is empty if only handlers listened. */
+  void onNoMessage(Branch branch, String signal) {
+    if (tracks(branch)) {
+      if (!branch.journal().isHeld(missedAt)) {
+        missedAt = branch.journal().position();
+        missedSignals = new HashSet<>();
+      }
+      missedSignals.add(signal);
+    }
+  }
+
+  /** Called when the code resumes at a point before which further handlers could have run. */
+  void onResumed(Branch branch) {
+    if (tracks(branch) && !branch.scope().handledNames().isEmpty()) {
+      resumedAt = branch.journal().position();
+    }
+  }
+
+  /** Whether pending messages can still be handled before the run ends. */
+  boolean mayDelayEnd(Branch main) {
+    return tracks(main)
+        && !main.scope().isJournalFull()
+        && main.incarnation().host().overtakenEnds() < MAX_OVERTAKEN_ENDS;
+  }
+
+  /** Whether the decision to end is still unsent, so that it can be made again. */
+  boolean canRedo(Branch main) {
+    return main.journal().isHeld(missedAt) || main.journal().isHeld(resumedAt);
+  }
+
+  /** Appends the end of the run, on condition that no message is pending for it. */
+  void produceEnd(Branch main, Outcome.Ended end) {
+    BranchJournal journal = main.journal();
+    boolean completes = end.status() == RunStatus.COMPLETED;
+    if (!(completes || end.status() == RunStatus.FAILED) || !mayDelayEnd(main)) {
+      journal.produceEnd(end, () -> null);
+      return;
+    }
+    // Read before the inbox, so that the applier sees every message that the search misses.
+    long lastMessage = main.incarnation().lastKnownMessage();
+    Set<String> handled = main.scope().handledNames();
+    Set<String> missed = journal.isHeld(missedAt) ? missedSignals : Set.of();
+    boolean isPending =
+        run.firstUnclaimedInStore(
+                each ->
+                    handled.contains(each.name()) || !each.update() && missed.contains(each.name()))
+            != null;
+    EndGuard.Builder guard = EndGuard.newBuilder().setLastMessage(isPending ? 0 : lastMessage);
+    journal.produceEnd(
+        end,
+        () -> {
+          if (journal.isHeld(resumedAt) && !(journal.isHeld(missedAt) && missedAt <= resumedAt)) {
+            return guard.setKeepThrough(resumedAt).setMessagesFirst(true).build();
+          }
+          if (journal.isHeld(missedAt)) {
+            return guard.setKeepThrough(missedAt - 1).build();
+          }
+          // The decision is committed, but the handlers can still run.
+          return completes && !handled.isEmpty()
+              ? guard.setKeepThrough(journal.position()).build()
+              : null;
+        });
+  }
+}

@@ -1,0 +1,41 @@
+package io.raftoral.workflow.engine.replica;
+
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.wire.WarningCodec;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
+
+/** The warnings that are committed with an incarnation's next entry. Thread-safe. */
+final class PendingWarnings {
+  private static final int MAX_PENDING = 100;
+
+  private final AtomicReference<List<RunWarning>> pending = new AtomicReference<>(List.of());
+
+  /** Shadows call this too, because they may become the author of the next entry. */
+  void add(RunWarning warning) {
+    pending.updateAndGet(
+        earlier ->
+            earlier.size() < MAX_PENDING
+                ? Stream.concat(earlier.stream(), Stream.of(warning)).toList()
+                : earlier);
+  }
+
+  /** Called for a replayed entry, whose author has recorded the same warnings. */
+  void clear() {
+    pending.setRelease(List.of());
+  }
+
+  /** Returns the notes with the pending warnings before their own. */
+  EntryNotes moveTo(EntryNotes notes) {
+    List<RunWarning> taken = Objects.requireNonNull(pending.getAndSet(List.of()));
+    return taken.isEmpty()
+        ? notes
+        : EntryNotes.newBuilder()
+            .addAllWarnings(WarningCodec.encode(taken).getWarningsList())
+            .mergeFrom(notes)
+            .build();
+  }
+}

@@ -1,0 +1,80 @@
+package io.raftoral.workflow.engine.state.store;
+
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.wire.CompletionToken;
+import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.WarningCodec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Stores the warnings of runs. Equal warnings are counted. */
+public final class WarningTable {
+  /** Further warnings of a kind are counted under {@link #OTHERS}. */
+  private static final int MAX_PER_KIND = 10;
+
+  private static final String OTHERS = "further warnings of this kind";
+
+  private final StateWriter writer;
+
+  WarningTable(StateWriter writer) {
+    this.writer = writer;
+  }
+
+  public void add(RunInfo run, String kind, String message) {
+    add(run, new RunWarning(kind, message, 1));
+  }
+
+  public void add(RunInfo run, RunWarning warning) {
+    if (!FormatFeature.RUN_WARNINGS.isIn(writer.meta.format())) {
+      return;
+    }
+    List<RunWarning> all = new ArrayList<>(writer.warnings(run));
+    List<RunWarning> ofKind =
+        all.stream().filter(each -> each.kind().equals(warning.kind())).toList();
+    RunWarning earlier =
+        ofKind.stream()
+            .filter(
+                each -> each.message().equals(warning.message()) || each.message().equals(OTHERS))
+            .findFirst()
+            .orElse(null);
+    if (earlier == null) {
+      all.add(
+          ofKind.size() < MAX_PER_KIND
+              ? warning
+              : new RunWarning(warning.kind(), OTHERS, warning.count()));
+    } else {
+      all.set(
+          all.indexOf(earlier),
+          new RunWarning(earlier.kind(), earlier.message(), earlier.count() + warning.count()));
+    }
+    writer.put(writer.keys.warnings(run.slot(), run.run()), WarningCodec.encode(all).toByteArray());
+    writer.events.add(new Applied.Warned(run, warning, earlier == null, writer.clockMs()));
+  }
+
+  /** Reports the messages that are still in the inbox of a run that ends. */
+  void addPendingMessages(RunInfo run) {
+    Map<String, Long> counts = new TreeMap<>();
+    writer.forEach(
+        writer.keys.inbox(run.slot(), run.run()),
+        (_, value) ->
+            counts.merge(
+                CompletionToken.withoutId(RecordCodec.decodeInbox(0, value).name()),
+                1L,
+                Long::sum));
+    counts.forEach(
+        (name, count) ->
+            add(
+                run,
+                new RunWarning(
+                    RunWarning.UNHANDLED_MESSAGE,
+                    "the run ended without receiving message "
+                        + name
+                        + "; send it to a new run if it still matters",
+                    count)));
+  }
+}

@@ -1,0 +1,137 @@
+package io.raftoral.workflow.engine;
+
+import static io.raftoral.workflow.engine.RacingCluster.SECOND;
+import static io.raftoral.workflow.engine.RacingCluster.call;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.ParentClosePolicy;
+import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.wire.Request;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A start of a child starts a run, or says that it did not. */
+class ChildStartsTest {
+  private final List<String> ledger = new ArrayList<>();
+
+  private final WorkflowType<String, String> child =
+      Rules.EDITION_1.type(
+          "child",
+          (context, input) ->
+              context.saga(
+                  saga -> {
+                    saga.compensateWith(
+                        () -> {
+                          context.sleep(SECOND);
+                          call(context, ledger, "undo");
+                        });
+                    call(context, ledger, "book" + input);
+                    context.sleep(SECOND);
+                    return "booked";
+                  }));
+
+  private void assertSecondStartIsVisible(Rules rules, RacingCluster cluster) {
+    RunDescription run = cluster.finish();
+    assertThat(ledger).containsExactly("book");
+    if (rules == Rules.EDITION_2) {
+      assertThat(run.failureMessage()).contains("its id is in use");
+    } else {
+      assertThat(cluster.warningKinds()).containsExactly(RunWarning.CHILD_NOT_STARTED);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aRepeatedIdIsRefusedOrReported(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) ->
+                    context.startChild(child, "c", "").result()
+                        + context.startChild(child, "c", "").result()),
+            child);
+    assertSecondStartIsVisible(rules, cluster);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void soIsAnIdFromBeforeContinueAsNew(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, input) -> {
+                  ChildWorkflow<String> started = context.startChild(child, "c", input);
+                  return input.isEmpty() ? context.continueAsNew(started.result()) : "done";
+                }),
+            child);
+    assertSecondStartIsVisible(rules, cluster);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aRestartedParentReplacesItsChildAfterTheCompensation(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  ChildWorkflow<String> started = context.startChild(child, "c", "");
+                  if (context.receive("go", String.class).equals("fail")) {
+                    throw new IllegalStateException();
+                  }
+                  return started.result();
+                }),
+            child);
+    cluster.signal("go", "fail");
+    for (int i = 0; i < (rules == Rules.EDITION_2 ? 2 : 1); i++) {
+      cluster.propose(
+          new Request.Restart("w", 0, 0, "restart" + i, Request.Command.ANY_RUN, "", true));
+      cluster.nodes.settle();
+    }
+    cluster.signal("go", "");
+    cluster.assertResult("booked");
+    assertThat(ledger).containsExactly("book", "undo", "book");
+    assertThat(cluster.warningKinds()).isEmpty();
+  }
+
+  private static String awaitDespiteCancellation(ChildWorkflow<String> started) {
+    try {
+      return started.result();
+    } catch (WorkflowCancelledException _) {
+      return started.result();
+    }
+  }
+
+  @Test
+  void aParentThatAwaitsItsCancelledChildIsWarned() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_1.type(
+                (context, _) -> awaitDespiteCancellation(context.startChild(child, "c", ""))),
+            child);
+    cluster.cancel();
+    assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.FAILED);
+    assertThat(cluster.warningKinds()).containsExactly(RunWarning.CHILD_CANCELLED);
+  }
+
+  @Test
+  void theRemedyLetsTheChildFinish() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_1.type(
+                (context, _) ->
+                    awaitDespiteCancellation(
+                        context.startChild(child, "c", "", ParentClosePolicy.TERMINATE))),
+            child);
+    cluster.cancel();
+    cluster.assertResult("booked");
+  }
+}

@@ -1,0 +1,348 @@
+package io.raftoral.workflow.engine;
+
+import static io.raftoral.workflow.engine.RacingCluster.SECOND;
+import static io.raftoral.workflow.engine.RacingCluster.call;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.workflow.IdReuse;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Query;
+import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.engine.read.QueryTask;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A deployment changes neither what past messages did nor what finished runs answer. */
+class DeploymentCoincidencesTest {
+  private final List<String> ledger = new ArrayList<>();
+
+  private WorkflowType<String, String> withHandler(Consumer<WorkflowContext> handler) {
+    return Rules.EDITION_1.type(
+        (context, _) -> {
+          context.onSignal("claim", String.class, _ -> handler.accept(context));
+          return context.receive("end", String.class);
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 2", "6, 1"})
+  void aStepAddedToAHandlerIsNotExecutedForPastSignals(int format, int signals) {
+    RacingCluster cluster = new RacingCluster(format, withHandler(_ -> {})).start();
+    IntStream.range(0, signals).forEach(_ -> cluster.signal("claim", ""));
+    cluster.deployed.deploy(withHandler(context -> call(context, ledger, "pay")));
+    cluster.signal("end", "");
+    assertThat(ledger).isEmpty();
+    assertThat(cluster.run().problem()).contains("effect pay", "changed(");
+  }
+
+  @DistributedWorkflow(name = "w")
+  static class Document {
+    private String text = "";
+    @Replicated private int views;
+    private String note = "";
+
+    public String run(String input) {
+      text = "draft";
+      views = 1;
+      note = "none";
+      String before = text;
+      audit();
+      Workflow.sleep(Duration.ofSeconds(25));
+      return before + " " + text + " " + views + " " + note;
+    }
+
+    @Signal
+    public void edit(String changed) {
+      text = changed;
+    }
+
+    @SideEffect
+    void audit() {}
+  }
+
+  @DistributedWorkflow(name = "w")
+  static class WithNewHandler {
+    private String text = "";
+    @Replicated private int views;
+    private String note = "";
+
+    public String run(String input) {
+      text = "draft";
+      views = 1;
+      note = "none";
+      String before = text;
+      audit();
+      Workflow.sleep(Duration.ofSeconds(25));
+      return before + " " + text + " " + views + " " + note;
+    }
+
+    @Signal
+    public void edit(String changed) {
+      text = changed;
+    }
+
+    @Signal
+    public void view(String by) {
+      views++;
+    }
+
+    @SideEffect
+    void audit() {}
+  }
+
+  @DistributedWorkflow(name = "w")
+  static class WithFirstStep {
+    private String text = "";
+    @Replicated private int views;
+    private String note = "";
+
+    public String run(String input) {
+      if (Workflow.changed("audit")) {
+        audit();
+      }
+      text = "draft";
+      views = 1;
+      note = "none";
+      String before = text;
+      audit();
+      Workflow.sleep(Duration.ofSeconds(25));
+      return before + " " + text + " " + views + " " + note;
+    }
+
+    @Signal
+    public void edit(String changed) {
+      text = changed;
+    }
+
+    @SideEffect
+    void audit() {}
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class InEdition2 {
+    private String text = "";
+    @Replicated private int views;
+    private String note = "";
+
+    public String run(String input) {
+      text = "draft";
+      views = 1;
+      note = "none";
+      String before = text;
+      audit();
+      Workflow.sleep(Duration.ofSeconds(25));
+      return before + " " + text + " " + views + " " + note;
+    }
+
+    @Signal
+    public void edit(String changed) {
+      text = changed;
+    }
+
+    @SideEffect
+    void audit() {}
+  }
+
+  private static RacingCluster startWithEdit(int format, Class<?> workflow) {
+    RacingCluster cluster = new RacingCluster(format, DeployedCluster.build(workflow));
+    cluster.deployed.execute(
+        new Request.StartAgain(
+            new Request.Start("w", 0, "w", DeployedCluster.json("''")),
+            "start",
+            IdReuse.NEVER,
+            "edit",
+            DeployedCluster.json("'final'")));
+    return cluster;
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {WithNewHandler.class, WithFirstStep.class, InEdition2.class})
+  void aStartMessageStaysWhereItWasHandled(Class<?> changed) {
+    for (int format : List.of(Format.FIFTH, Format.SIXTH)) {
+      RacingCluster cluster = startWithEdit(format, Document.class);
+      cluster.deployed.deploy(DeployedCluster.build(changed));
+      cluster.assertResult("final final 1 none");
+    }
+  }
+
+  @Test
+  void edition2SeesTheChangeThatItsStartMessageMakes() {
+    RacingCluster cluster = startWithEdit(Format.NEWEST, InEdition2.class);
+    cluster.nodes.advance(20_000);
+    cluster.assertResult("draft final 1 none");
+  }
+
+  /** Returns which edition's cancellation rule applies. */
+  private String probeEdition(WorkflowContext context, String input) {
+    try {
+      context.all(List.<Callable<String>>of(() -> context.receive("continue", String.class)));
+      return context.continueAsNew("");
+    } catch (WorkflowCancelledException _) {
+      try {
+        context.sleep(SECOND);
+        return "1";
+      } catch (WorkflowCancelledException _) {
+        return "2";
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, THREADS", "5, EDITION_1", "6, THREADS", "6, EDITION_1"})
+  void aTypeWithOpenRunsMovesToEdition2(int format, Rules before) {
+    RacingCluster cluster = new RacingCluster(format, before.type(this::probeEdition)).start();
+    DeployedCluster deployed = cluster.deployed;
+    WorkflowType<String, String> after = Rules.EDITION_2.type(this::probeEdition);
+    deployed.start("open", "''");
+    deployed.deployTo(1, after);
+    deployed.start("during", "''");
+    deployed.deployTo(2, after);
+    deployed.deployTo(3, after);
+    deployed.start("after", "''");
+    cluster.signal("continue", "");
+    List<String> ids = List.of("open", "during", "after", "w");
+    ids.forEach(id -> cluster.propose(new Request.Cancel(id, "cancel", "", false)));
+    cluster.assertResult("2");
+    assertThat(ids)
+        .map(id -> deployed.describe(id).result())
+        .containsExactly("\"1\"", "\"1\"", "\"2\"", "\"2\"");
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class Shipment {
+    private String status = "paid";
+
+    public String run(String input) {
+      Workflow.sleep(Duration.ofSeconds(1));
+      status = "shipped";
+      return "done";
+    }
+
+    @Query
+    public String status() {
+      return status;
+    }
+
+    @SideEffect
+    void mail() {}
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class WithMail {
+    private String status = "paid";
+
+    public String run(String input) {
+      Workflow.sleep(Duration.ofSeconds(1));
+      mail();
+      status = "shipped";
+      return "done";
+    }
+
+    @Query
+    public String status() {
+      return status;
+    }
+
+    @SideEffect
+    void mail() {}
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class WithGuardedMail {
+    private String status = "paid";
+
+    public String run(String input) {
+      Workflow.sleep(Duration.ofSeconds(1));
+      if (Workflow.changed("mail")) {
+        mail();
+      }
+      status = "shipped";
+      return "another result";
+    }
+
+    @Query
+    public String status() {
+      return status;
+    }
+
+    @SideEffect
+    void mail() {}
+  }
+
+  private static String statusAfterDeploying(Class<?> changed) {
+    RacingCluster cluster = RacingCluster.running(DeployedCluster.build(Shipment.class));
+    cluster.assertResult("done");
+    cluster.deployed.deploy(DeployedCluster.build(changed));
+    try (QueryTask query =
+        cluster
+            .nodes
+            .engine(1)
+            .views()
+            .beginQuery(new Request.Query("w", "status", DeployedCluster.json("null")))) {
+      var _ = query.advance();
+      cluster.nodes.settle();
+      assertThat(query.advance()).isEqualTo(QueryTask.Step.READY);
+      return new String(((Answer.Answered) query.execute()).json(), StandardCharsets.UTF_8);
+    }
+  }
+
+  @Test
+  void aFinishedRunAnswersFromItsEndOrNotAtAll() {
+    assertThat(statusAfterDeploying(WithGuardedMail.class)).isEqualTo("\"shipped\"");
+    assertThatThrownBy(() -> statusAfterDeploying(WithMail.class))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining("effect mail");
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class Reminders {
+    @Replicated private boolean stopped;
+
+    public String run(String input) {
+      return Workflow.all(
+              List.<Callable<String>>of(
+                  () -> {
+                    int mails = 0;
+                    while (!stopped) {
+                      mails++;
+                      Workflow.sleep(Duration.ofSeconds(1));
+                    }
+                    return "mails " + mails;
+                  }))
+          .getFirst();
+    }
+
+    @Signal
+    public void stop(String reason) {
+      stopped = true;
+    }
+  }
+
+  @Test
+  void edition2IsCooperativeWhateverItsCodeReads() {
+    RacingCluster cluster = RacingCluster.running(DeployedCluster.build(Reminders.class));
+    cluster.signal("stop", "");
+    cluster.assertResult("mails 1");
+  }
+}

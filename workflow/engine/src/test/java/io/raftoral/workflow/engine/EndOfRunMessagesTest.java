@@ -1,0 +1,289 @@
+package io.raftoral.workflow.engine;
+
+import static io.raftoral.workflow.engine.RacingCluster.SECOND;
+import static io.raftoral.workflow.engine.RacingCluster.call;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A run handles the messages that arrive while it ends, or reports them. */
+class EndOfRunMessagesTest {
+  private final List<String> ledger = new ArrayList<>();
+
+  private static Queue<String> work(WorkflowContext context) {
+    Queue<String> work = new ArrayDeque<>();
+    context.onSignal("add", String.class, work::add);
+    return work;
+  }
+
+  private String idleLoop(WorkflowContext context, String input) {
+    Queue<String> work = work(context);
+    while (context.await(() -> !work.isEmpty(), SECOND)) {
+      call(context, ledger, work.remove());
+    }
+    context.replicated("status", String.class, "").set("idle");
+    return "done";
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aSignalThatOvertakesTheIdleTimeoutIsProcessed(Rules rules) {
+    RacingCluster cluster = RacingCluster.running(rules.type(this::idleLoop));
+    cluster.proposeSignal("add", "a");
+    cluster.runAhead(1_000);
+    cluster.assertResult("done");
+    assertThat(ledger).containsExactly("a");
+    assertThat(cluster.warningKinds()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void theNextOwnerProcessesTheSignal(Rules rules) {
+    RacingCluster cluster = RacingCluster.running(rules.type(this::idleLoop));
+    cluster.proposeSignal("add", "a");
+    cluster.runAhead(1_000);
+    cluster.commitOnce();
+    cluster.nodes.elect(2);
+    cluster.assertResult("done");
+    assertThat(ledger).containsExactly("a");
+  }
+
+  @Test
+  void aRunOfFormat5StillMissesThatSignal() {
+    RacingCluster cluster =
+        new RacingCluster(Format.FIFTH, Rules.EDITION_1.type(this::idleLoop)).start();
+    cluster.proposeSignal("add", "a");
+    cluster.runAhead(1_000);
+    cluster.assertResult("done");
+    assertThat(ledger).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aSignalThatOvertakesTheLastEffectDoesNotRepeatIt(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  Queue<String> work = work(context);
+                  context.await(() -> !work.isEmpty());
+                  while (!work.isEmpty()) {
+                    call(context, ledger, work.remove());
+                  }
+                  return "done";
+                }));
+    cluster.proposeSignal("add", "a");
+    cluster.commitOnce();
+    cluster.runAhead(0);
+    cluster.commitOnce();
+    cluster.proposeSignal("add", "b");
+    cluster.runAhead(0);
+    assertThat(ledger).containsExactly("a");
+    cluster.assertResult("done");
+    assertThat(ledger).containsExactly("a", "b");
+    assertThat(cluster.warningKinds()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aTimedReceiveGetsASignalThatOvertakesTheFailure(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type((context, _) -> context.receive("add", String.class, SECOND).orElseThrow()));
+    cluster.proposeSignal("add", "a");
+    cluster.runAhead(1_000);
+    cluster.assertResult("a");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void anEmptyPollIsRepeated(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  context.sleep(SECOND);
+                  return context.poll("add", String.class).orElse("none");
+                }));
+    cluster.proposeSignal("add", "a");
+    cluster.runAhead(1_000);
+    cluster.assertResult("a");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aSignalBehindTheAwaitedOneIsHandled(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  Queue<String> work = work(context);
+                  context.await(() -> work.poll() != null);
+                  return "left " + work;
+                }));
+    cluster.proposeSignal("add", "a");
+    cluster.proposeSignal("add", "b");
+    cluster.assertResult(rules == Rules.EDITION_2 ? "left [b]" : "left []");
+    assertThat(cluster.warningKinds())
+        .isEqualTo(rules == Rules.EDITION_2 ? List.of() : List.of(RunWarning.LATE_MESSAGE));
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aSteadyStreamDoesNotKeepTheRunOpen(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  var _ = work(context);
+                  context.sleep(SECOND);
+                  return "done";
+                }));
+    cluster.runAhead(950);
+    for (int round = 0; round < 30; round++) {
+      cluster.proposeSignal("add", "a");
+      cluster.runAhead(50);
+      cluster.commitOnce();
+    }
+    assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.warningKinds()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aSignalThatNothingReceivesIsReported(Rules rules) {
+    RacingCluster cluster = RacingCluster.running(rules.type(this::idleLoop));
+    cluster.proposeSignal("other", "a");
+    cluster.runAhead(1_000);
+    cluster.assertResult("done");
+    assertThat(cluster.warningKinds()).containsExactly(RunWarning.UNHANDLED_MESSAGE);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"EDITION_1", "EDITION_2"})
+  void handlersAreNotFinishedWhileSignalsAreQueued(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  List<String> deposits = new ArrayList<>();
+                  context.onSignal(
+                      "add", String.class, each -> deposits.add(call(context, ledger, each)));
+                  context.await(() -> !deposits.isEmpty());
+                  context.await(context::handlersFinished);
+                  return call(context, ledger, "close " + deposits);
+                }));
+    List.of("a", "b", "c").forEach(each -> cluster.proposeSignal("add", each));
+    cluster.assertResult("close [a, b, c]");
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"EDITION_1", "EDITION_2"})
+  void onlyEdition2WaitsForASleepingHandler(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  context.onSignal(
+                      "add",
+                      String.class,
+                      each -> {
+                        context.sleep(SECOND.multipliedBy(2));
+                        call(context, ledger, each);
+                      });
+                  context.sleep(SECOND);
+                  return "done";
+                }));
+    cluster.signal("add", "a");
+    cluster.assertResult("done");
+    assertThat(ledger).hasSize(rules == Rules.EDITION_2 ? 1 : 0);
+    assertThat(cluster.warningKinds()).hasSize(rules == Rules.EDITION_2 ? 0 : 1);
+  }
+
+  @Test
+  void aHandlerThatAwaitsTheMainCodeDoesNotKeepTheRunOpen() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_2.type(
+                (context, _) -> {
+                  context.onSignal(
+                      "add",
+                      String.class,
+                      _ -> {
+                        context.sleep(SECOND.multipliedBy(2));
+                        context.await(() -> false);
+                      });
+                  context.sleep(SECOND);
+                  return "done";
+                }));
+    cluster.signal("add", "a");
+    cluster.assertResult("done");
+    assertThat(cluster.warningKinds()).containsExactly(RunWarning.UNHANDLED_MESSAGE);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aSignalDoesNotBypassTheValidatorOfAnUpdate(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  List<String> accepted = new ArrayList<>();
+                  context.<String, Boolean>onUpdate(
+                      "add",
+                      String.class,
+                      Boolean.class,
+                      each -> {
+                        if (each.equals("bad")) {
+                          throw new IllegalArgumentException();
+                        }
+                      },
+                      accepted::add);
+                  context.sleep(SECOND);
+                  return accepted.toString();
+                }));
+    cluster.signal("add", "bad");
+    cluster.signal("add", "good");
+    cluster.assertResult("[good]");
+    assertThat(cluster.warningKinds()).containsExactly(RunWarning.UNHANDLED_MESSAGE);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"EDITION_1", "EDITION_2"})
+  void aSenderLearnsThatItsTargetHasJustEnded(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  context.sleep(SECOND);
+                  try {
+                    context.signal("target", "add", "a");
+                    return "sent";
+                  } catch (RefusedException refused) {
+                    return refused.code().name();
+                  }
+                }),
+            rules.type("target", (context, _) -> context.receive("add", String.class)));
+    cluster.nodes.submit("target", "target", "\"\"");
+    cluster.runAhead(1_000);
+    cluster.commitOnce();
+    cluster.propose(new Request.Cancel("target", "end", "", true));
+    cluster.runAhead(0);
+    cluster.assertResult(rules == Rules.EDITION_2 ? "RUN_ENDED" : "sent");
+    assertThat(cluster.warningKinds())
+        .isEqualTo(rules == Rules.EDITION_2 ? List.of() : List.of(RunWarning.UNDELIVERED_MESSAGE));
+  }
+}

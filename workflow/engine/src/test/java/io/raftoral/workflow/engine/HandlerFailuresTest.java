@@ -1,0 +1,128 @@
+package io.raftoral.workflow.engine;
+
+import static io.raftoral.workflow.engine.RacingCluster.SECOND;
+import static io.raftoral.workflow.engine.RacingCluster.call;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A handler's exception neither abandons a compensation nor passes for another step's failure. */
+class HandlerFailuresTest {
+  private final List<String> ledger = new ArrayList<>();
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aCompensationFinishes(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  context.onSignal(
+                      "mail",
+                      String.class,
+                      each -> {
+                        if (each.equals("throw")) {
+                          throw new IllegalArgumentException();
+                        }
+                        call(context, ledger, each);
+                      });
+                  return context.saga(
+                      saga -> {
+                        saga.compensateWith(
+                            () -> {
+                              context.sleep(SECOND);
+                              call(context, ledger, "refund");
+                            });
+                        return call(context, ledger, "fail to ship");
+                      });
+                }));
+    cluster.signal("mail", "fail to mail");
+    cluster.signal("mail", "throw");
+    assertThat(cluster.finish().failureMessage()).contains("fail to ship");
+    assertThat(ledger).endsWith("refund");
+    assertThat(cluster.warningKinds()).containsOnly(RunWarning.HANDLER_FAILED);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"EDITION_1", "EDITION_2"})
+  void aCallDoesNotThrowTheFailureOfAHandler(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  context.onSignal("mail", String.class, each -> call(context, ledger, each));
+                  context.receive("go", String.class);
+                  try {
+                    return call(context, ledger, "card");
+                  } catch (SideEffectFailedException _) {
+                    return call(context, ledger, "backup");
+                  }
+                }));
+    cluster.proposeSignal("go", "");
+    cluster.signal("mail", "fail to mail");
+    assertThat(cluster.finish().summary().status())
+        .isEqualTo(rules == Rules.EDITION_2 ? RunStatus.COMPLETED : RunStatus.FAILED);
+    assertThat(ledger).containsExactlyInAnyOrder("card", "fail to mail");
+    assertThat(cluster.warningKinds()).containsExactly(RunWarning.HANDLER_FAILED);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void aHandlersOwnExceptionInterruptsOnlyEdition1(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  context.onSignal(
+                      "abort",
+                      String.class,
+                      _ -> {
+                        throw new IllegalArgumentException();
+                      });
+                  try {
+                    context.sleep(SECOND);
+                    return "slept";
+                  } catch (IllegalArgumentException _) {
+                    return "aborted";
+                  }
+                }));
+    cluster.signal("abort", "");
+    cluster.assertResult(rules == Rules.EDITION_2 ? "slept" : "aborted");
+    assertThat(cluster.warningKinds()).hasSize(rules == Rules.EDITION_2 ? 1 : 0);
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class Batch {
+    public String run(String input) {
+      try {
+        pay();
+        return "paid";
+      } catch (IllegalStateException failed) {
+        return Workflow.isStepFailure(failed)
+            + " "
+            + Workflow.isStepFailure(new IllegalStateException());
+      }
+    }
+
+    @SideEffect
+    void pay() {
+      throw new IllegalStateException();
+    }
+  }
+
+  @Test
+  void aStepFailureIsRecognizedWhateverItsClass() {
+    RacingCluster.running(DeployedCluster.build(Batch.class)).assertResult("true false");
+  }
+}
