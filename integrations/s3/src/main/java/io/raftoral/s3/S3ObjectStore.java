@@ -41,6 +41,12 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final Logger LOG = LoggerFactory.getLogger(S3ObjectStore.class);
 
+  /**
+   * How many more names are read to sort a page. In a versioned bucket, SeaweedFS lists {@code a.b}
+   * before {@code a}.
+   */
+  private static final long LOOKAHEAD = 32;
+
   /** The HTTP statuses of a request that is forbidden or not implemented. */
   private static final Set<Integer> NOT_ALLOWED = Set.of(400, 403, 405, 501);
 
@@ -134,7 +140,7 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
             .bucket(bucket)
             .prefix(root + prefix)
             .startAfter(after.isEmpty() ? null : root + after)
-            .maxKeys(Math.clamp(limit + 1L, 2, 1_000))
+            .maxKeys(Math.clamp(limit + LOOKAHEAD + 1, 1, 1_000))
             .overrideConfiguration(timeout(0))
             .build();
     // A page may be empty although more follow, and SeaweedFS repeats the start key of a versioned
@@ -145,6 +151,8 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
                 .map(object -> object.key().substring(root.length()))
                 .filter(name -> name.compareTo(after) > 0 && !name.endsWith("/"))
                 .distinct()
+                .limit(limit + LOOKAHEAD)
+                .sorted()
                 .limit(limit)
                 .toList());
   }

@@ -8,12 +8,14 @@ import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.Completion;
+import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.ScheduleOptions;
@@ -73,7 +75,7 @@ class SecretsIT {
                     List.of(
                         context.receive("signal", String.class),
                         completion.await(),
-                        context.task(TASK, input).call());
+                        context.task(TASK, input).withRetry(RetryPolicy.NONE).call());
                 if (!received.stream().allMatch(input::equals)) {
                   return "a value was altered";
                 }
@@ -123,6 +125,10 @@ class SecretsIT {
 
   @Test
   void noEntryPointLeavesPlaintextAnywhere() throws Exception {
+    Path tokens =
+        Files.writeString(
+            directory.resolve("tokens"),
+            "operator mia operator-0123456789abcdef\nworker w worker-0123456789abcdef\n");
     PrintStream originalLog = System.err;
     try (DatabaseServer postgres = DatabaseServer.postgres();
         PrintStream log = new PrintStream(directory.resolve("log").toFile(), UTF_8)) {
@@ -131,7 +137,7 @@ class SecretsIT {
       try (RaftoralNode node =
           node()
               .valueCodec(CODEC)
-              .console("127.0.0.1:0")
+              .console(ConsoleOptions.on("127.0.0.1:0").withTokens(tokens))
               .exporter("jdbc", database.exporter())
               .exporter("lines", JsonLinesExporter.of(bucket))
               .start()) {
@@ -223,6 +229,11 @@ class SecretsIT {
     var response =
         http.send(
             HttpRequest.newBuilder(URI.create(console + "/api/v1" + path))
+                .header(
+                    "Authorization",
+                    "Bearer "
+                        + (path.startsWith("/tasks") ? "worker" : "operator")
+                        + "-0123456789abcdef")
                 .header("Content-Type", "application/json")
                 .POST(HttpRequest.BodyPublishers.ofString(json))
                 .build(),

@@ -51,7 +51,9 @@ public final class PayloadCollector {
   /** How many objects share one scan of the state. They take about 20 MB of heap. */
   private static final int MAX_BATCH = 100_000;
 
-  private static final int PAGE = 1_000;
+  /** Leaves an S3 store capacity to look ahead within one request of 1,000 names. */
+  private static final int PAGE = 900;
+
   private static final int SCAN_BYTES = 256 << 10;
   private static final String UNUSED = ".unused-";
   private static final Pattern OWN_NAME =
