@@ -8,6 +8,7 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunDescription.Checkpoint;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunThread;
+import io.raftoral.workflow.RunWarning;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -66,16 +67,29 @@ final class DescribeCommand implements Callable<Integer> {
         stack && runDescription.summary().endedAt() == null ? cluster.threads(id) : List.of();
     String scheduler =
         cluster.scheduling(id, runDescription.summary().run()).name().toLowerCase(Locale.ROOT);
+    int edition = cluster.edition(id, runDescription.summary().run());
+    List<RunWarning> warnings = cluster.warnings(id, runDescription.summary().run());
     if (client.json()) {
-      screen.line(Json.text(json(runDescription, threads).put("scheduler", scheduler)));
+      ObjectNode json =
+          json(runDescription, threads).put("scheduler", scheduler).put("edition", edition);
+      ArrayNode array = json.putArray("warnings");
+      warnings.forEach(
+          each ->
+              array
+                  .addObject()
+                  .put("kind", each.kind())
+                  .put("message", each.message())
+                  .put("count", each.count()));
+      screen.line(Json.text(json));
     } else {
-      print(runDescription, scheduler);
+      print(
+          runDescription, edition == 1 ? scheduler : scheduler + ", edition " + edition, warnings);
       print(threads);
     }
     return ExitCode.OK;
   }
 
-  private void print(RunDescription runDescription, String scheduler) {
+  private void print(RunDescription runDescription, String scheduler, List<RunWarning> warnings) {
     DetailTable details = new DetailTable();
     details.add("workflow", runDescription.summary().workflowId());
     details.add(
@@ -92,6 +106,11 @@ final class DescribeCommand implements Callable<Integer> {
         runDescription.summary().type() + ", version " + runDescription.summary().version());
     details.add("scheduler", scheduler);
     details.add("status", RunRows.status(runDescription.summary()));
+    for (RunWarning warning : warnings) {
+      details.add(
+          "warning",
+          warning.message() + (warning.count() > 1 ? " (" + warning.count() + " times)" : ""));
+    }
     details.add("started", runDescription.summary().startedAt().toString());
     if (runDescription.summary().endedAt() != null) {
       details.add("ended", runDescription.summary().endedAt().toString());

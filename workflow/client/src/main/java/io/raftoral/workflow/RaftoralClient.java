@@ -578,6 +578,26 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
+   * Returns the edition in which a run started, which may be older than the deployed code's.
+   *
+   * @param run the run number; see {@link RunSummary#run}
+   */
+  default int edition(String id, long run) {
+    throw new UnsupportedOperationException("this client cannot read the edition of " + id);
+  }
+
+  /**
+   * Returns the problems that did not fail a run, such as unhandled messages, oldest first.
+   *
+   * @param run the run number; see {@link RunSummary#run}
+   * @throws RefusedException with code {@code UNKNOWN_WORKFLOW} if the run does not exist or is no
+   *     longer retained
+   */
+  default List<RunWarning> warnings(String id, long run) {
+    throw new UnsupportedOperationException("this client cannot read the warnings of " + id);
+  }
+
+  /**
    * Returns a page of the runs that match a filter, reflecting everything acknowledged before the
    * call. Normally only the last page is partial. If few of very many runs match, the scan stops
    * after half the client's timeout and returns the matches so far; continue with {@link

@@ -16,6 +16,7 @@ import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.UnknownCommandException;
+import io.raftoral.workflow.wire.WarningCodec;
 import io.raftoral.workflow.wire.WireCodec;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
@@ -479,7 +480,9 @@ public final class ClientCodec {
       case Answer.Described described ->
           out.setDescription(
               RunCodec.encode(described.description()).toBuilder()
-                  .setCooperative(described.cooperative()));
+                  .setCooperative(described.cooperative())
+                  .setEdition(described.edition())
+                  .setWarnings(WarningCodec.encode(described.warnings())));
       case Answer.Listed listed -> out.setPage(RunCodec.encode(listed));
       case Answer.History history -> out.setHistory(RunCodec.encode(history));
       case Answer.Replicas replicas -> out.setReplicas(RunCodec.encode(replicas.replicas()));
@@ -542,7 +545,10 @@ public final class ClientCodec {
           case STILL_RUNNING -> new Answer.StillRunning();
           case DESCRIPTION ->
               new Answer.Described(
-                  RunCodec.decode(in.getDescription()), in.getDescription().getCooperative());
+                  RunCodec.decode(in.getDescription()),
+                  in.getDescription().getCooperative(),
+                  Math.max(1, in.getDescription().getEdition()),
+                  WarningCodec.decode(in.getDescription().getWarnings()));
           case PAGE -> RunCodec.decode(in.getPage());
           case HISTORY -> RunCodec.decode(in.getHistory());
           case REPLICAS -> new Answer.Replicas(RunCodec.decode(in.getReplicas()));

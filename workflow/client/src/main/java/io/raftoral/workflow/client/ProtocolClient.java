@@ -27,6 +27,7 @@ import io.raftoral.workflow.RunStatistics;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.RunThread;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
@@ -694,6 +695,16 @@ public final class ProtocolClient implements RaftoralClient {
     return ask(new Request.Describe(id, run), Answer.Described.class).cooperative()
         ? Scheduling.COOPERATIVE
         : Scheduling.THREADS;
+  }
+
+  @Override
+  public int edition(String id, long run) {
+    return ask(new Request.Describe(id, run), Answer.Described.class).edition();
+  }
+
+  @Override
+  public List<RunWarning> warnings(String id, long run) {
+    return ask(new Request.Describe(id, run), Answer.Described.class).warnings();
   }
 
   @Override

@@ -190,7 +190,7 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
             failure);
       }
       case Answer.Described described ->
-          new Answer.Described(shown(envelopes, described.description()), described.cooperative());
+          described.withDescription(shown(envelopes, described.description()));
       case Answer.History history -> new Answer.History(shown(history.page()), history.workers());
       case Answer.Listed listed ->
           new Answer.Listed(

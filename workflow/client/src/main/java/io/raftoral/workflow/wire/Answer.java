@@ -22,6 +22,7 @@ import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatistics;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.Tasks;
@@ -210,10 +211,21 @@ public sealed interface Answer {
   record StillRunning() implements Answer {}
 
   /** Answers {@link Request.Describe}. */
-  record Described(RunDescription description, boolean cooperative) implements Answer {
+  record Described(
+      RunDescription description, boolean cooperative, int edition, List<RunWarning> warnings)
+      implements Answer {
     /** Describes a run whose branches are not scheduled cooperatively. */
     public Described(RunDescription description) {
       this(description, false);
+    }
+
+    /** Describes a run of edition 1 without warnings. */
+    public Described(RunDescription description, boolean cooperative) {
+      this(description, cooperative, 1, List.of());
+    }
+
+    public Described withDescription(RunDescription changed) {
+      return new Described(changed, cooperative, edition, warnings);
     }
   }
 

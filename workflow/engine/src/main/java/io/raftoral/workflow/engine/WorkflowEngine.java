@@ -241,6 +241,7 @@ public final class WorkflowEngine implements StateMachine {
     healthChecks.register(
         "export", NodeProblem.Severity.DEGRADED, components().exports::healthProblem);
     components().exports.update(applier.exporters());
+
     runs.setBlockedObserver(gate::onReplicaBlocked);
     gate.start();
     startPayloadCollector();
@@ -423,6 +424,12 @@ public final class WorkflowEngine implements StateMachine {
   /** Returns the registry in which components report conditions that limit this node. */
   public HealthChecks healthChecks() {
     return healthChecks;
+  }
+
+  /** Describes recent failures of signal handlers, or returns null. They do not limit the node. */
+  public @Nullable String failedHandlers() {
+    Runs bound = runs();
+    return bound == null ? null : bound.failedHandlers();
   }
 
   /** Returns the registry of latency listeners. */

@@ -293,11 +293,10 @@ final class EngineReplica implements Replica {
     Answer answer = engine.views().answer(request);
     return answer instanceof Answer.Described described
             && described.description().summary().endedAt() == null
-        ? new Answer.Described(
+        ? described.withDescription(
             described
                 .description()
-                .withOwner(members.nameOf(owner(described.description().summary().workflowId()))),
-            described.cooperative())
+                .withOwner(members.nameOf(owner(described.description().summary().workflowId()))))
         : answer;
   }
 
@@ -443,7 +442,10 @@ final class EngineReplica implements Replica {
   /** Returns all current warnings about this node for operators. */
   List<String> warnings() {
     List<String> problems =
-        engine.healthChecks().problems().stream().map(NodeProblem::message).toList();
+        Stream.concat(
+                engine.healthChecks().problems().stream().map(NodeProblem::message),
+                Stream.ofNullable(engine.failedHandlers()))
+            .toList();
     return Stream.of(
             problems,
             disk.warnings(),

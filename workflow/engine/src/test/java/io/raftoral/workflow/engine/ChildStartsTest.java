@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -133,5 +135,32 @@ class ChildStartsTest {
             child);
     cluster.cancel();
     cluster.assertResult("booked");
+  }
+
+  @Test
+  void aChildThatSwallowsItsCancellationIsListedAsStuck() {
+    WorkflowType<String, String> stubborn =
+        Rules.EDITION_1.type(
+            "child",
+            (context, _) -> {
+              try {
+                return context.receive("a", String.class);
+              } catch (WorkflowCancelledException _) {
+                return context.receive("b", String.class);
+              }
+            });
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_1.type((context, _) -> context.startChild(stubborn, "c", "").result()),
+            stubborn);
+    RunFilter stuck = RunFilter.ALL.withStuckFor(Duration.ofMinutes(1));
+    cluster.cancel();
+    cluster.nodes.advance(Duration.ofMinutes(59).toMillis());
+    assertThat(cluster.nodes.engine(1).views().list(stuck).runs()).isEmpty();
+    cluster.nodes.advance(Duration.ofMinutes(2).toMillis());
+    assertThat(cluster.nodes.engine(1).views().list(stuck).runs())
+        .singleElement()
+        .asString()
+        .contains("workflowId=c", "ParentClosePolicy.TERMINATE");
   }
 }

@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
-/** Passes the committed warnings of runs to the log, the meters and the health check. */
+/** Passes the committed warnings of runs to the log, the meters and the cluster's status. */
 final class WarningReporter {
   private static final Logger LOG = QueuedLog.of(WarningReporter.class);
 

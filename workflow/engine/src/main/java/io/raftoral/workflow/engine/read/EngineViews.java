@@ -10,7 +10,6 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
-import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
@@ -125,9 +124,7 @@ public final class EngineViews {
       }
       case Request.Describe describe -> {
         RunDescription run = describe(describe.workflowId(), describe.run());
-        yield run == null
-            ? unknownRun(describe.workflowId(), describe.run())
-            : new Answer.Described(run, isCooperative(run.summary()));
+        yield run == null ? unknownRun(describe.workflowId(), describe.run()) : described(run);
       }
       case Request.History history -> {
         Answer.History page = history(history.workflowId(), history.pageToken(), history.limit());
@@ -143,9 +140,12 @@ public final class EngineViews {
     };
   }
 
-  private boolean isCooperative(RunSummary run) {
-    RunInfo info = reader.info(run.workflowId(), run.run());
-    return info != null && info.cooperative();
+  private Answer.Described described(RunDescription run) {
+    RunInfo info = reader.info(run.summary().workflowId(), run.summary().run());
+    return info == null
+        ? new Answer.Described(run)
+        : new Answer.Described(
+            run, info.cooperative(), info.rules().edition(), reader.warnings(info));
   }
 
   private Answer unknownRun(String id, long run) {

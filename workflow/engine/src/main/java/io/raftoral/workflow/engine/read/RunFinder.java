@@ -52,6 +52,9 @@ public final class RunFinder {
   /** The maximum length of a failure message in a search result. */
   private static final int MAX_FAILURE_CHARS = 500;
 
+  /** How long a cancelled run may clean up before it counts as stuck. */
+  private static final long CLEANUP_MS = 3_600_000;
+
   private final StateReader reader;
   private final RunIndex index;
   private final SearchableFields searchable;
@@ -329,7 +332,9 @@ public final class RunFinder {
               ? List.of()
               : diagnosis.annotate(info, current, activities);
     }
-    return RunActivity.foremost(activities)
+    long cancelledMs =
+        head != null ? cancelledMs(head) : localRuns == null ? 0 : localRuns.cancelledMs(run);
+    return RunActivity.foremost(withOverdueCancel(activities, cancelledMs))
         .filter(activity -> activity.isStuckFor(time, now))
         .isPresent();
   }
@@ -357,7 +362,36 @@ public final class RunFinder {
   }
 
   private List<RunActivity> activities(RunInfo info, RunHead head, QueueDiagnosis diagnosis) {
-    return diagnosis.annotate(info, head, rawActivities(info, head));
+    return withOverdueCancel(
+        diagnosis.annotate(info, head, rawActivities(info, head)), cancelledMs(head));
+  }
+
+  private static long cancelledMs(RunHead head) {
+    return head.status().ended() ? 0 : head.requests().cancelledMs();
+  }
+
+  /** Marks a run as stuck if it ignores its cancellation. Terminating it could lose a refund. */
+  private List<RunActivity> withOverdueCancel(List<RunActivity> activities, long cancelledMs) {
+    if (cancelledMs == 0 || clock.nowMs() - cancelledMs < CLEANUP_MS) {
+      return activities;
+    }
+    String advice =
+        "the run is still open an hour after its cancellation; if its code swallows that, terminate it, and use edition 2 or, for a child, ParentClosePolicy.TERMINATE";
+    RunActivity overdue =
+        new RunActivity(
+            "",
+            "cancelled",
+            "",
+            0,
+            Instant.ofEpochMilli(cancelledMs),
+            null,
+            "",
+            null,
+            advice,
+            null);
+    return Stream.concat(
+            activities.stream().limit(RunDescription.MAX_ACTIVITIES - 1), Stream.of(overdue))
+        .toList();
   }
 
   private QueueDiagnosis newDiagnosis() {

@@ -13,6 +13,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
+import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.SchemaChanges;
@@ -542,6 +543,7 @@ final class Commands {
                       + String.join(", ", membersWithoutType)
                       + " cannot run this type"));
     }
+    EditionRollout.requireComplete(capabilities, type, commonVersion);
     return requireLocalType(type, commonVersion);
   }
 
