@@ -10,6 +10,7 @@ import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.message.Message;
 import io.raftoral.storage.Identity;
 import io.raftoral.transport.NettyTransport;
+import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RefusedException;
@@ -383,6 +384,11 @@ final class EngineReplica implements Replica {
   @Override
   public long substitute() {
     return engine.replayGate().substitute();
+  }
+
+  @Override
+  public boolean isCheckingBuild() {
+    return engine.replayGate().status().replayCheck().equals(BuildStatus.CHECKING);
   }
 
   @Override

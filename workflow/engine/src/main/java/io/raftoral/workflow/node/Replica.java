@@ -159,4 +159,9 @@ interface Replica {
   default @Nullable String clientMismatch() {
     return null;
   }
+
+  /** Whether the replay check has no result yet, so that the gate may open by itself. */
+  default boolean isCheckingBuild() {
+    return false;
+  }
 }

@@ -493,6 +493,8 @@ final class RequestServer implements RequestHandler {
   }
 
   private CompletableFuture<Answer> serveInProcess(Request request, Deadline deadline) {
+    // Read first: the gate may open at any time. The embedded client retries only OVERLOADED.
+    boolean checking = replica.isCheckingBuild();
     String mismatch =
         switch (request.plain()) {
           case Request.Start _, Request.StartAgain _, Request.Signal _, Request.CreateSchedule _ ->
@@ -503,8 +505,11 @@ final class RequestServer implements RequestHandler {
         ? serve(request, false, deadline)
         : CompletableFuture.completedFuture(
             new Answer.Refused(
-                Refusal.BAD_REQUEST,
-                members.self().name() + " has failed its replay check: " + mismatch));
+                checking ? Refusal.OVERLOADED : Refusal.BAD_REQUEST,
+                members.self().name()
+                    + (checking ? " has not finished" : " has failed")
+                    + " its replay check: "
+                    + mismatch));
   }
 
   private Answer requestInProcess(Request request, Deadline deadline) {

@@ -38,9 +38,11 @@ import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -734,13 +736,26 @@ final class Commands {
         awaitedVersion == ClusterCapabilities.NONE
             ? requireStartableType(definition.type(), 0).version()
             : awaitedVersion;
+    long nowMs = clock.nowMs();
+    Schedule keptInput = storedSchedule;
+    List<Schedule.InputWrite> writes =
+        new ArrayList<>(storedSchedule == null ? List.of() : storedSchedule.inputWrites());
+    if (capabilities.format() >= Format.SIXTH
+        && (storedSchedule == null || replace && !repeatsInput(definition, storedSchedule))) {
+      writes.add(new Schedule.InputWrite(nowMs, version));
+      // An input that this version misreads is replaced even if it decodes to the same value.
+      SchemaChanges changes =
+          capabilities.deployments().schemas().changes(definition.type(), version);
+      if (storedSchedule != null && changes.checkScheduleOrder(storedSchedule) != null) {
+        keptInput = null;
+      }
+    }
     byte[] input =
         awaitedVersion == ClusterCapabilities.NONE
             ? scheduleInput(
-                requireLocalType(definition.type(), version), definition, storedSchedule, replace)
+                requireLocalType(definition.type(), version), definition, keptInput, replace)
             : awaitedScheduleInput(
-                types.find(definition.type(), awaitedVersion), definition, storedSchedule);
-    long nowMs = clock.nowMs();
+                types.find(definition.type(), awaitedVersion), definition, keptInput);
     long nextMs = Timings.next(definition.timing(), nowMs);
     if (nextMs == Schedule.NEVER) {
       throw RequestErrors.badRequest(
@@ -760,7 +775,8 @@ final class Commands {
                 headers(definition),
                 nowMs,
                 Schedule.Progress.NONE.due(nextMs).versioned(awaitedVersion))
-            .withQueue(definition.queue());
+            .withQueue(definition.queue())
+            .withInputWrites(writes);
     if (definition.queue() != null) {
       capabilities.requireFormat(Format.THIRD, "schedule \"" + definition.id() + "\" with a queue");
     }
@@ -783,6 +799,25 @@ final class Commands {
             .passed(passedMs)
             .versioned(version);
     return new Command.CreateSchedule(nowMs, schedule.with(progress), requestId, true, seen);
+  }
+
+  /**
+   * Whether a definition has the stored JSON, as when an operator changes only the timing. Such an
+   * input may still be meant for the parameters of an earlier build.
+   */
+  private boolean repeatsInput(Schedule definition, Schedule stored) {
+    try {
+      return definition.type().equals(stored.type())
+          && Objects.equals(parseInput(definition), parseInput(stored));
+    } catch (PayloadException unreadable) {
+      return false;
+    }
+  }
+
+  private @Nullable Object parseInput(Schedule schedule) {
+    String what = "the input of the schedule";
+    return Payloads.ofRequests()
+        .decode(what, Object.class, config.envelopes().open(what, schedule.input()));
   }
 
   private byte[] scheduleInput(
