@@ -34,6 +34,24 @@ interface AnnotationsPage {
     Optional<Receipt> find(String key);
   }
 
+  interface Payments {
+    @SideEffect(timeout = "10s")
+    Receipt charge(Order order);
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public class Sale {
+    private final Payments payments;
+
+    public Sale(Payments payments) {
+      this.payments = payments;
+    }
+
+    public Receipt run(Order order) {
+      return payments.charge(order);
+    }
+  }
+
   @DistributedWorkflow(version = 2)
   public class Checkout {
     private final Bank bank;

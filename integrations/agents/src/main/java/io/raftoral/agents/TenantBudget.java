@@ -31,29 +31,32 @@ public record TenantBudget(
    */
   public static final WorkflowType<Account, Spent> SPENDING =
       WorkflowType.of(
-          "raftoral-spending",
-          1,
-          Account.class,
-          Spent.class,
-          (context, account) -> {
-            ReplicatedVar<Spent> spent =
-                context.replicated(TenantBudget.SPENT, Spent.class, account.before());
-            context.onUpdate(
-                TenantBudget.ADD,
-                Spent.class,
-                Spent.class,
-                usage -> {
-                  spent.set(spent.get().plus(usage));
-                  return spent.get();
-                });
-            boolean reachedCallLimit =
-                context.await(
-                    () -> spent.get().calls() - account.before().calls() >= TenantBudget.MAX_CALLS,
-                    account.until());
-            return reachedCallLimit
-                ? context.continueAsNew(new Account(spent.get(), account.until()))
-                : spent.get();
-          });
+              "raftoral-spending",
+              1,
+              Account.class,
+              Spent.class,
+              (context, account) -> {
+                ReplicatedVar<Spent> spent =
+                    context.replicated(TenantBudget.SPENT, Spent.class, account.before());
+                context.onUpdate(
+                    TenantBudget.ADD,
+                    Spent.class,
+                    Spent.class,
+                    usage -> {
+                      spent.set(spent.get().plus(usage));
+                      return spent.get();
+                    });
+                boolean reachedCallLimit =
+                    context.await(
+                        () ->
+                            spent.get().calls() - account.before().calls()
+                                >= TenantBudget.MAX_CALLS,
+                        account.until());
+                return reachedCallLimit
+                    ? context.continueAsNew(new Account(spent.get(), account.until()))
+                    : spent.get();
+              })
+          .withEdition(1);
 
   private static final String SPENT = "spent";
   private static final String ADD = "add";

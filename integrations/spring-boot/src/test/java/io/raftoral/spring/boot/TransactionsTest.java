@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.spring.boot.books.BooksService;
 import io.raftoral.spring.boot.books.Payments;
+import io.raftoral.spring.boot.books.Refund;
 import io.raftoral.spring.boot.books.Shop;
 import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.RaftoralClient;
@@ -106,5 +107,11 @@ class TransactionsTest {
     assertThatThrownBy(() -> transactions.start("any", "id", "{}"))
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("call this in a @Transactional method");
+  }
+
+  @Test
+  void eachAttemptOfABeansSideEffectHasItsOwnTransaction() {
+    assertThat(client.start(Refund::run, "refund", "refund").result()).isEqualTo(2);
+    assertThat(queryInt("SELECT cents FROM orders WHERE id = 'refund'")).isEqualTo(2);
   }
 }

@@ -33,6 +33,9 @@ record Aliases(Set<Alias> all) {
   /** An object whose constructor has stored the given one without copying it. */
   record Wrapper(Part wrapped) implements Alias {}
 
+  /** The array in a field, as opposed to one of its elements. */
+  record FieldArray(Target target) implements Alias {}
+
   /** A string constant. */
   record Literal(String text) implements Alias {}
 
@@ -103,7 +106,7 @@ record Aliases(Set<Alias> all) {
               case Copy copy -> kind.apply(copy.target);
               case Handle handle -> kind.apply(handle.target);
               case Closure _, Setting _ -> alias;
-              case Literal _, Instance _, Loaded _, Wrapper _ -> null;
+              case Literal _, Instance _, Loaded _, Wrapper _, FieldArray _ -> null;
             });
   }
 

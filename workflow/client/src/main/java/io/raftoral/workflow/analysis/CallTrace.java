@@ -5,6 +5,7 @@ import io.raftoral.workflow.analysis.StateEvent.Kind;
 import io.raftoral.workflow.analysis.StateEvent.Role;
 import io.raftoral.workflow.analysis.StateEvent.Storage;
 import io.raftoral.workflow.analysis.StateEvent.Target;
+import io.raftoral.workflow.analysis.StepSites.Failure;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -55,6 +56,10 @@ record CallTrace(
           "java/util/(Collections|Arrays)\\.(sort|shuffle|reverse|swap|fill|rotate|addAll|setAll|replaceAll)");
   private static final Pattern COPIES = Pattern.compile("stream|collect|clone|deepCopy|to[A-Z].*");
 
+  private static final Pattern ELEMENT_ACCESS =
+      Pattern.compile(
+          "get|getFirst|getLast|getValue|iterator|next|values|entrySet|forEach|requireNonNull");
+
   /** Returns the call's result. */
   Aliases run() {
     if (owner.startsWith(API) && owner.indexOf('/', API.length()) < 0) {
@@ -83,7 +88,7 @@ record CallTrace(
     }
     Aliases result =
         results.isEmpty()
-            ? callLibrary().or(Aliases.union(operands).loads())
+            ? withoutGuesses(callLibrary()).or(Aliases.union(operands).loads())
             : Aliases.union(results);
     if (name.equals("<init>")) {
       trace.instantiated.add(owner);
@@ -102,15 +107,48 @@ record CallTrace(
     return result;
   }
 
+  /** In an exact trace, only the accessors of JDK collections pass on parts of their receiver. */
+  private Aliases withoutGuesses(Aliases value) {
+    if (!trace.isExact) {
+      return value;
+    }
+    Set<Aliases.Alias> parts =
+        owner.startsWith("java/util/")
+                && ELEMENT_ACCESS.matcher(name).matches()
+                && !operands.isEmpty()
+            ? operands.getFirst().parts().all()
+            : Set.of();
+    return value.map(
+        alias ->
+            (alias instanceof Aliases.Part || alias instanceof Aliases.Copy)
+                    && !parts.contains(alias)
+                ? null
+                : alias);
+  }
+
+  private void emitStep(Kind kind, Failure failure) {
+    caller.emit(kind, Target.NONE, shown());
+    addStep(failure, kind != Kind.COMPUTE);
+  }
+
+  private void addStep(Failure failure, boolean isCancellable) {
+    if (trace.isExact && caller.context().isWorkflowCode()) {
+      trace.steps.add(shown(), failure, isCancellable);
+    }
+  }
+
   private void callSideEffect(Declared declared) {
-    caller.emit(Kind.EFFECT, Target.NONE, shown());
+    emitStep(Kind.EFFECT, Failure.ORIGINAL);
     MethodTrace body = caller.in(caller.context().as(Role.BODY));
     use(body, Aliases.union(arguments()));
     for (int i = 0; i < arguments().size(); i++) {
       body.shareIfCollection(
           declared.method().methodTypeSymbol().parameterType(i), arguments().get(i));
     }
+    Declared outer = trace.currentEffect;
+    trace.currentEffect = outer == null ? declared : outer;
     trace.visit(declared, operands, body.context(), body.frame());
+    trace.currentEffect = outer;
   }
 
   private List<Declared> implementations(@Nullable Declared declared) {
@@ -147,7 +185,9 @@ record CallTrace(
     String type = ClassIndex.name(method.owner());
     return method.method().code().isPresent()
         && (trace.isEntryClass(type)
-            || caller.context().role() != Role.BODY && trace.isApplication(type));
+            || trace.isApplication(type)
+                && (caller.context().role() != Role.BODY
+                    || trace.isExact && trace.isData(method.owner())));
   }
 
   /**
@@ -187,7 +227,7 @@ record CallTrace(
             caller.newObject());
       }
       case "all", "any", "race" -> {
-        caller.emit(Kind.FORK, Target.NONE, shown());
+        emitStep(Kind.FORK, Failure.NONE);
         int start = trace.events.size();
         callFunctions(context, arguments().getFirst().elements());
         if (context.role() != Role.BRANCH) {
@@ -195,27 +235,29 @@ record CallTrace(
         }
       }
       case "await" -> {
-        caller.emit(Kind.WAIT, Target.NONE, shown());
+        emitStep(Kind.WAIT, Failure.NONE);
         callFunctions(new Context(context.role(), context.entry(), true), Aliases.NONE);
       }
       case "sleep", "sleepUntil", "receive", "ChildWorkflow.result", "Completion.await" ->
-          caller.emit(Kind.WAIT, Target.NONE, shown());
+          emitStep(Kind.WAIT, Failure.NONE);
       case "Effect.call", "startChild" -> {
         trace.firstStep.use(Aliases.union(arguments()));
-        caller.emit(Kind.EFFECT, Target.NONE, shown());
+        emitStep(Kind.EFFECT, name.equals("call") ? Failure.WRAPPED : Failure.NONE);
       }
       case "compute" -> {
-        caller.emit(Kind.COMPUTE, Target.NONE, shown());
+        emitStep(Kind.COMPUTE, Failure.WRAPPED);
         callFunctions(context.as(Role.BODY), Aliases.NONE);
       }
       case "sideEffect", "Effect.withVerify", "Effect.withNoOp" ->
           callFunctions(context.as(Role.BODY), Aliases.NONE);
+      case "shielded", "Saga.compensateWith" -> trace.steps.shielded(this::callLibrary);
       case "continueAsNew" -> caller.emit(Kind.CONTINUE_AS_NEW, Target.NONE, shown());
       case "handlersFinished" -> caller.emit(Kind.HANDLERS_FINISHED, Target.NONE, shown());
       default -> {
         if (name.equals("signal") || name.equals("cancel")) {
           // A method reference only names the other workflow's handler.
           caller.emit(Kind.EFFECT, Target.NONE, shown());
+          addStep(Failure.NONE, name.equals("signal"));
           return Aliases.NONE;
         }
         return null;
@@ -240,11 +282,31 @@ record CallTrace(
     trace.firstStep.onLibraryCall(owner, name);
     Aliases receiver = receiver();
     Aliases argumentAliases = Aliases.union(arguments());
-    Aliases computed = callFunctions(caller.context(), receiver.elements());
+    trace.arrays.onLibraryCall(owner, name, descriptor, Aliases.union(operands));
+    if (!ClassIndex.isPlatform(owner) && !owner.matches("(org/slf4j|kotlin)/.*|" + API + "[^/]*")) {
+      // A library, such as an agent integration, may call side effects through the plain API.
+      addStep(Failure.WRAPPED, false);
+    }
+    if (owner.equals("java/util/List")
+        && name.equals("of")
+        && caller.context().role() == Role.MAIN) {
+      for (Aliases.Closure each : argumentAliases.only(Aliases.Closure.class)) {
+        if (each.method().methodName().startsWith("lambda$")) {
+          trace.singleBranches.add(
+              ClassIndex.internal(each.method().owner())
+                  + "."
+                  + each.method().methodName()
+                  + each.method().lookupDescriptor());
+        }
+      }
+    }
+    Aliases computed = callFunctions(caller.context(), withoutGuesses(receiver.elements()));
     if (STATIC_MUTATORS.matcher(owner + "." + name).matches()) {
       mutate(operands.getFirst());
     } else if (MUTATORS.matcher(name).matches()
-        && !owner.matches("java/(math|time)/.*|java/lang/String")) {
+        && !owner.matches("java/(math|time)/.*|java/lang/String")
+        && (!trace.isExact
+            || owner.matches("java/util/.*|java/lang/StringBu.*|" + API + "Replicated.*"))) {
       // Putting back the same mutable element overwrites nothing.
       if (name.matches("put|set")
           && !arguments().isEmpty()

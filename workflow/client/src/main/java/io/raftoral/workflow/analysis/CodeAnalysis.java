@@ -64,7 +64,9 @@ public final class CodeAnalysis {
       // Not every mutation can be seen, so any use of a mutable object in a plain field counts.
       if (event.target().storage() == Storage.PLAIN_FIELD
           && event.context().isWorkflowCode()
-          && (event.changes() || trace.mutableFields.contains(event.target()))) {
+          && (event.changes()
+              || trace.mutableFields.contains(event.target())
+                  && !trace.arrays.isTracked(event.target()))) {
         unrecorded.add(event.target());
       }
     }
@@ -89,13 +91,13 @@ public final class CodeAnalysis {
   /** Analyzes a workflow class from its class file. */
   public static CodeAnalysis of(
       ClassIndex index, ClassModel workflow, Predicate<String> isApplication) {
-    return new CodeAnalysis(StateTrace.ofClass(index, workflow, isApplication));
+    return new CodeAnalysis(StateTrace.ofClass(index, workflow, isApplication, false));
   }
 
   /** Analyzes code of the plain API from its class file. */
   public static CodeAnalysis of(
       ClassIndex index, List<PlainCode> code, Predicate<String> isApplication) {
-    return new CodeAnalysis(StateTrace.ofPlain(index, code, isApplication));
+    return new CodeAnalysis(StateTrace.ofPlain(index, code, isApplication, false));
   }
 
   private static CodeAnalysis analyze(Class<?> code) {

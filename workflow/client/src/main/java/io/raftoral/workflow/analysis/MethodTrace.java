@@ -69,6 +69,7 @@ final class MethodTrace {
   private final Map<Label, AliasFrame> jumps = new HashMap<>();
   private final List<ExceptionCatch> catches = new ArrayList<>();
   private final Set<Label> labelsBeforeFirstStep = new HashSet<>();
+  private final Map<Label, Map<Integer, Aliases>> localsAtLabels = new HashMap<>();
   private final AliasFrame exit = new AliasFrame();
   private AliasFrame frame = new AliasFrame();
   private Aliases result = Aliases.NONE;
@@ -184,6 +185,7 @@ final class MethodTrace {
       frame = reachable ? frame.merge(incomingFrame) : incomingFrame;
       reachable = true;
     }
+    localsAtLabels.put(label, Map.copyOf(frame.locals));
     for (ExceptionCatch caught : catches) {
       if (caught.tryStart().equals(label)) {
         AliasFrame handler = frame.withEmptyStack();
@@ -211,6 +213,16 @@ final class MethodTrace {
   }
 
   private void jump(Label target) {
+    // A loop is traced once, so an array that a variable carries into the next iteration is lost.
+    localsAtLabels
+        .getOrDefault(target, Map.of())
+        .forEach(
+            (slot, before) -> {
+              Aliases now = frame.locals.getOrDefault(slot, before);
+              if (!now.equals(before)) {
+                trace.arrays.escape(now);
+              }
+            });
     if (labelsBeforeFirstStep.contains(target)) {
       trace.firstStep.discard();
     }
@@ -244,6 +256,7 @@ final class MethodTrace {
     Aliases element = frame.pop(store.typeKind());
     frame.pop();
     Aliases array = frame.pop();
+    trace.arrays.escape(element);
     checkStaleElement(array, element);
     mutate(array, "assignment to an array element");
     frame.addToSame(array, element.copy());
@@ -271,9 +284,14 @@ final class MethodTrace {
     String key = (trace.isWorkflow(owner) ? trace.workflow : owner) + "." + name;
     switch (field.opcode()) {
       case GETSTATIC -> push(field.typeSymbol(), Aliases.of(new Aliases.Setting()));
-      case PUTSTATIC -> frame.pop(TypeKind.from(field.typeSymbol()));
+      case PUTSTATIC -> trace.arrays.escape(frame.pop(TypeKind.from(field.typeSymbol())));
       case GETFIELD -> {
         Aliases value = frame.pop().parts();
+        if (trace.isExact
+            && (trace.isTransient(field) || trace.sharedFields.contains(trace.fieldOf(field)))) {
+          push(field.typeSymbol(), Aliases.of(new Aliases.Setting()));
+          return;
+        }
         Target target = trace.target(owner, name);
         if (target != null) {
           value =
@@ -282,6 +300,9 @@ final class MethodTrace {
                           ? new Aliases.Handle(target)
                           : new Aliases.Part(target))
                   .or(read(target));
+          if (field.typeSymbol().isArray()) {
+            value = value.or(Aliases.of(new Aliases.FieldArray(target)));
+          }
           if (context.role() == Role.BODY) {
             // A flag is usually a condition, such as a request to stop.
             if (TypeKind.from(field.typeSymbol()) != TypeKind.BOOLEAN) {
@@ -301,6 +322,13 @@ final class MethodTrace {
   private void putField(FieldInstruction field, String key, @Nullable Target target) {
     Aliases value = frame.pop(TypeKind.from(field.typeSymbol()));
     Aliases receiver = frame.pop();
+    trace.arrays.escape(value);
+    if (trace.isExact && trace.isTransient(field)) {
+      return;
+    }
+    if (value.equals(Aliases.of(new Aliases.Setting()))) {
+      trace.sharedFields.add(trace.fieldOf(field));
+    }
     trace.fields.merge(key, value.map(alias -> outlivesMethod(alias) ? alias : null), Aliases::or);
     if (target == null) {
       trace.storedObjects.addAll(value.parts().all());
@@ -310,10 +338,29 @@ final class MethodTrace {
       }
       return;
     }
-    if (!isImmutable(field.typeSymbol()) && !value.parts().all().isEmpty()) {
+    if (!isImmutable(field.typeSymbol())
+        && value.only(Aliases.Part.class).stream()
+            .anyMatch(part -> !trace.isExact || trace.isOwned(part.target()))) {
       trace.mutableFields.add(target);
     }
+    trace.arrays.assign(target, holdsImmutableElements(field.typeSymbol()) && isUnshared(value));
     assign(target, value);
+  }
+
+  private boolean holdsImmutableElements(ClassDesc type) {
+    return type.isArray()
+        && (isImmutable(type.componentType())
+            || trace.index.isSubtype(ClassIndex.internal(type.componentType()), "java/lang/Enum"));
+  }
+
+  private boolean isUnshared(Aliases value) {
+    return value.only(Aliases.Part.class).stream()
+        .allMatch(
+            part ->
+                part.target().storage() == Storage.LOCAL
+                    && !trace.storedObjects.contains(part)
+                    && frame.locals.values().stream()
+                        .noneMatch(local -> local.all().contains(part)));
   }
 
   private static boolean outlivesMethod(Aliases.Alias alias) {
@@ -325,6 +372,7 @@ final class MethodTrace {
           Aliases.Instance _,
           Aliases.Setting _,
           Aliases.Loaded _,
+          Aliases.FieldArray _,
           Aliases.Wrapper _ ->
           false;
     };
@@ -344,7 +392,9 @@ final class MethodTrace {
             call.name().stringValue(),
             call.type().stringValue(),
             arguments);
+    int stepsBefore = trace.steps.count();
     push(call.typeSymbol().returnType(), callee.run());
+    trace.steps.endCall(method, instruction - 1, stepsBefore);
   }
 
   private void link(InvokeDynamicInstruction dynamic) {
@@ -391,7 +441,12 @@ final class MethodTrace {
   }
 
   Aliases newObject() {
-    return StateTrace.local(site());
+    // An object that a side effect creates is not state of the run.
+    return isInExactBody() ? Aliases.NONE : StateTrace.local(site());
+  }
+
+  private boolean isInExactBody() {
+    return trace.isExact && context.role() == Role.BODY;
   }
 
   Aliases read(Target target) {
@@ -473,7 +528,9 @@ final class MethodTrace {
 
   void mutate(Aliases object, String what) {
     for (Aliases.Part part : object.only(Aliases.Part.class)) {
-      if (part.target().storage() != Storage.LOCAL || context.role() == Role.BRANCH) {
+      if (part.target().storage() != Storage.LOCAL
+          || context.role() == Role.BRANCH
+          || isInExactBody()) {
         emit(Kind.MUTATE, part.target(), what);
       }
     }
@@ -483,6 +540,9 @@ final class MethodTrace {
     StateEvent event = new StateEvent(kind, target, context, method, line, what);
     trace.events.add(event);
     trace.firstStep.onEvent(event);
+    if (isInExactBody() && (event.assigns() || kind == Kind.MUTATE && trace.isOwned(target))) {
+      trace.effectWrites.put(event, trace.currentEffect == null ? method : trace.currentEffect);
+    }
     frame.hasAssigned |= event.assigns();
     if (kind == Kind.MUTATE && target.isReplicated()) {
       frame.unrecorded.add(event);

@@ -1,9 +1,7 @@
 package io.raftoral.workflow.analysis;
 
-import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.SourceNames;
-import java.lang.classfile.Attributes;
 
 /**
  * Something that workflow code does to a run's state or scheduling, as {@link StateTrace} finds it.
@@ -117,12 +115,6 @@ public record StateEvent(
 
   /** The method and source position, as messages show them. */
   public String where() {
-    String file =
-        in.owner()
-            .findAttribute(Attributes.sourceFile())
-            .map(each -> each.sourceFile().stringValue())
-            .orElse("");
-    return SourceNames.position(
-        ClassIndex.name(in.owner()), SourceNames.method(in.method()), file, line);
+    return SourceNames.position(in, line);
   }
 }

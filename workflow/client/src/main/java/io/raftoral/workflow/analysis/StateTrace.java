@@ -7,6 +7,7 @@ import io.raftoral.workflow.analysis.StateEvent.Target;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.DataClasses;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WorkflowShape;
@@ -16,9 +17,11 @@ import java.lang.classfile.FieldModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -65,6 +68,31 @@ public final class StateTrace {
   public final Set<Target> objectsOfMainCode = new HashSet<>();
 
   final FirstStep firstStep = new FirstStep();
+  final ConstantArrays arrays = new ConstantArrays();
+
+  /**
+   * Whether this trace follows an object only where it is certainly the same one, and also follows
+   * it into the bodies of side effects. Such a trace can justify rejecting code. The other kind
+   * errs towards finding too many changes, which is safe for queries.
+   */
+  final boolean isExact;
+
+  /** The steps that each call reaches. */
+  public final StepSites steps = new StepSites();
+
+  /** The methods of lambdas that are listed as exactly one branch each. */
+  public final Set<String> singleBranches = new HashSet<>();
+
+  /**
+   * The changes that side effects make to the run's objects, each with its side effect's method.
+   */
+  public final Map<StateEvent, Declared> effectWrites = new LinkedHashMap<>();
+
+  /** The fields through which an object of the run refers to one that all runs share. */
+  final Set<@Nullable FieldModel> sharedFields = new HashSet<>();
+
+  /** The outermost annotated side effect whose body is being traced. */
+  @Nullable Declared currentEffect;
 
   /** The events in the branches of each outermost fork. */
   final List<Set<StateEvent>> forks = new ArrayList<>();
@@ -92,15 +120,17 @@ public final class StateTrace {
   private record Call(
       String method, List<Aliases> arguments, Context context, boolean hasAssigned) {}
 
-  private StateTrace(ClassIndex index, String workflow, Predicate<String> application) {
+  private StateTrace(
+      ClassIndex index, String workflow, Predicate<String> application, boolean isExact) {
+    this.isExact = isExact;
     this.index = index;
     this.workflow = workflow;
     this.application = application;
   }
 
   public static StateTrace ofClass(
-      ClassIndex index, ClassModel model, Predicate<String> application) {
-    StateTrace trace = new StateTrace(index, ClassIndex.name(model), application);
+      ClassIndex index, ClassModel model, Predicate<String> application, boolean isExact) {
+    StateTrace trace = new StateTrace(index, ClassIndex.name(model), application, isExact);
     WorkflowShape shape = ShapeReader.read(index, model);
     trace.instantiated.add(trace.workflow);
     trace.repeat(() -> trace.enterClass(model, shape));
@@ -108,8 +138,8 @@ public final class StateTrace {
   }
 
   public static StateTrace ofPlain(
-      ClassIndex index, List<PlainCode> code, Predicate<String> application) {
-    StateTrace trace = new StateTrace(index, "", application);
+      ClassIndex index, List<PlainCode> code, Predicate<String> application, boolean isExact) {
+    StateTrace trace = new StateTrace(index, "", application, isExact);
     trace.repeat(
         () -> code.forEach(each -> trace.enter(each.method(), Role.MAIN, each.method().key())));
     return trace;
@@ -117,7 +147,7 @@ public final class StateTrace {
 
   /** Returns the trace of code that cannot be read. */
   static StateTrace unknown(ClassIndex index, String type, @Nullable Throwable failure) {
-    StateTrace trace = new StateTrace(index, "", _ -> false);
+    StateTrace trace = new StateTrace(index, "", _ -> false, false);
     trace.complete = false;
     trace.failure = failure;
     trace.entryClasses.add(type);
@@ -143,10 +173,13 @@ public final class StateTrace {
   }
 
   private void addIfAssigned(CodeElement element, Set<Target> assigned) {
-    if (element instanceof FieldInstruction field && field.opcode() == Opcode.PUTFIELD) {
+    if (element instanceof FieldInstruction field) {
       Target target = target(field.owner().asInternalName(), field.name().stringValue());
       if (target != null && target.storage() == Storage.PLAIN_FIELD) {
-        assigned.add(target);
+        arrays.assign(target, false);
+        if (field.opcode() == Opcode.PUTFIELD) {
+          assigned.add(target);
+        }
       }
     }
   }
@@ -156,6 +189,7 @@ public final class StateTrace {
       for (int i = 0; i < PASSES; i++) {
         events.clear();
         forks.clear();
+        effectWrites.clear();
         endOfLastFork = 0;
         callsWithoutEvents.clear();
         pass.run();
@@ -209,9 +243,12 @@ public final class StateTrace {
     if (!ClassIndex.isStatic(method.method())) {
       arguments.add(Aliases.NONE);
     }
-    for (int i = 0; i < method.method().methodTypeSymbol().parameterCount(); i++) {
+    int count = method.method().methodTypeSymbol().parameterCount();
+    for (int i = 0; i < count; i++) {
+      // All runs share what a lambda of the plain API has captured.
+      boolean isCaptured = isExact && workflow.isEmpty() && i < count - 1;
       arguments.add(
-          role == Role.CONSTRUCTOR
+          role == Role.CONSTRUCTOR || isCaptured
               ? Aliases.of(new Aliases.Setting())
               : local(method.key() + "#" + i));
     }
@@ -231,6 +268,9 @@ public final class StateTrace {
     if (cachedResult != null
         || method.method().code().isEmpty()
         || activeCalls.contains(recursion)) {
+      if (cachedResult == null) {
+        arguments.forEach(arrays::escape);
+      }
       return cachedResult == null ? Aliases.NONE : cachedResult;
     }
     if (++visits > MAX_VISITS || activeCalls.size() > MAX_DEPTH) {
@@ -239,11 +279,14 @@ public final class StateTrace {
     }
     int eventsBefore = events.size();
     int locksBefore = caller.locks;
+    int stepsBefore = steps.count();
     activeCalls.add(recursion);
     tracedMethods.add(call.method);
     Aliases result = new MethodTrace(this, method, context).run(arguments, caller);
     activeCalls.remove(recursion);
-    if (events.size() == eventsBefore && caller.locks == locksBefore) {
+    if (events.size() == eventsBefore
+        && caller.locks == locksBefore
+        && (!isExact || steps.count() == stepsBefore)) {
       callsWithoutEvents.put(call, result);
     }
     return result;
@@ -291,6 +334,31 @@ public final class StateTrace {
     boolean isCollection =
         field.fieldType().stringValue().matches("Lio/raftoral/workflow/Replicated(List|Map);");
     return new Target(isCollection ? Storage.COLLECTION : Storage.PLAIN_FIELD, name);
+  }
+
+  /** Whether an object belongs to one run, unlike a constructor argument. */
+  boolean isOwned(Target target) {
+    return target.storage() != Storage.PLAIN_FIELD || mutableFields.contains(target);
+  }
+
+  boolean isTransient(FieldInstruction use) {
+    FieldModel field = fieldOf(use);
+    return field != null && field.flags().has(AccessFlag.TRANSIENT);
+  }
+
+  @Nullable FieldModel fieldOf(FieldInstruction use) {
+    return index.field(use.owner().asInternalName(), use.name().stringValue());
+  }
+
+  /** Whether a class exposes all of its state, unlike a client or a service. */
+  boolean isData(ClassModel type) {
+    List<String> methods =
+        type.methods().stream().map(each -> each.methodName().stringValue()).toList();
+    return type.fields().stream()
+        .allMatch(
+            field ->
+                !DataClasses.isHidden(
+                    field.fieldName().stringValue(), field.flags().flagsMask(), methods));
   }
 
   static Aliases local(String site) {

@@ -44,7 +44,7 @@ final class LoadedShape {
     DistributedWorkflow annotation = type.getAnnotation(DistributedWorkflow.class);
     String declaredName = annotation == null ? "" : annotation.name();
     String name = declaredName.isEmpty() ? type.getSimpleName() : declaredName;
-    List<WorkflowShape.Method> entries = entries();
+    List<WorkflowShape.Method> entries = entries(annotation == null ? 0 : annotation.edition());
     List<WorkflowShape.Problem> problems = new ArrayList<>();
     if (annotation == null) {
       problems.add(problem(name + " has no @DistributedWorkflow: add it, with a version"));
@@ -69,9 +69,11 @@ final class LoadedShape {
     return new WorkflowShape.Problem(type.getName().replace('.', '/'), "", message);
   }
 
-  private List<WorkflowShape.Method> entries() {
+  private List<WorkflowShape.Method> entries(int edition) {
     EntryCandidates candidates = new EntryCandidates();
     for (Class<?> owner : classHierarchy) {
+      Arrays.stream(owner.getDeclaredFields())
+          .forEach(field -> candidates.addField(field.getName()));
       for (Method method : owner.getDeclaredMethods()) {
         candidates.add(reference(method), method.getModifiers(), hasRole(method));
         if (Arrays.stream(method.getAnnotations())
@@ -82,7 +84,8 @@ final class LoadedShape {
     }
     return candidates.left(
         Arrays.stream(type.getAnnotations())
-            .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata")));
+            .anyMatch(each -> each.annotationType().getName().equals("kotlin.Metadata")),
+        edition);
   }
 
   /** Whether a method is a side effect, a side effect's helper or a handler. */

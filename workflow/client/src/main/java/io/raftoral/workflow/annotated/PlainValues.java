@@ -5,10 +5,12 @@ import io.raftoral.workflow.WorkflowQuery;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Application;
 import io.raftoral.workflow.analysis.PlainCode;
+import io.raftoral.workflow.base.LibraryCode;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.Severity;
+import io.raftoral.workflow.lint.scan.EditionAdvice;
 import io.raftoral.workflow.lint.scan.Finding;
 import io.raftoral.workflow.lint.scan.LostValues;
 import io.raftoral.workflow.lint.scan.StateLint;
@@ -39,6 +41,9 @@ final class PlainValues {
   /** Deduplicates warnings, because workflows can share a class and nodes can share a process. */
   private static final Set<String> LOGGED = ConcurrentHashMap.newKeySet();
 
+  /** The types that have been reported for declaring no edition. */
+  private static final Set<String> UNDECLARED = ConcurrentHashMap.newKeySet();
+
   private static final int MAX_LOGGED_WARNINGS = 1_000;
 
   private PlainValues() {}
@@ -49,9 +54,9 @@ final class PlainValues {
    * @throws ConfigurationException if the policy makes a finding an error
    */
   static void check(WorkflowType<?, ?> type, LintPolicy policy) {
+    warnIfEditionIsUndeclared(type);
     String code = type.code().getClass().getName();
-    if (policy.equals(LintPolicy.NONE)
-        || code.startsWith(PlainValues.class.getPackageName() + ".")) {
+    if (policy.equals(LintPolicy.NONE) || type.code() instanceof Registration.Code) {
       return;
     }
     ClassLoader loader = type.code().getClass().getClassLoader();
@@ -80,15 +85,30 @@ final class PlainValues {
     String workflow = "workflow type " + type.name() + " version " + type.version();
     report(workflow, problems, policy);
     Class<?> codeClass = type.code().getClass();
-    if (model != null) {
+    if (model != null && !(type.code() instanceof LibraryCode)) {
+      List<PlainCode> candidates = PlainCode.of(index, model, codeClass);
+      // If the lambda cannot be identified, a finding may belong to another type in the same class.
+      int edition = candidates.size() == 1 ? type.edition() : 1;
       StateLint state =
           StateLint.of(
               index,
-              PlainCode.of(index, model, codeClass),
+              candidates,
               type.scheduling(),
+              edition,
               Application.loadedWith(codeClass, ClassIndex.name(model)));
-      checkCode(workflow, state.withoutSafeSharing(findings(type)), policy);
+      checkCode(workflow, state.withoutSafeSharing(findings(type)), policy, edition);
       RegistrationLint.report(workflow, state.advisories(), policy);
+    }
+  }
+
+  private static void warnIfEditionIsUndeclared(WorkflowType<?, ?> type) {
+    if (type.declaresEdition() || type.code() instanceof LibraryCode) {
+      return;
+    }
+    String warning =
+        EditionAdvice.of("workflow type " + type.name(), type.code() instanceof Registration.Code);
+    if (UNDECLARED.size() < MAX_LOGGED_WARNINGS && UNDECLARED.add(type.name())) {
+      LintWarnings.warn(LOG, warning);
     }
   }
 
@@ -105,11 +125,15 @@ final class PlainValues {
     }
   }
 
-  /** Reports findings in the code. Errors are opt-in, because earlier releases did not check it. */
-  private static void checkCode(String workflow, List<Finding> findings, LintPolicy policy) {
+  /**
+   * Reports findings in the code. In edition 1 errors are opt-in, because earlier releases did not
+   * check it.
+   */
+  private static void checkCode(
+      String workflow, List<Finding> findings, LintPolicy policy, int edition) {
     List<String> errors = new ArrayList<>();
     for (Finding each : findings) {
-      Severity severity = policy.atRegistration(each.rule(), true);
+      Severity severity = policy.atRegistration(each.rule(), edition == 1);
       if (severity == Severity.ERROR) {
         errors.add(each.plainMessage());
       } else if (severity == Severity.WARNING
@@ -154,7 +178,7 @@ final class PlainValues {
   }
 
   /** Returns a type's JVM signature. */
-  private static String signature(Type type) {
+  static String signature(Type type) {
     return switch (type) {
       case Class<?> plain -> plain.descriptorString();
       case ParameterizedType generic -> {

@@ -9,17 +9,23 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.lint.LintPolicy;
+import io.raftoral.workflow.lint.scan.LostValues;
+import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.Effects;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.Journaled;
 import io.raftoral.workflow.weave.ObjectQueries;
 import io.raftoral.workflow.weave.RunOfFormat;
+import io.raftoral.workflow.weave.ServiceCalls;
 import io.raftoral.workflow.weave.Twin;
 import io.raftoral.workflow.weave.Woven;
 import io.raftoral.workflow.weave.WovenClass;
+import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Map;
@@ -71,10 +77,36 @@ public final class Registration {
     Effects.check(woven);
     Registration registration = new Registration(workflow, woven, dependencies);
     WorkflowType<Object, Object> plain = workflow.plain(registration.new Code());
+    if (plain.edition() == 2) {
+      ServiceCalls.check(type).forEach(Registration::checkResult);
+    }
     for (TypedHandler each : workflow.handlers()) {
       plain = registration.withQuery(plain, each);
     }
     return plain;
+  }
+
+  private static void checkResult(Method effect) {
+    Type result = effect.getGenericReturnType();
+    // Only the service's class at run time binds a type variable.
+    boolean isKnown =
+        result instanceof Class<?> || effect.getDeclaringClass().getTypeParameters().length == 0;
+    if (result == void.class || !isKnown) {
+      return;
+    }
+    ClassIndex index = new ClassIndex(ClassSource.of(effect.getDeclaringClass().getClassLoader()));
+    String unsupported = LostValues.problem(index, PlainValues.signature(result));
+    String problem =
+        unsupported == null ? Payloads.of(Format.NEWEST).roundTrip(result) : unsupported;
+    if (!problem.isEmpty()) {
+      throw new ConfigurationException(
+          "the result of @SideEffect "
+              + effect.getDeclaringClass().getSimpleName()
+              + "."
+              + effect.getName()
+              + " does not survive a JSON round trip: "
+              + problem);
+    }
   }
 
   /** Runs an annotated class as plain workflow code. */

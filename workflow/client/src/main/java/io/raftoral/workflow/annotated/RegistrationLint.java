@@ -14,6 +14,7 @@ import io.raftoral.workflow.lint.scan.LostValues;
 import io.raftoral.workflow.lint.scan.PayloadTypes;
 import io.raftoral.workflow.lint.scan.Scan;
 import io.raftoral.workflow.lint.scan.StateLint;
+import io.raftoral.workflow.weave.ShapeReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -26,6 +27,7 @@ import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -74,8 +76,11 @@ final class RegistrationLint {
     Scan.Result scanned = Scan.of(index, model, Application.loadedWith(type, name), shared.rules);
     StateLint state = StateLint.of(index, model, Application.loadedWith(type, name));
     List<Finding> findings = state.withoutSafeSharing(scanned.findings());
+    // No released program declares edition 2, so it needs no leniency.
+    boolean isLenient = ShapeReader.declaredEdition(model) != 2;
     for (Finding finding : findings) {
-      if (policy.atRegistration(finding.rule(), finding.isWarnOnly()) == Severity.WARNING) {
+      if (policy.atRegistration(finding.rule(), isLenient && finding.isWarnOnly())
+          == Severity.WARNING) {
         LintWarnings.warn(LOG, "workflow class " + type.getName() + ": " + finding.message());
       }
     }
@@ -83,8 +88,11 @@ final class RegistrationLint {
     PayloadTypes.of(index, model).forEach(each -> misuses.add(each.message()));
     LostValues.in(index, model).forEach(each -> misuses.add(each.message()));
     scanned.catches().forEach(each -> misuses.add(each.message()));
-    // Release 0.1.0 accepted these misuses, so only the strictest policy rejects them.
-    if (!misuses.isEmpty() && policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))) {
+    // Release 0.1.0 accepted these misuses, so in edition 1 only the strictest policy rejects them.
+    if (!misuses.isEmpty()
+        && (isLenient
+            ? policy.equals(LintPolicy.DEFAULT.withAll(Severity.ERROR))
+            : policy.severities().containsValue(Severity.ERROR))) {
       throw new ConfigurationException(
           "workflow class "
               + type.getName()
@@ -95,7 +103,10 @@ final class RegistrationLint {
         each -> LintWarnings.warn(LOG, "workflow class " + type.getName() + ": " + each));
     List<Finding> errors =
         findings.stream()
-            .filter(each -> policy.atRegistration(each.rule(), each.isWarnOnly()) == Severity.ERROR)
+            .filter(
+                each ->
+                    policy.atRegistration(each.rule(), isLenient && each.isWarnOnly())
+                        == Severity.ERROR)
             .toList();
     if (!errors.isEmpty()) {
       throw new ConfigurationException(
@@ -134,9 +145,11 @@ final class RegistrationLint {
     String name = type.getName().replace('.', '/');
     Shared shared = shared(type.getClassLoader());
     ClassModel model = shared.index.find(name);
+    Predicate<String> application = Application.loadedWith(type, name);
     return model == null
         ? List.of()
-        : Scan.of(shared.index, model, Application.loadedWith(type, name), shared.rules).findings();
+        : StateLint.of(shared.index, model, application)
+            .withoutSafeSharing(Scan.of(shared.index, model, application, shared.rules).findings());
   }
 
   /** Returns the findings for a plain workflow, starting from the class that contains its code. */
@@ -148,7 +161,11 @@ final class RegistrationLint {
     ClassModel model = shared.index.find(name);
     List<Finding> findings = new ArrayList<>();
     for (PlainCode each :
-        model == null ? List.<PlainCode>of() : PlainCode.in(shared.index, model)) {
+        model == null
+            ? List.<PlainCode>of()
+            : type.edition() == 2
+                ? PlainCode.of(shared.index, model, code)
+                : PlainCode.in(shared.index, model)) {
       if (each.workflow().isEmpty() || each.workflow().equals(type.name())) {
         findings.addAll(
             Scan.of(shared.index, each, Application.loadedWith(code, name), shared.rules));

@@ -13,6 +13,10 @@ import java.lang.annotation.Target;
  * method and records its return value or exception. Other replicas read that outcome from the
  * journal.
  *
+ * <p>In edition 2, the method may also belong to a service that the workflow class calls. Annotate
+ * the class or interface through which it is called. The method must not change the workflow's
+ * fields or its own arguments, because only its outcome is recorded.
+ *
  * <p>An exception thrown by the method reaches the workflow with its original type on every
  * replica. It is reconstructed from its message and fields, which must survive a JSON round trip.
  * If they do not, the exception is reconstructed without its fields, provided that it has a

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.bytecode;
 
+import java.lang.classfile.Attributes;
 import java.lang.classfile.MethodModel;
 
 /** Formats classes, calls and positions from class files as they appear in source code. */
@@ -34,5 +35,15 @@ public final class SourceNames {
     return enclosingName.equals("new")
         ? "<init>"
         : enclosingName.equals("static") ? "<clinit>" : enclosingName;
+  }
+
+  /** Formats a position in a method. */
+  public static String position(ClassIndex.Declared in, int line) {
+    String file =
+        in.owner()
+            .findAttribute(Attributes.sourceFile())
+            .map(each -> each.sourceFile().stringValue())
+            .orElse("");
+    return position(ClassIndex.name(in.owner()), method(in.method()), file, line);
   }
 }

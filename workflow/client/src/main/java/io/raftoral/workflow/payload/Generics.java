@@ -49,22 +49,29 @@ public final class Generics {
   /**
    * Replaces the type variables in a type with the arguments that the class {@code in} gives them.
    *
-   * @param type as it is declared in a superclass of {@code in}, or in the class itself
+   * @param type as it is declared in a supertype of {@code in}, or in the class itself
    */
   public static Type resolve(Class<?> in, Type type) {
     if (type instanceof Class<?>) {
       return type;
     }
     Map<TypeVariable<?>, Type> bindings = new HashMap<>();
-    for (Class<?> each = in; each != null; each = each.getSuperclass()) {
-      if (each.getGenericSuperclass() instanceof ParameterizedType generic) {
-        TypeVariable<?>[] variables = ((Class<?>) generic.getRawType()).getTypeParameters();
-        for (int i = 0; i < variables.length; i++) {
-          bindings.put(variables[i], substitute(bindings, generic.getActualTypeArguments()[i]));
-        }
-      }
-    }
+    bind(in, bindings);
     return substitute(bindings, type);
+  }
+
+  /** Adds the type arguments of a type and of its supertypes. */
+  private static void bind(@Nullable Type type, Map<TypeVariable<?>, Type> bindings) {
+    if (type instanceof ParameterizedType generic) {
+      TypeVariable<?>[] variables = ((Class<?>) generic.getRawType()).getTypeParameters();
+      for (int i = 0; i < variables.length; i++) {
+        bindings.put(variables[i], substitute(bindings, generic.getActualTypeArguments()[i]));
+      }
+      bind(generic.getRawType(), bindings);
+    } else if (type instanceof Class<?> plain) {
+      Arrays.stream(plain.getGenericInterfaces()).forEach(each -> bind(each, bindings));
+      bind(plain.getGenericSuperclass(), bindings);
+    }
   }
 
   private static Type substitute(Map<TypeVariable<?>, Type> bindings, Type type) {

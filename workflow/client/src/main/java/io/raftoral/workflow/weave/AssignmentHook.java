@@ -15,4 +15,11 @@ public final class AssignmentHook {
       run.onFieldAssigned(name);
     }
   }
+
+  /** Called after every assignment of a field that is neither replicated nor transient. */
+  public static void assignedPlainField(String name) {
+    if (Workflow.isEffect()) {
+      WriteMonitor.onFieldAssigned(name);
+    }
+  }
 }

@@ -80,6 +80,17 @@ public final class Bootstraps {
         "@SideEffect " + caller.lookupClass().getName() + "." + name + type);
   }
 
+  /** Links a durable call of a service's side effect, which the class {@code owner} declares. */
+  public static CallSite service(
+      MethodHandles.Lookup caller, String name, MethodType type, String owner, String descriptor)
+      throws ReflectiveOperationException {
+    EffectSite site =
+        EffectSite.ofService(
+            Effects.method(caller.lookupClass().getClassLoader(), owner, name, descriptor));
+    return new ConstantCallSite(
+        CALL.bindTo(site).asCollector(Object[].class, type.parameterCount()).asType(type));
+  }
+
   /**
    * Links a {@link Twin}'s access to a member that it cannot use directly, such as a private member
    * of a class in the same source file.

@@ -30,7 +30,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Weaves one class file: rewrites its bytecode so that the workflow annotations take effect. Three
+ * Weaves one class file: rewrites its bytecode so that the workflow annotations take effect. These
  * things change, and everything else, line numbers and variable names included, stays:
  *
  * <ul>
@@ -42,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  *       with one more parameter, and the method itself becomes an {@code invokedynamic} of {@link
  *       Bootstraps#effect}. So it does not matter who calls it, and how: method references,
  *       subclasses and other classes included.
+ *   <li>Calls of the side effects of services are rewritten by {@link ServiceCalls}.
+ *   <li>Assignments of plain fields are reported to {@link AssignmentHook}.
  *   <li>The topmost class of a hierarchy that has {@code @DistributedWorkflow} or a replicated
  *       field implements {@link Woven}.
  * </ul>
@@ -107,63 +109,82 @@ final class ClassWeaver {
   }
 
   /** Returns the woven class file, or null if there is nothing to weave in it. */
-  byte @Nullable [] weave(ClassModel model) {
-    if (isWoven(model) || !isPart(model) && !usesReplicated(model)) {
-      return null;
-    }
-    boolean top = isTop(model);
-    ClassFile classFile = ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(hierarchy()));
-    return classFile.transformClass(
-        model,
-        new java.lang.classfile.ClassTransform() {
-          private final List<Annotation> annotations = new ArrayList<>();
-          private boolean hadInterfaces;
-
-          @Override
-          public void accept(ClassBuilder builder, ClassElement element) {
-            switch (element) {
-              case MethodModel method when isEffect(method) -> split(builder, model, method);
-              case MethodModel method ->
-                  builder.transformMethod(
-                      method,
-                      java.lang.classfile.MethodTransform.transformingCode(
-                          new FinallyInserter(method)
-                              .andThen(
-                                  (code, each) -> {
-                                    weave(model, method, code, each);
-                                    reportAssignment(model, method, code, each);
-                                  })));
-              case Interfaces interfaces when top -> {
-                hadInterfaces = true;
-                List<ClassDesc> all = new ArrayList<>();
-                interfaces.interfaces().forEach(each -> all.add(each.asSymbol()));
-                all.add(WOVEN);
-                builder.withInterfaceSymbols(all);
-              }
-              case RuntimeVisibleAnnotationsAttribute present ->
-                  annotations.addAll(present.annotations());
-              default -> builder.with(element);
-            }
-          }
-
-          @Override
-          public void atEnd(ClassBuilder builder) {
-            annotations.add(Annotation.of(WOVEN_CLASS));
-            builder.with(RuntimeVisibleAnnotationsAttribute.of(annotations));
-            if (top) {
-              if (!hadInterfaces) {
-                builder.withInterfaceSymbols(WOVEN);
-              }
-              addRunReference(builder, model.thisClass().asSymbol());
-            }
-          }
-        });
+  byte @Nullable [] weave(ClassModel original) {
+    byte[] withServices = new ServiceCalls(index, original).rewrite(classFile());
+    // A class that only calls services does not become a WovenClass: its LLM tools are not workflow
+    // code.
+    byte[] woven = weaveMembers(withServices == null ? original : classFile().parse(withServices));
+    return woven == null ? withServices : woven;
   }
 
-  private boolean usesReplicated(ClassModel model) {
+  /**
+   * Like {@link #weave(ClassModel)}, for a class whose {@link ServiceCalls} are already rewritten.
+   */
+  byte @Nullable [] weaveMembers(ClassModel model) {
+    if (isWoven(model) || !isPart(model) && !usesRunState(model)) {
+      return null;
+    }
+
+    boolean top = isTop(model);
+    return classFile()
+        .transformClass(
+            model,
+            new java.lang.classfile.ClassTransform() {
+              private final List<Annotation> annotations = new ArrayList<>();
+              private boolean hadInterfaces;
+
+              @Override
+              public void accept(ClassBuilder builder, ClassElement element) {
+                switch (element) {
+                  case MethodModel method when isEffect(method) -> split(builder, model, method);
+                  case MethodModel method ->
+                      builder.transformMethod(
+                          method,
+                          java.lang.classfile.MethodTransform.transformingCode(
+                              new FinallyInserter(method)
+                                  .andThen(
+                                      (code, each) -> {
+                                        weave(model, method, code, each);
+                                        reportAssignment(model, method, code, each);
+                                      })));
+                  case Interfaces interfaces when top -> {
+                    hadInterfaces = true;
+                    List<ClassDesc> all = new ArrayList<>();
+                    interfaces.interfaces().forEach(each -> all.add(each.asSymbol()));
+                    all.add(WOVEN);
+                    builder.withInterfaceSymbols(all);
+                  }
+                  case RuntimeVisibleAnnotationsAttribute present ->
+                      annotations.addAll(present.annotations());
+                  default -> builder.with(element);
+                }
+              }
+
+              @Override
+              public void atEnd(ClassBuilder builder) {
+                annotations.add(Annotation.of(WOVEN_CLASS));
+                builder.with(RuntimeVisibleAnnotationsAttribute.of(annotations));
+                if (top) {
+                  if (!hadInterfaces) {
+                    builder.withInterfaceSymbols(WOVEN);
+                  }
+                  addRunReference(builder, model.thisClass().asSymbol());
+                }
+              }
+            });
+  }
+
+  ClassFile classFile() {
+    return ClassFile.of(ClassFile.ClassHierarchyResolverOption.of(hierarchy()));
+  }
+
+  private boolean usesRunState(ClassModel model) {
     for (MethodModel method : model.methods()) {
       for (CodeElement element : method.code().map(code -> code.elementList()).orElse(List.of())) {
-        if (element instanceof FieldInstruction field && replicated(model, method, field) != null) {
+        if (element instanceof FieldInstruction field
+            && (replicated(model, method, field) != null
+                || ApplicationFrames.isTwin(ClassIndex.name(model))
+                    && assignsRunField(method, field))) {
           return true;
         }
       }
@@ -178,6 +199,25 @@ final class ClassWeaver {
     List<ClassModel> lineage = index.lineage(model);
     return needsRunReference(model)
         && lineage.stream().skip(1).noneMatch(ClassWeaver::needsRunReference);
+  }
+
+  /** Whether the objects of a class are workflow objects. */
+  static boolean belongsToRun(ClassIndex index, String type) {
+    ClassModel model = index.find(type);
+    return model != null
+        && (ApplicationFrames.isTwin(type) && isPart(model)
+            || index.lineage(model).stream().anyMatch(ClassWeaver::needsRunReference));
+  }
+
+  /** Whether an instruction makes an assignment that a side effect must not make. */
+  private boolean assignsRunField(MethodModel method, FieldInstruction use) {
+    String owner = use.owner().asInternalName();
+    FieldModel field =
+        use.opcode() == Opcode.PUTFIELD ? index.field(owner, use.name().stringValue()) : null;
+    return field != null
+        && !field.flags().has(AccessFlag.TRANSIENT)
+        && !method.methodName().equalsString(ConstantDescs.INIT_NAME)
+        && belongsToRun(index, owner);
   }
 
   private static boolean needsRunReference(ClassModel model) {
@@ -210,6 +250,13 @@ final class ClassWeaver {
         element instanceof FieldInstruction use ? replicated(model, method, use) : null;
     if (field == null || !(element instanceof FieldInstruction use)) {
       code.with(element);
+      if (element instanceof FieldInstruction put && assignsRunField(method, put)) {
+        code.ldc(put.name().stringValue())
+            .invokestatic(
+                ClassDesc.of(AssignmentHook.class.getName()),
+                "assignedPlainField",
+                MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_String));
+      }
       return;
     }
     Annotation annotation = Annotated.find(field, "Replicated");

@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a {@code @SideEffect} method through the plain API, as its annotation specifies. */
 final class EffectSite {
+  private final Method method;
+  private final boolean mayWrite;
   private final String name;
   private final String effectLabel;
   private final Type type;
@@ -78,6 +80,29 @@ final class EffectSite {
    * @throws ConfigurationException if the annotation is invalid
    */
   EffectSite(MethodHandles.Lookup lookup, Method method) {
+    this(lookup, method, false);
+  }
+
+  /** Returns the site of a service's method, whose body is an ordinary call of that method. */
+  static EffectSite ofService(Method method) {
+    MethodHandles.Lookup lookup = MethodHandles.lookup();
+    Class<?> owner = method.getDeclaringClass();
+    try {
+      return new EffectSite(
+          owner.getModule().isOpen(owner.getPackageName(), EffectSite.class.getModule())
+              ? MethodHandles.privateLookupIn(owner, lookup)
+              : lookup,
+          method,
+          true);
+    } catch (IllegalAccessException e) {
+      throw new ConfigurationException(
+          "@SideEffect " + method + " is not accessible to Raftoral", e);
+    }
+  }
+
+  private EffectSite(MethodHandles.Lookup lookup, Method method, boolean isService) {
+    this.method = method;
+    mayWrite = WriteMonitor.isSuppressed(method);
     SideEffect annotation = method.getAnnotation(SideEffect.class);
     Class<?> owner = method.getDeclaringClass();
     effectLabel = "@SideEffect " + Twin.original(owner).getSimpleName() + "." + method.getName();
@@ -99,15 +124,7 @@ final class EffectSite {
     recordedParameters =
         annotation.recordInput() && parameters != null ? method.getParameters() : null;
     try {
-      MethodType bodyType =
-          MethodType.methodType(method.getReturnType(), method.getParameterTypes())
-              .appendParameterTypes(EffectMethod.class);
-      MethodHandle exact =
-          hasReceiver
-              ? lookup.findSpecial(owner, method.getName(), bodyType, owner)
-              : lookup.findStatic(owner, method.getName(), bodyType);
-      int last = exact.type().parameterCount() - 1;
-      body = spread(MethodHandles.insertArguments(exact, last, (Object) null));
+      body = spread(isService ? lookup.unreflect(method).asFixedArity() : wovenBody(lookup, owner));
       Method noOpMethod = annotation.noOp().isEmpty() ? null : findNoOp(owner, annotation.noOp());
       noOp = noOpMethod == null ? null : spread(withReceiver(lookup, noOpMethod));
       noOpTakesOutcome = noOpMethod != null && noOpMethod.getParameterCount() == 1;
@@ -121,7 +138,12 @@ final class EffectSite {
               : adaptToEffectArguments(lookup, key(method, annotation.limitKey()), method);
     } catch (ReflectiveOperationException e) {
       throw new ConfigurationException(
-          effectLabel + " cannot be called: its class was changed after weaving", e);
+          effectLabel
+              + " cannot be called: "
+              + (isService
+                  ? "open its package to Raftoral"
+                  : "its class was changed after weaving"),
+          e);
     }
   }
 
@@ -161,6 +183,19 @@ final class EffectSite {
     } catch (IllegalArgumentException e) {
       throw new ConfigurationException(effectLabel + ", " + element + ": " + e.getMessage(), e);
     }
+  }
+
+  private MethodHandle wovenBody(MethodHandles.Lookup lookup, Class<?> owner)
+      throws ReflectiveOperationException {
+    MethodType bodyType =
+        MethodType.methodType(method.getReturnType(), method.getParameterTypes())
+            .appendParameterTypes(EffectMethod.class);
+    MethodHandle exact =
+        hasReceiver
+            ? lookup.findSpecial(owner, method.getName(), bodyType, owner)
+            : lookup.findStatic(owner, method.getName(), bodyType);
+    int last = exact.type().parameterCount() - 1;
+    return MethodHandles.insertArguments(exact, last, (Object) null);
   }
 
   private static MethodHandle spread(MethodHandle handle) {
@@ -325,13 +360,35 @@ final class EffectSite {
   private final class Body implements EffectBody<@Nullable Object>, ExceptionRebuilder {
     private final Object[] arguments;
 
-    Body(Object[] arguments) {
+    private final WorkflowContext context;
+    private volatile @Nullable WriteMonitor writes;
+
+    Body(WorkflowContext context, Object[] arguments) {
+      this.context = context;
       this.arguments = arguments;
     }
 
     @Override
     public @Nullable Object run(EffectContext call) throws Exception {
-      return runAttempt(arguments);
+      if (mayWrite || !(context instanceof RunOfFormat run)) {
+        return runAttempt(arguments);
+      }
+      WriteMonitor monitor = new WriteMonitor(method.getParameters(), arguments);
+      writes = monitor;
+      return monitor.observe(run, () -> runAttempt(arguments));
+    }
+
+    @Override
+    public @Nullable String unrecordedWrite() {
+      WriteMonitor monitor = writes;
+      String changed = monitor == null ? null : monitor.changed();
+      return changed == null
+          ? null
+          : effectLabel
+              + " changed "
+              + changed
+              + ". Only its result is recorded, so the change is lost in a failover or replay."
+              + " Return the value and assign it in workflow code. If the change is harmless, add @AllowNondeterminism(reason = \"…\", rules = \"replicated\") to the method";
     }
 
     @Override
@@ -380,7 +437,7 @@ final class EffectSite {
       WorkflowContext context, Type outcome, @Nullable QueueEntry entry, Object[] arguments) {
     Effect<@Nullable Object> effect =
         context
-            .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(arguments))
+            .<@Nullable Object>sideEffect(name, TypeRef.of(outcome), new Body(context, arguments))
             .withDelivery(delivery)
             .withRetry(retry);
     ArgumentFingerprints.Site fingerprintSite = parameters;

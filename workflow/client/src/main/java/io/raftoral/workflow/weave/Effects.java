@@ -2,6 +2,7 @@ package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.annotation.SideEffect;
 import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.lang.reflect.Method;
 
 /**
@@ -37,5 +38,12 @@ public final class Effects {
    */
   public static Throwable cleaned(Throwable thrown) {
     return Traces.cleaned(thrown);
+  }
+
+  static Method method(ClassLoader loader, String owner, String name, String descriptor)
+      throws ReflectiveOperationException {
+    return Class.forName(owner, false, loader)
+        .getDeclaredMethod(
+            name, MethodType.fromMethodDescriptorString(descriptor, loader).parameterArray());
   }
 }

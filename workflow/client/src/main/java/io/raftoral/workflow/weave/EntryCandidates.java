@@ -6,6 +6,7 @@ import java.lang.reflect.Modifier;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 
@@ -23,6 +24,7 @@ public final class EntryCandidates {
   private final Map<String, Method> publicMethods = new LinkedHashMap<>();
   private final Map<String, Method> nonPublicMethods = new LinkedHashMap<>();
   private final Set<String> tools = new HashSet<>();
+  private final Set<String> fields = new HashSet<>();
 
   /** Creates an empty set of candidates. */
   public EntryCandidates() {}
@@ -47,6 +49,19 @@ public final class EntryCandidates {
     (Modifier.isPublic(flags) ? publicMethods : nonPublicMethods).put(signature, method);
   }
 
+  /**
+   * Adds a field, whose getter and setter are the entry method only if there is no other candidate.
+   */
+  public void addField(String name) {
+    fields.add(name.toLowerCase(Locale.ROOT));
+  }
+
+  private boolean isAccessor(Method method) {
+    String property = method.name().replaceFirst("^(get|is|set)", "").toLowerCase(Locale.ROOT);
+    return KotlinCode.isAccessor(method.name() + method.descriptor())
+        && (fields.contains(property) || fields.contains("is" + property));
+  }
+
   /** Marks an LLM tool, which is the entry method only if there is no other candidate. */
   public void addTool(Method method) {
     tools.add(method.name() + method.descriptor());
@@ -61,15 +76,24 @@ public final class EntryCandidates {
    * Returns the remaining candidates. A valid class has exactly one.
    *
    * @param inKotlin whether to exclude generated property accessors
+   * @param edition in edition 1, a lone public accessor takes precedence over non-public methods
    */
-  public List<Method> left(boolean inKotlin) {
+  public List<Method> left(boolean inKotlin, int edition) {
+    boolean onlyAccessorsArePublic =
+        edition == 2
+            && !nonPublicMethods.isEmpty()
+            && publicMethods.values().stream().allMatch(this::isAccessor);
     Map<String, Method> candidates =
-        new LinkedHashMap<>(publicMethods.isEmpty() ? nonPublicMethods : publicMethods);
+        new LinkedHashMap<>(
+            publicMethods.isEmpty() || onlyAccessorsArePublic ? nonPublicMethods : publicMethods);
     if (candidates.size() > 1) {
       candidates.keySet().removeAll(tools);
     }
     if (candidates.size() > 1 && inKotlin) {
       candidates.keySet().removeIf(KotlinCode::isAccessor);
+    }
+    if (candidates.size() > 1) {
+      candidates.values().removeIf(this::isAccessor);
     }
     return List.copyOf(candidates.values());
   }

@@ -210,6 +210,7 @@ public final class ShapeReader {
   private WorkflowShape.@Nullable Method entry(List<ClassModel> lineage) {
     EntryCandidates candidates = new EntryCandidates();
     for (ClassModel owner : lineage) {
+      owner.fields().forEach(field -> candidates.addField(field.fieldName().stringValue()));
       for (MethodModel method : owner.methods()) {
         String name = method.methodName().stringValue();
         String descriptor = method.methodType().stringValue();
@@ -224,7 +225,8 @@ public final class ShapeReader {
         }
       }
     }
-    List<WorkflowShape.Method> entryMethods = candidates.left(Annotated.isKotlin(model));
+    List<WorkflowShape.Method> entryMethods =
+        candidates.left(Annotated.isKotlin(model), declaredEdition(model));
     if (entryMethods.size() == 1) {
       WorkflowShape.Method entryMethod = entryMethods.getFirst();
       checkSuspends(

@@ -160,10 +160,16 @@ public final class Twin {
   private static byte[] build(ClassIndex all, Map<String, String> originals, String twin) {
     ClassModel model = java.util.Objects.requireNonNull(all.find(twin));
     ClassWeaver weaver = new ClassWeaver(all);
+    // Bridges hide calls of private methods, so they come second.
+    byte[] withServices = new ServiceCalls(all, model).rewrite(weaver.classFile());
     byte[] bridged =
-        Nests.separate(new Bridges(all, originals).build(model, weaver), originals.keySet());
+        Nests.separate(
+            new Bridges(all, originals)
+                .build(
+                    withServices == null ? model : weaver.classFile().parse(withServices), weaver),
+            originals.keySet());
     ClassModel complete = java.lang.classfile.ClassFile.of().parse(bridged);
-    byte[] woven = weaver.weave(complete);
+    byte[] woven = weaver.weaveMembers(complete);
     return woven == null ? bridged : woven;
   }
 

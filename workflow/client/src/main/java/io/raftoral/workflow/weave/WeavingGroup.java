@@ -14,7 +14,7 @@ import java.util.Set;
 
 /**
  * Finds the classes that must be {@linkplain ClassWeaver woven} together with a workflow class.
- * Annotations in other classes have no effect.
+ * Side effects of other classes take effect only through {@link ServiceCalls}.
  */
 public final class WeavingGroup {
   private final ClassIndex index;

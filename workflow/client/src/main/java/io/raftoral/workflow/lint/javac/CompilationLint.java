@@ -9,6 +9,7 @@ import io.raftoral.workflow.analysis.PlainCode;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.Severity;
+import io.raftoral.workflow.lint.scan.EditionAdvice;
 import io.raftoral.workflow.lint.scan.Finding;
 import io.raftoral.workflow.lint.scan.KnownCalls;
 import io.raftoral.workflow.lint.scan.LostValues;
@@ -19,8 +20,12 @@ import io.raftoral.workflow.lint.scan.StateLint;
 import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WorkflowShape;
 import java.lang.classfile.ClassModel;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Instruction;
+import java.lang.classfile.Opcode;
 import java.lang.classfile.constantpool.FieldRefEntry;
 import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.classfile.instruction.InvokeInstruction;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -135,9 +140,18 @@ final class CompilationLint implements TaskListener {
       SourceDiagnostics diagnostics,
       Set<String> reported) {
     boolean isRefused = false;
-    for (PlainCode code : PlainCode.in(index, model)) {
+    List<PlainCode> workflows = PlainCode.in(index, model);
+    List<Integer> editions = declaredEditions(model);
+    // Registration checks a class whose types have different editions.
+    int edition = editions.size() >= workflows.size() && !editions.contains(1) ? 2 : 1;
+    Scheduling scheduling =
+        editions.contains(2) ? Scheduling.COOPERATIVE : declaredScheduling(model);
+    for (PlainCode code : workflows) {
+      if (editions.isEmpty() && !code.workflow().isEmpty()) {
+        noteUndeclaredEdition(model, code.workflow(), false);
+      }
       Predicate<String> application = Application.of(ClassIndex.name(model), classes::isOwn);
-      StateLint state = StateLint.of(index, List.of(code), declaredScheduling(model), application);
+      StateLint state = StateLint.of(index, List.of(code), scheduling, edition, application);
       isRefused |= advise(state, diagnostics, reported);
       for (Finding finding : state.withoutSafeSharing(Scan.of(index, code, application, rules))) {
         isRefused |= report(finding, finding.plainMessage(), diagnostics, reported);
@@ -192,6 +206,9 @@ final class CompilationLint implements TaskListener {
       Set<String> reported) {
     String name = ClassIndex.name(model);
     WorkflowShape shape = ShapeReader.read(index, model);
+    if (ShapeReader.declaredEdition(model) == 0) {
+      noteUndeclaredEdition(model, shape.name(), true);
+    }
     List<WorkflowShape.Problem> problems = new ArrayList<>(shape.problems());
     problems.addAll(PayloadTypes.of(index, model));
     problems.forEach(
@@ -249,5 +266,32 @@ final class CompilationLint implements TaskListener {
       }
     }
     return declared;
+  }
+
+  /** Returns the argument of each call of {@code withEdition}, or 1 if it is not a constant. */
+  private static List<Integer> declaredEditions(ClassModel model) {
+    List<Integer> editions = new ArrayList<>();
+    Opcode previous = Opcode.NOP;
+    for (CodeElement each :
+        model.methods().stream()
+            .flatMap(method -> method.code().stream())
+            .flatMap(code -> code.elementStream())
+            .toList()) {
+      if (each instanceof InvokeInstruction call && call.name().equalsString("withEdition")) {
+        editions.add(previous == Opcode.ICONST_2 ? 2 : 1);
+      }
+      previous = each instanceof Instruction instruction ? instruction.opcode() : previous;
+    }
+    return editions;
+  }
+
+  /** Prints a note, because a warning would fail builds that use {@code -Werror}. */
+  private void noteUndeclaredEdition(ClassModel model, String type, boolean isAnnotated) {
+    if (severityOfErrors() != Severity.OFF && classes.source(ClassIndex.name(model)) != null) {
+      environment
+          .getMessager()
+          .printMessage(
+              Diagnostic.Kind.NOTE, EditionAdvice.of("workflow type " + type, isAnnotated));
+    }
   }
 }

@@ -16,6 +16,12 @@ final class Advice {
   /** Marks a side effect in a class that is not woven. */
   static final String UNWOVEN = " of a class that is not a workflow";
 
+  /** Marks a call of a service's side effect that the weaver does not rewrite. */
+  static final String UNWOVEN_CALLER = ", called from outside the workflow class,";
+
+  /** Marks a call through a type that lacks the annotation of its subtype or supertype. */
+  static final String NOT_ON_DECLARED_TYPE = ", whose annotation is not on the declared type,";
+
   /** Marks an annotation that works only on framework beans. */
   static final String OF_BEANS = ", which applies only to beans,";
 
@@ -37,7 +43,15 @@ final class Advice {
           fix(
               Rule.IO,
               ".*" + UNWOVEN,
-              "annotate a method of the workflow class itself, and call this one there"),
+              "annotate a method of the workflow class itself, and call this one there, or call it from a workflow class with edition = 2"),
+          fix(
+              Rule.IO,
+              ".*" + UNWOVEN_CALLER,
+              "call it in the workflow class, pass a method reference from there, or make the calling method a @SideEffect"),
+          fix(
+              Rule.IO,
+              ".*" + NOT_ON_DECLARED_TYPE,
+              "annotate the method in the class or interface through which it is called"),
           fix(
               Rule.IO,
               "@.*" + OF_BEANS + ".*",
@@ -126,7 +140,7 @@ final class Advice {
   }
 
   static String why(Finding finding) {
-    if (finding.what().endsWith(UNWOVEN)) {
+    if (finding.what().startsWith("@SideEffect ")) {
       return "its annotation has no effect there, so every replica calls it";
     }
     if (finding.what().contains(OF_BEANS)) {

@@ -137,7 +137,10 @@ final class CallScan {
     Declared callee = scan.index().resolve(call.owner(), call.name(), call.descriptor());
     boolean isEffect = callee != null && scan.isEffect(callee) || CallKinds.isDurable(call);
     if (isEffect) {
-      if (callee != null && scan.isEffect(callee) && !scan.effectVisibility().isWoven(callee)) {
+      if (callee != null
+          && scan.isEffect(callee)
+          && !scan.effectVisibility().weavesCalls()
+          && !scan.effectVisibility().isWoven(callee)) {
         visit.report(Rule.IO, "@SideEffect " + call.shown() + Advice.UNWOVEN, line, true);
       }
       if (level != null) {
@@ -243,6 +246,12 @@ final class CallScan {
             : null;
     boolean isVirtual = opcode == Opcode.INVOKEVIRTUAL || opcode == Opcode.INVOKEINTERFACE;
     for (Declared other : isVirtual ? scan.overriding(call, callee) : List.<Declared>of()) {
+      if (scan.effectVisibility().weavesCalls()
+          && scan.isEffect(other)
+          && !scan.effectVisibility().isWoven(other)) {
+        visit.report(
+            Rule.IO, "@SideEffect " + call.shown() + Advice.NOT_ON_DECLARED_TYPE, line, true);
+      }
       Outcome more = scan.visit(calleeVisit(other, other, enclosingIteration, false), operands);
       outcome =
           outcome == null

@@ -2,6 +2,7 @@ package io.raftoral.workflow.lint.scan;
 
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.DataClasses;
 import io.raftoral.workflow.bytecode.PlatformValues;
 import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
@@ -14,6 +15,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds catch blocks around side effects whose exception cannot be rebuilt. The journal records an
@@ -57,41 +59,48 @@ final class Catches {
     if (model == null || isRaftoralException || model.flags().has(AccessFlag.ABSTRACT)) {
       return;
     }
-    for (ClassModel each : index.lineage(model)) {
-      for (FieldModel field : each.fields()) {
-        boolean isHarmless =
-            field.flags().has(AccessFlag.STATIC)
-                || field.flags().has(AccessFlag.TRANSIENT)
-                || field.flags().has(AccessFlag.SYNTHETIC)
-                || isValue(field.fieldType().stringValue(), 0);
-        if (!isHarmless && !Suppressions.allows(index, in, Rule.SUPPRESSION)) {
-          String simple = simple(exception);
-          found.add(
-              new Misuse(
-                  ClassIndex.name(in.owner()),
-                  line,
-                  callee.method().methodName().stringValue(),
-                  "catch ("
-                      + simple
-                      + ") around "
-                      + callee.method().methodName()
-                      + "(…) in "
-                      + simple(ClassIndex.name(in.owner()))
-                      + "."
-                      + SourceNames.method(in.method())
-                      + ": side effect exceptions are rebuilt from the journal, which cannot store field "
-                      + field.fieldName()
-                      + " of "
-                      + simple
-                      + ", a "
-                      + simple(field.fieldType().stringValue())
-                      + "; catch SideEffectFailedException and test isA("
-                      + simple
-                      + ".class), or throw your own exception with serializable fields from the @SideEffect method"));
-          return;
-        }
-      }
+    FieldModel field = lostField(index, exception);
+    if (field != null && !Suppressions.allows(index, in, Rule.SUPPRESSION)) {
+      String simple = simple(exception);
+      found.add(
+          new Misuse(
+              ClassIndex.name(in.owner()),
+              line,
+              callee.method().methodName().stringValue(),
+              "catch ("
+                  + simple
+                  + ") around "
+                  + callee.method().methodName()
+                  + "(…) in "
+                  + simple(ClassIndex.name(in.owner()))
+                  + "."
+                  + SourceNames.method(in.method())
+                  + ": side effect exceptions are rebuilt from the journal, which cannot store field "
+                  + field.fieldName()
+                  + " of "
+                  + simple
+                  + ", a "
+                  + simple(field.fieldType().stringValue())
+                  + "; catch SideEffectFailedException and test isA("
+                  + simple
+                  + ".class), or throw your own exception with serializable fields from the @SideEffect method"));
     }
+  }
+
+  /** Returns a field of an exception that the journal cannot store, or null. */
+  static @Nullable FieldModel lostField(ClassIndex index, String exception) {
+    ClassModel model = index.find(exception);
+    return model == null
+        ? null
+        : index.lineage(model).stream()
+            .flatMap(each -> each.fields().stream())
+            .filter(
+                field ->
+                    DataClasses.isState(field.flags().flagsMask())
+                        && !field.flags().has(AccessFlag.SYNTHETIC)
+                        && !isValue(index, field.fieldType().stringValue(), 0))
+            .findFirst()
+            .orElse(null);
   }
 
   /** Returns the unqualified name for an internal class name or a class descriptor. */
@@ -100,7 +109,7 @@ final class Catches {
   }
 
   /** Whether a field of this type survives a JSON round trip, judging by its class file. */
-  private boolean isValue(String descriptor, int depth) {
+  private static boolean isValue(ClassIndex index, String descriptor, int depth) {
     String element = descriptor.replaceAll("^\\[+", "");
     if (!element.startsWith("L")) {
       return true;
@@ -120,7 +129,7 @@ final class Catches {
     if (permitted.isPresent()) {
       return depth < 8
           && permitted.get().permittedSubclasses().stream()
-              .allMatch(each -> isValue("L" + each.asInternalName() + ";", depth + 1));
+              .allMatch(each -> isValue(index, "L" + each.asInternalName() + ";", depth + 1));
     }
     return !model.flags().has(AccessFlag.ABSTRACT)
         && model.methods().stream().anyMatch(Catches::isPlainConstructor);

@@ -3,6 +3,10 @@ package io.raftoral.workflow.lint.scan;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.SourceNames;
+import io.raftoral.workflow.lint.Rule;
+import io.raftoral.workflow.weave.ServiceCalls;
+import io.raftoral.workflow.weave.ShapeReader;
 import io.raftoral.workflow.weave.WeavingGroup;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.FieldModel;
@@ -11,12 +15,14 @@ import java.lang.classfile.Opcode;
 import java.lang.classfile.instruction.FieldInstruction;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LineNumber;
 import java.lang.constant.DirectMethodHandleDesc;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 final class EffectVisibility {
   private final ClassIndex index;
   private final String workflow;
+  private final boolean weavesCalls;
   private @Nullable Set<String> wovenClasses;
 
   private @Nullable Map<String, AssignedField> assignedFields;
@@ -47,6 +54,64 @@ final class EffectVisibility {
   EffectVisibility(ClassIndex index, String workflow) {
     this.index = index;
     this.workflow = workflow;
+    ClassModel model = workflow.isEmpty() ? null : index.find(workflow);
+    weavesCalls = model != null && ShapeReader.declaredEdition(model) == 2;
+  }
+
+  /** Whether woven code may call the side effects of any class, as in edition 2. */
+  boolean weavesCalls() {
+    return weavesCalls;
+  }
+
+  /**
+   * Reports the calls and method references in an edition 2 method that bypass a side effect's
+   * annotation.
+   */
+  void checkCalls(Visit visit) {
+    int line = 0;
+    for (var element : visit.scan().code(visit.in())) {
+      line = element instanceof LineNumber number ? number.line() : line;
+      InvokeInstruction call = ServiceCalls.callOf(element);
+      Declared callee =
+          call == null || ClassIndex.isPlatform(call.owner().asInternalName())
+              ? null
+              : index.resolve(
+                  call.owner().asInternalName(),
+                  call.name().stringValue(),
+                  call.type().stringValue());
+      boolean isBody =
+          element instanceof InvokeDynamicInstruction reference
+              && reference.typeSymbol().returnType().displayName().equals("EffectBody");
+      if (call == null || callee == null || isBody || isWoven(callee)) {
+        continue;
+      }
+      String what =
+          "@SideEffect "
+              + SourceNames.call(call.owner().asInternalName(), call.name().stringValue());
+      if (!visit.scan().isEffect(callee)) {
+        if (overridesEffect(callee.owner(), callee.method())) {
+          visit.report(Rule.IO, what + Advice.NOT_ON_DECLARED_TYPE, line, true);
+        }
+      } else if (!isWoven(visit.in()) && !ServiceCalls.isRewritten(visit.in().owner())
+          || call.opcode() == Opcode.INVOKESPECIAL) {
+        visit.report(Rule.IO, what + Advice.UNWOVEN_CALLER, line, true);
+      }
+    }
+  }
+
+  private boolean overridesEffect(ClassModel type, MethodModel method) {
+    return Stream.concat(type.superclass().stream(), type.interfaces().stream())
+        .flatMap(
+            each ->
+                Stream.ofNullable(
+                    index.resolve(
+                        each.asInternalName(),
+                        method.methodName().stringValue(),
+                        method.methodType().stringValue())))
+        .anyMatch(
+            each ->
+                Annotated.has(each.method(), "SideEffect")
+                    || overridesEffect(each.owner(), method));
   }
 
   /** Whether the side effect's class is woven, without which the annotation has no effect. */

@@ -471,6 +471,9 @@ public final class Scan {
       if (checkedSuppressions.add(visit.key())) {
         Suppressions.check(visit);
       }
+      if (effectVisibility.weavesCalls()) {
+        effectVisibility.checkCalls(visit);
+      }
       outcome = new MethodScan(visit).scan(simplifiedArguments);
       outcomes.put(key, outcome);
     }

@@ -89,6 +89,7 @@ final class SinkChecks {
     boolean isAllowed =
         found != null
             && (Suppressions.allows(found.method(), Rule.IO)
+                || scan.isEffect(found) && scan.effectVisibility().weavesCalls()
                 || Suppressions.allows(found.owner(), Rule.IO));
     if (!isScannable && !isAllowed) {
       Rule rule =

@@ -10,11 +10,15 @@ import io.raftoral.workflow.analysis.StateEvent.Storage;
 import io.raftoral.workflow.analysis.StateEvent.Target;
 import io.raftoral.workflow.analysis.StateRules;
 import io.raftoral.workflow.analysis.StateTrace;
+import io.raftoral.workflow.analysis.StepSites;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.Severity;
+import io.raftoral.workflow.weave.ShapeReader;
 import java.lang.classfile.ClassModel;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -27,30 +31,46 @@ import java.util.stream.Stream;
 /** Reports mistakes in how branches, handlers and queries share a run's state. */
 public final class StateLint {
   private final StateTrace trace;
+  private final StateTrace exactTrace;
   private final StateRules rules;
+  private final int edition;
   private final Scheduling declaredScheduling;
   private final boolean cooperative;
   private final Set<Advisory> found = new LinkedHashSet<>();
 
-  /**
-   * A finding in code that earlier releases accepted. {@code owner} is a class name with slashes.
-   */
-  public record Advisory(Rule rule, String owner, int line, String message) {
-    /**
-     * Returns the severity. Both at compile time and at registration, an advisory is an error only
-     * if its rule was explicitly set to that severity.
-     */
+  /** When a finding is an error, both at compile time and at registration. */
+  public enum Enforcement {
+    /** The finding is at most a warning, because released programs must still start. */
+    NEVER,
+    /** The finding is an error only if its rule was explicitly set to that severity. */
+    ON_REQUEST,
+    /** The finding has the severity of its rule. */
+    BY_DEFAULT
+  }
+
+  /** A finding. {@code owner} is a class name with slashes. */
+  public record Advisory(
+      Rule rule, Enforcement enforcement, String owner, int line, String message) {
+    /** Returns the severity under a policy. */
     public Severity severity(LintPolicy policy) {
-      return policy.atRegistration(rule, true);
+      return switch (enforcement) {
+        case NEVER -> policy.warningsOnly().severity(rule);
+        case ON_REQUEST -> policy.atRegistration(rule, true);
+        case BY_DEFAULT -> policy.severity(rule);
+      };
     }
   }
 
-  private StateLint(StateTrace trace, Scheduling declaredScheduling) {
+  private StateLint(
+      StateTrace trace, StateTrace exactTrace, Scheduling declaredScheduling, int edition) {
     this.trace = trace;
+    this.exactTrace = exactTrace;
     this.declaredScheduling = declaredScheduling;
+    this.edition = edition;
     rules = new StateRules(trace);
     cooperative =
-        declaredScheduling == Scheduling.COOPERATIVE
+        edition == 2
+            || declaredScheduling == Scheduling.COOPERATIVE
             || declaredScheduling == Scheduling.AUTOMATIC && rules.threadsReason() == null;
   }
 
@@ -62,7 +82,10 @@ public final class StateLint {
     String declaredScheduling =
         annotation == null ? automatic : Annotated.constant(annotation, "scheduling", automatic);
     return new StateLint(
-        StateTrace.ofClass(index, workflow, isApplication), Scheduling.valueOf(declaredScheduling));
+        StateTrace.ofClass(index, workflow, isApplication, false),
+        StateTrace.ofClass(index, workflow, isApplication, true),
+        Scheduling.valueOf(declaredScheduling),
+        ShapeReader.declaredEdition(workflow));
   }
 
   /** Checks code of the plain API. */
@@ -70,8 +93,13 @@ public final class StateLint {
       ClassIndex index,
       List<PlainCode> code,
       Scheduling declaredScheduling,
+      int edition,
       Predicate<String> isApplication) {
-    return new StateLint(StateTrace.ofPlain(index, code, isApplication), declaredScheduling);
+    return new StateLint(
+        StateTrace.ofPlain(index, code, isApplication, false),
+        StateTrace.ofPlain(index, code, isApplication, true),
+        declaredScheduling,
+        edition);
   }
 
   /**
@@ -103,6 +131,8 @@ public final class StateLint {
     checkFirstStep();
     checkLostUpdates();
     checkCollectionsOfSideEffects();
+    checkEffectWrites();
+    checkCatches();
     if (cooperative) {
       checkContinueAsNew();
     } else {
@@ -139,16 +169,73 @@ public final class StateLint {
         "side effects are not replayed, so the query misses the change; return the value, and assign it in workflow code");
   }
 
+  private void checkEffectWrites() {
+    // Edition 1 already has a finding for the query.
+    Set<Target> reported =
+        rules.targets(
+            each ->
+                edition != 2
+                    && each.is(Kind.READ, Role.QUERY)
+                    && each.target().storage() == Storage.PLAIN_FIELD);
+    exactTrace.effectWrites.forEach(
+        (write, effect) -> {
+          if (!reported.contains(write.target())
+              && !Suppressions.allows(trace.index, effect, Rule.REPLICATED)) {
+            String changed =
+                write.target().storage() == Storage.LOCAL
+                    ? "an object of its caller"
+                    : "field " + write.target().name();
+            add(
+                Rule.REPLICATED,
+                inEditionTwo(Enforcement.NEVER),
+                write.in(),
+                write.line(),
+                "side effect "
+                    + SourceNames.method(effect.method())
+                    + "() changes "
+                    + changed
+                    + (write.what().isEmpty() ? "" : " by " + write.what()),
+                "only its result is recorded, so the change is lost in a failover or replay; return the value and assign it in workflow code,"
+                    + " or change a copy. Declare a field transient if it is only a cache");
+          }
+        });
+  }
+
+  private void checkCatches() {
+    for (StepSites.InMethod steps : exactTrace.steps.methods()) {
+      for (CatchRules.Violation each : CatchRules.check(trace.index, steps, edition)) {
+        if (!Suppressions.allows(trace.index, steps.method(), each.rule())) {
+          add(
+              each.rule(),
+              inEditionTwo(Enforcement.NEVER),
+              steps.method(),
+              each.line(),
+              each.what(),
+              each.advice());
+        }
+      }
+    }
+  }
+
+  /** Enforces a finding in edition 2. */
+  private Enforcement inEditionTwo(Enforcement otherwise) {
+    return edition == 2 ? Enforcement.BY_DEFAULT : otherwise;
+  }
+
   private void checkFirstStep() {
-    if (cooperative && Initialization.of(trace, rules).handlesMessages()) {
+    if (edition != 2 && cooperative && Initialization.of(trace, rules).handlesMessages()) {
       return;
     }
     report(
         Rule.WAIT,
+        inEditionTwo(Enforcement.ON_REQUEST),
         rules.readsBeforeHandlers(),
         each -> each.target().name() + " is used before any handler has run",
         "only handlers change it, and even a signal or update sent with the start is not handled until the entry method's"
             + " first wait or side effect; first wait for the message with Workflow.await(() -> …),"
+            + (edition == 2
+                ? " or with Workflow.await(Workflow::handlersFinished) if it is optional,"
+                : "")
             + " or assign the initial value in the entry method");
   }
 
@@ -166,9 +253,11 @@ public final class StateLint {
         rules.targets(each -> each.changes() && each.context().isHandler());
     report(
         Rule.THREAD,
+        inEditionTwo(Enforcement.ON_REQUEST),
         rules.select(
             each ->
                 each.kind() == Kind.ASSIGN_STALE
+                    && !isOnlyWriter(each)
                     && concurrentlyChanged.contains(each.target())
                     && (each.context().role() != Role.MAIN
                         || changedByHandlers.contains(each.target()))),
@@ -179,6 +268,17 @@ public final class StateLint {
                 + " and assigned after it",
         "other branches and handlers run during that call, and their assignments are overwritten;"
             + " keep the call's result in a local variable, and read the value afterwards");
+  }
+
+  /**
+   * Whether an assignment is in a single branch, and no other branch or handler changes its target.
+   */
+  private boolean isOnlyWriter(StateEvent write) {
+    String method = write.in().key();
+    return trace.singleBranches.contains(method)
+        && rules
+            .select(each -> each.changes() && each.target().equals(write.target()))
+            .allMatch(each -> each.context().role() == Role.MAIN || each.in().key().equals(method));
   }
 
   private void checkCollectionsOfSideEffects() {
@@ -228,13 +328,14 @@ public final class StateLint {
     if (declaredScheduling == Scheduling.AUTOMATIC) {
       report(
           Rule.THREAD,
+          Enforcement.NEVER,
           rules.threadDependences().limit(1),
           StateRules::describeDependence,
           "the type therefore keeps the THREADS scheduler, under which branches run in parallel and see variables as they"
               + " were at the fork, and handlers cannot wait or call side effects. Under COOPERATIVE, branches and handlers"
               + " take turns and see current values, and must not block or hold a lock while they wait; "
               + schedulingAdvice
-              + ", or THREADS to keep the behavior");
+              + ", or THREADS to keep the behavior. Edition 2 is always cooperative");
     }
     report(
         Rule.THREAD,
@@ -255,19 +356,29 @@ public final class StateLint {
 
   private void report(
       Rule rule, Stream<StateEvent> events, Function<StateEvent, String> what, String advice) {
-    for (StateEvent event : events.toList()) {
-      if (!Suppressions.allows(trace.index, event.in(), rule)) {
-        String message =
-            "["
-                + rule.id()
-                + "] "
-                + what.apply(event)
-                + " in "
-                + event.where()
-                + ": "
-                + (trace.workflow.isEmpty() ? Advice.plain(advice) : advice);
-        found.add(new Advisory(rule, ClassIndex.name(event.in().owner()), event.line(), message));
-      }
-    }
+    report(rule, Enforcement.ON_REQUEST, events, what, advice);
+  }
+
+  private void report(
+      Rule rule,
+      Enforcement enforcement,
+      Stream<StateEvent> events,
+      Function<StateEvent, String> what,
+      String advice) {
+    events
+        .filter(each -> !Suppressions.allows(trace.index, each.in(), rule))
+        .forEach(each -> add(rule, enforcement, each.in(), each.line(), what.apply(each), advice));
+  }
+
+  private void add(
+      Rule rule, Enforcement enforcement, Declared in, int line, String what, String advice) {
+    String message =
+        "[%s] %s in %s: %s"
+            .formatted(
+                rule.id(),
+                what,
+                SourceNames.position(in, line),
+                trace.workflow.isEmpty() ? Advice.plain(advice) : advice);
+    found.add(new Advisory(rule, enforcement, ClassIndex.name(in.owner()), line, message));
   }
 }

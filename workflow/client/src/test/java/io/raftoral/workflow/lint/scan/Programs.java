@@ -45,12 +45,23 @@ final class Programs {
   private Programs() {}
 
   /** A test program, and the lint rules that it is expected to violate. */
-  record Program(String name, String rules, String body) {
+  record Program(String name, String rules, String body, int edition) {
+    Program(String name, String rules, String body) {
+      this(name, rules, body, 1);
+    }
+
+    Program inEdition(int other) {
+      return new Program(name, rules, body.replace("EDITION", "" + other), other);
+    }
+
     String source() {
       // A program that uses the plain API must not be annotated as a workflow class.
       String head =
           body.contains("WorkflowType.of(") ? HEAD.replace("@DistributedWorkflow ", "") : HEAD;
-      return head.replace("NAME", name) + body.replaceAll("\\bW\\(", name + "(") + "\n}\n";
+      return head.replace("NAME", name)
+              .replace("@DistributedWorkflow ", "@DistributedWorkflow(edition = " + edition + ") ")
+          + body.replaceAll("\\bW\\(", name + "(")
+          + "\n}\n";
     }
   }
 

@@ -1,0 +1,184 @@
+package io.raftoral.workflow.lint.scan;
+
+import io.raftoral.workflow.analysis.StepSites;
+import io.raftoral.workflow.analysis.StepSites.Failure;
+import io.raftoral.workflow.analysis.StepSites.Step;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.lint.Rule;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.TypeCheckInstruction;
+import java.lang.constant.ClassDesc;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+
+/**
+ * Checks how one method's {@code catch} and {@code finally} blocks treat cancellation and failed
+ * steps.
+ */
+final class CatchRules {
+  private static final String CANCELLED = "io/raftoral/workflow/WorkflowCancelledException";
+  private static final String EFFECT_FAILED = "io/raftoral/workflow/SideEffectFailedException";
+
+  /** A mistake at a line of the method. */
+  record Violation(Rule rule, int line, String what, String advice) {}
+
+  private final ClassIndex index;
+  private final CatchFlow flow;
+  private final Map<Integer, Set<Step>> calls;
+  private final List<Violation> found = new ArrayList<>();
+
+  private CatchRules(ClassIndex index, StepSites.InMethod steps) {
+    this.index = index;
+    flow = new CatchFlow(steps.method().method().code().orElseThrow());
+    calls = steps.calls();
+  }
+
+  static List<Violation> check(ClassIndex index, StepSites.InMethod steps, int edition) {
+    CatchRules rules = new CatchRules(index, steps);
+    for (ExceptionCatch caught : rules.flow.catches) {
+      if (type(caught).equals(EFFECT_FAILED)) {
+        rules.checkWrapperCatch(caught);
+      } else if (rules.receivesCancellation(caught)) {
+        if (edition == 2) {
+          rules.checkCleanup(caught);
+        } else {
+          rules.checkLoop(caught);
+        }
+      }
+    }
+    return rules.found;
+  }
+
+  private boolean receivesCancellation(ExceptionCatch caught) {
+    boolean matches =
+        caught.catchType().isEmpty()
+            || flow.clauses(caught)
+                .filter(each -> index.isSubtype(CANCELLED, type(each)))
+                .limit(1)
+                .anyMatch(each -> each.handler().equals(caught.handler()));
+    return matches && steps(at -> flow.covers(caught, at)).anyMatch(Step::isCancellable);
+  }
+
+  /** A catch that continues may be a fallback or a retry, which a cancellation should prevent. */
+  private void checkCleanup(ExceptionCatch caught) {
+    boolean isFinally = caught.catchType().isEmpty();
+    boolean isCleanup = isFinally || type(caught).equals(CANCELLED);
+    BitSet block = flow.block(caught);
+    if (!isCleanup
+        && flow.reachable(flow.indexOf(caught.handler()), false, _ -> false)
+            .get(flow.indexOf(caught.tryStart()))) {
+      return;
+    }
+    BitSet unguarded = isCleanup ? block : unguarded(caught);
+    for (int call : calls.keySet()) {
+      if (block.get(call) && unguarded.get(call) && (isCleanup || flow.alwaysThrows(call, block))) {
+        steps(at -> at == call)
+            .filter(Step::isCancellable)
+            .findFirst()
+            .ifPresent(
+                step ->
+                    found.add(
+                        new Violation(
+                            Rule.WAIT,
+                            flow.line(call),
+                            "unshielded cleanup calls " + step.name(),
+                            "cancelled code cannot start steps, so this "
+                                + (isFinally ? "finally" : "catch")
+                                + " block skips it after a cancellation;"
+                                + " wrap it in Workflow.shielded(() -> …)"
+                                + (isCleanup
+                                    ? ""
+                                    : ", or test Workflow.isStepFailure(e) if it is only for failures"))));
+      }
+    }
+  }
+
+  private void checkLoop(ExceptionCatch caught) {
+    if (!type(caught).equals(CANCELLED)
+        && unguarded(caught).get(flow.indexOf(caught.tryStart()))
+        && caught.catchType().isPresent()) {
+      found.add(
+          new Violation(
+              Rule.WAIT,
+              lineOf(caught),
+              "a loop continues after catch (" + MethodCall.shown(type(caught)) + ")",
+              "in edition 1 that swallows a cancellation, and the loop starts further steps; rethrow WorkflowCancelledException, or use edition 2"));
+    }
+  }
+
+  /** Returns the code that a handler reaches without testing the type of an exception. */
+  private BitSet unguarded(ExceptionCatch caught) {
+    return flow.reachable(
+        flow.indexOf(caught.handler()),
+        false,
+        at ->
+            switch (flow.code.get(at)) {
+              case TypeCheckInstruction test -> test.opcode() == Opcode.INSTANCEOF;
+              // Such as Workflow.isStepFailure(e), or the application's own isRetryable(e).
+              case InvokeInstruction call ->
+                  call.type().stringValue().matches(".*(Throwable|Exception);[)]Z");
+              case InvokeDynamicInstruction dynamic -> dynamic.name().equalsString("typeSwitch");
+              default -> false;
+            });
+  }
+
+  private void checkWrapperCatch(ExceptionCatch caught) {
+    // A return statement splits a try block into several ranges.
+    List<Step> steps =
+        steps(
+                at ->
+                    flow.catches.stream()
+                        .anyMatch(
+                            each ->
+                                each.handler().equals(caught.handler()) && flow.covers(each, at)))
+            .toList();
+    if (steps.stream().anyMatch(each -> each.failure() == Failure.WRAPPED)
+        || !flow.clauses(caught)
+            .allMatch(each -> index.isSubtype(type(each), "io/raftoral/workflow/RaftoralException"))
+        || flow.block(caught).stream().anyMatch(this::namesWrappedException)) {
+      return;
+    }
+    steps.stream()
+        .filter(each -> each.failure() == Failure.ORIGINAL)
+        .findFirst()
+        .ifPresent(
+            step ->
+                found.add(
+                    new Violation(
+                        Rule.IO,
+                        lineOf(caught),
+                        "catch (SideEffectFailedException) misses the failures of " + step.name(),
+                        "an annotated side effect throws its original exception; catch that type, or catch Exception and test Workflow.isStepFailure(e)")));
+  }
+
+  /** Whether an element is the class literal of an exception that cannot be rebuilt. */
+  private boolean namesWrappedException(int element) {
+    return flow.code.get(element) instanceof ConstantInstruction constant
+        && constant.constantValue() instanceof ClassDesc type
+        && Catches.lostField(index, ClassIndex.internal(type)) != null;
+  }
+
+  private Stream<Step> steps(IntPredicate where) {
+    return calls.entrySet().stream()
+        .filter(each -> where.test(each.getKey()))
+        .flatMap(each -> each.getValue().stream());
+  }
+
+  private int lineOf(ExceptionCatch caught) {
+    return flow.line(flow.indexOf(caught.handler()) + 1);
+  }
+
+  private static String type(ExceptionCatch caught) {
+    return caught.catchType().map(ClassEntry::asInternalName).orElse("");
+  }
+}

@@ -1,0 +1,241 @@
+package io.raftoral.workflow.weave;
+
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.base.ApplicationFrames;
+import io.raftoral.workflow.bytecode.Annotated;
+import io.raftoral.workflow.bytecode.ClassIndex;
+import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import io.raftoral.workflow.bytecode.ClassSource;
+import io.raftoral.workflow.bytecode.SourceNames;
+import java.lang.classfile.ClassBuilder;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.MethodHandleEntry;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDesc;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.constant.DynamicCallSiteDesc;
+import java.lang.constant.MethodHandleDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.invoke.MethodHandleInfo;
+import java.lang.reflect.AccessFlag;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rewrites one class's calls of the side effects of services. The application creates a service,
+ * which may be a proxy, so its class cannot be replaced by a {@link Twin}. Instead, each call
+ * becomes {@code ServiceHook.isStep() ? durable call : original call}. The run's edition decides,
+ * because the same code also executes the open runs of edition 1.
+ */
+public final class ServiceCalls {
+  private static final ClassDesc HOOK = ClassDesc.of(ServiceHook.class.getName());
+  private static final DirectMethodHandleDesc LINK =
+      ConstantDescs.ofCallsiteBootstrap(
+          ClassDesc.of(Bootstraps.class.getName()),
+          "service",
+          ConstantDescs.CD_CallSite,
+          ConstantDescs.CD_String,
+          ConstantDescs.CD_String);
+
+  private final ClassIndex index;
+  private final ClassModel caller;
+  private final boolean isTwin;
+
+  /** The generated methods that method references point to, and the call in each. */
+  private final Map<DirectMethodHandleDesc, InvokeInstruction> adapters = new LinkedHashMap<>();
+
+  ServiceCalls(ClassIndex index, ClassModel caller) {
+    this.index = index;
+    this.caller = caller;
+    isTwin = ApplicationFrames.isTwin(ClassIndex.name(caller));
+  }
+
+  /**
+   * Returns the call that an instruction makes, or that its method reference will make; otherwise
+   * null.
+   */
+  public static @Nullable InvokeInstruction callOf(CodeElement element) {
+    if (element instanceof InvokeDynamicInstruction dynamic
+        && dynamic.bootstrapMethod().owner().displayName().equals("LambdaMetafactory")
+        && dynamic.invokedynamic().bootstrap().arguments().get(1)
+            instanceof MethodHandleEntry handle) {
+      Opcode opcode =
+          switch (handle.kind()) {
+            case MethodHandleInfo.REF_invokeStatic -> Opcode.INVOKESTATIC;
+            case MethodHandleInfo.REF_invokeVirtual -> Opcode.INVOKEVIRTUAL;
+            case MethodHandleInfo.REF_invokeInterface -> Opcode.INVOKEINTERFACE;
+            default -> Opcode.INVOKESPECIAL;
+          };
+      return InvokeInstruction.of(opcode, handle.reference());
+    }
+    return element instanceof InvokeInstruction call ? call : null;
+  }
+
+  /**
+   * Validates and returns the side effects of the services that a workflow class calls.
+   *
+   * @throws ConfigurationException if an annotation is invalid
+   */
+  public static List<Method> check(Class<?> workflow) {
+    ClassLoader loader = workflow.getClassLoader();
+    ClassIndex index = new ClassIndex(ClassSource.of(loader));
+    List<Method> methods = new ArrayList<>();
+    for (String member : WeavingGroup.of(index, workflow.getName().replace('.', '/'))) {
+      for (Declared effect : new ServiceCalls(index, WeavingGroup.model(index, member)).effects()) {
+        try {
+          methods.add(
+              Effects.method(
+                  loader,
+                  ClassIndex.shown(ClassIndex.name(effect.owner())),
+                  effect.method().methodName().stringValue(),
+                  effect.method().methodType().stringValue()));
+        } catch (ReflectiveOperationException e) {
+          throw new ConfigurationException("@SideEffect " + effect.key() + " cannot be loaded", e);
+        }
+      }
+    }
+    methods.forEach(EffectSite::ofService);
+    return methods;
+  }
+
+  /** Returns the side effects of services that the class calls. */
+  private List<Declared> effects() {
+    return caller.methods().stream()
+        .flatMap(method -> method.code().stream())
+        .flatMap(code -> code.elementStream())
+        .flatMap(each -> Stream.ofNullable(effectOf(callOf(each))))
+        .toList();
+  }
+
+  private @Nullable Declared effectOf(@Nullable InvokeInstruction call) {
+    if (call == null
+        || call.opcode() == Opcode.INVOKESPECIAL
+        || ClassIndex.isPlatform(call.owner().asInternalName())) {
+      return null;
+    }
+    Declared callee =
+        index.resolve(
+            call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue());
+    if (callee == null || !Annotated.has(callee.method(), "SideEffect")) {
+      return null;
+    }
+    String declaring = ClassIndex.name(callee.owner());
+    boolean isWovenWithCaller =
+        isTwin
+            ? ApplicationFrames.isTwin(declaring)
+            : index.isSubtype(ClassIndex.name(caller), declaring)
+                || ClassWeaver.belongsToRun(index, call.owner().asInternalName());
+    return isWovenWithCaller && callee.method().code().isPresent() ? null : callee;
+  }
+
+  /** Whether the build has already rewritten a class's calls. */
+  public static boolean isRewritten(ClassModel model) {
+    return StreamSupport.stream(model.constantPool().spliterator(), false)
+        .anyMatch(each -> each instanceof ClassEntry type && type.matches(HOOK));
+  }
+
+  /** Returns the rewritten class, or null if it calls no service. */
+  byte @Nullable [] rewrite(ClassFile classFile) {
+    return isRewritten(caller) || effects().isEmpty()
+        ? null
+        : classFile.transformClass(
+            caller,
+            ClassTransform.transformingMethodBodies(this::rewriteElement)
+                .andThen(ClassTransform.endHandler(this::addAdapters)));
+  }
+
+  private void rewriteElement(CodeBuilder code, CodeElement element) {
+    InvokeInstruction call = callOf(element);
+    Declared effect = effectOf(call);
+    if (call == null || effect == null) {
+      code.with(element);
+    } else if (element instanceof InvokeDynamicInstruction reference) {
+      redirect(code, reference, call);
+    } else {
+      String owner = ClassIndex.name(effect.owner());
+      String name = call.name().stringValue();
+      code.invokestatic(HOOK, "isStep", MethodTypeDesc.of(ConstantDescs.CD_boolean))
+          .ifThenElse(
+              durable ->
+                  durable.invokedynamic(
+                      DynamicCallSiteDesc.of(
+                          LINK,
+                          name,
+                          operands(call),
+                          ClassIndex.shown(owner),
+                          call.type().stringValue())),
+              plain -> {
+                // A service that was woven at build time records its calls in either edition.
+                if (isTwin && !ClassWeaver.isWoven(effect.owner())) {
+                  plain
+                      .ldc(SourceNames.call(owner, name))
+                      .invokestatic(
+                          HOOK,
+                          "onPlainCall",
+                          MethodTypeDesc.of(ConstantDescs.CD_void, ConstantDescs.CD_String));
+                }
+                plain.with(call);
+              });
+    }
+  }
+
+  private static MethodTypeDesc operands(InvokeInstruction call) {
+    return call.opcode() == Opcode.INVOKESTATIC
+        ? call.typeSymbol()
+        : call.typeSymbol().insertParameterTypes(0, call.owner().asSymbol());
+  }
+
+  private void redirect(
+      CodeBuilder code, InvokeDynamicInstruction reference, InvokeInstruction call) {
+    MethodTypeDesc captured = reference.typeSymbol();
+    DirectMethodHandleDesc adapter =
+        MethodHandleDesc.ofMethod(
+            caller.flags().has(AccessFlag.INTERFACE)
+                ? DirectMethodHandleDesc.Kind.INTERFACE_STATIC
+                : DirectMethodHandleDesc.Kind.STATIC,
+            caller.thisClass().asSymbol(),
+            "raftoral$service$" + adapters.size(),
+            // A static method must declare exactly the captured type, which may be a subclass.
+            captured.parameterCount() == 0
+                ? operands(call)
+                : operands(call).changeParameterType(0, captured.parameterType(0)));
+    adapters.put(adapter, call);
+    ConstantDesc[] arguments = reference.bootstrapArgs().toArray(ConstantDesc[]::new);
+    arguments[1] = adapter;
+    code.invokedynamic(reference.invokedynamic().asSymbol().withArgs(arguments));
+  }
+
+  private void addAdapters(ClassBuilder builder) {
+    adapters.forEach(
+        (adapter, call) -> {
+          MethodTypeDesc type = adapter.invocationType();
+          builder.withMethodBody(
+              adapter.methodName(),
+              type,
+              ClassFile.ACC_PRIVATE | ClassFile.ACC_STATIC | ClassFile.ACC_SYNTHETIC,
+              code -> {
+                for (int i = 0; i < type.parameterCount(); i++) {
+                  code.loadLocal(TypeKind.from(type.parameterType(i)), code.parameterSlot(i));
+                }
+                rewriteElement(code, call);
+                code.return_(TypeKind.from(type.returnType()));
+              });
+        });
+  }
+}

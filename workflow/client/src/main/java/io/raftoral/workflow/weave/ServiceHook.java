@@ -1,0 +1,35 @@
+package io.raftoral.workflow.weave;
+
+import io.raftoral.workflow.Workflow;
+import org.jspecify.annotations.Nullable;
+
+/** Called by the code that {@link ServiceCalls} inserts. Not for use by applications. */
+public final class ServiceHook {
+  private ServiceHook() {}
+
+  /** Whether a call of a service's side effect is a durable step on this thread. */
+  public static boolean isStep() {
+    RunOfFormat run = currentRun();
+    return run != null && run.edition() == 2;
+  }
+
+  /** Reports a call that every replica executes, if workflow code makes it. */
+  public static void onPlainCall(String effect) {
+    RunOfFormat run = currentRun();
+    if (run != null) {
+      run.report(
+          "@SideEffect "
+              + effect
+              + " belongs to a service, so this edition 1 run calls it on every node and in every replay."
+              + " Use edition 2 for new runs, or call it from a side effect of the workflow class");
+    }
+  }
+
+  private static @Nullable RunOfFormat currentRun() {
+    return Workflow.isRunning()
+            && !Workflow.isEffect()
+            && Workflow.context() instanceof RunOfFormat run
+        ? run
+        : null;
+  }
+}

@@ -1,0 +1,110 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
+import io.raftoral.workflow.annotation.SideEffect;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests the run-time check for side effects that change the run's objects. The lint is off. */
+class EffectWritesTest {
+  private final List<String> ledger = new CopyOnWriteArrayList<>();
+
+  static class Order {
+    public String paymentId = "none";
+  }
+
+  abstract static class Payment {
+    private final List<String> ledger;
+    private final Order order = new Order();
+    private String id = "none";
+    transient int cache;
+
+    Payment(List<String> ledger) {
+      this.ledger = ledger;
+    }
+
+    public String run(String how) {
+      authorize(how, order);
+      count();
+      capture(order);
+      return "paid";
+    }
+
+    @SideEffect(retry = @Retry(attempts = 3))
+    void authorize(String how, Order target) {
+      ledger.add("authorize");
+      switch (how) {
+        case "field" -> List.of("p1").forEach(each -> id = each);
+        case "argument" -> target.paymentId = "p1";
+        default -> cache++;
+      }
+    }
+
+    @AllowNondeterminism(reason = "only logged", rules = "replicated")
+    @SideEffect
+    void count() {
+      id += ".";
+    }
+
+    @SideEffect
+    void capture(Order target) {
+      ledger.add("capture " + id + target.paymentId);
+    }
+  }
+
+  @DistributedWorkflow(edition = 1)
+  static class First extends Payment {
+    First(List<String> ledger) {
+      super(ledger);
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class Second extends Payment {
+    Second(List<String> ledger) {
+      super(ledger);
+    }
+  }
+
+  @Test
+  void registrationRejectsTheWritesInEditionTwo() {
+    assertThatThrownBy(() -> WorkflowType.of(Second.class, ledger))
+        .hasMessageContainingAll("changes field id", "paymentId");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"field, changed field id", "argument, changed its argument"})
+  void aWriteBlocksAnEditionTwoRunAlsoAfterAFailover(String how, String message) {
+    DeployedCluster cluster = start(Second.class, how);
+    cluster.deploy(DeployedCluster.build(Second.class, ledger));
+
+    assertThat(ledger).containsExactly("authorize");
+    assertThat(cluster.problems("a")).anyMatch(each -> each.contains(message));
+  }
+
+  @Test
+  void transientFieldsAndSuppressedWritesDoNotBlock() {
+    assertThat(start(Second.class, "cache").describe("a").result()).isEqualTo("\"paid\"");
+  }
+
+  @Test
+  void anEditionOneRunContinues() {
+    assertThat(start(First.class, "field").describe("a").result()).isEqualTo("\"paid\"");
+  }
+
+  private DeployedCluster start(Class<?> workflow, String how) {
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.EVERY_NODE, DeployedCluster.build(workflow, ledger));
+    cluster.start("a", "'" + how + "'");
+    return cluster;
+  }
+}

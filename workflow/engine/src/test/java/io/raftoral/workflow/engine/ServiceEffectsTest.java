@@ -1,0 +1,282 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.annotation.Retry;
+import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.Signal;
+import io.raftoral.workflow.weave.WeaveMain;
+import io.raftoral.workflow.wire.Format;
+import java.lang.reflect.Proxy;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests {@code @SideEffect} on services that all runs share. */
+class ServiceEffectsTest {
+  private final List<String> ledger = new CopyOnWriteArrayList<>();
+
+  record Receipt(String id) {}
+
+  interface Store<T> {
+    @SideEffect
+    T load(String id);
+  }
+
+  static class Account {
+    final List<String> ledger;
+
+    Account(List<String> ledger) {
+      this.ledger = ledger;
+    }
+
+    @SideEffect
+    long withdraw(long cents, String... notes) {
+      ledger.add("withdraw " + cents);
+      return cents + notes.length;
+    }
+
+    @SideEffect
+    void mail(String to) {
+      ledger.add("mail " + to);
+    }
+  }
+
+  static final class Bank extends Account implements Store<Receipt> {
+    Bank(List<String> ledger) {
+      super(ledger);
+    }
+
+    @Override
+    public Receipt load(String id) {
+      ledger.add("load");
+      return new Receipt(id);
+    }
+
+    @SideEffect(retry = @Retry(attempts = 2, backoff = "10ms"))
+    private void decline() {
+      ledger.add("attempt " + Workflow.attempt());
+      throw new IllegalArgumentException("declined");
+    }
+
+    @SideEffect
+    static void audit(Bank bank) {
+      bank.mail("auditor");
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class EveryCall {
+    private final Bank bank;
+
+    EveryCall(List<String> ledger) {
+      bank = new Bank(ledger);
+    }
+
+    public String run(String id) {
+      Store<Receipt> store = bank;
+      StringBuilder result = new StringBuilder(store.load(id).id() + bank.withdraw(5, "a", "b"));
+      List.of("bound").forEach(bank::mail);
+      Map.of(bank, "unbound").forEach(Bank::mail);
+      Workflow.all(List.of(9L), bank::withdraw);
+      new Object() {
+        void send() {
+          bank.mail("inner");
+        }
+      }.send();
+      Bank.audit(bank);
+      try {
+        bank.decline();
+      } catch (IllegalArgumentException e) {
+        result.append(e.getMessage());
+      }
+      return result + Workflow.receive("go", String.class);
+    }
+  }
+
+  @Test
+  void everyFormOfCallRunsOnce() {
+    assertRunsOnce(EveryCall.class);
+  }
+
+  @Test
+  void everyFormOfCallRunsOnceAfterBuildTimeWeaving(@TempDir Path directory) throws Exception {
+    String self = ServiceEffectsTest.class.getName();
+    Path compiled =
+        Path.of(Objects.requireNonNull(getClass().getResource("ServiceEffectsTest.class")).toURI())
+            .resolveSibling("");
+    Path copies =
+        Files.createDirectories(directory.resolve(getClass().getPackageName().replace('.', '/')));
+    try (var files = Files.newDirectoryStream(compiled, "ServiceEffectsTest*.class")) {
+      for (Path file : files) {
+        Files.copy(file, copies.resolve(file.getFileName()));
+      }
+    }
+    assertThat(WeaveMain.weave(directory)).isNotEmpty();
+    assertThat(WeaveMain.weave(directory)).isEmpty();
+    try (URLClassLoader loader =
+        new URLClassLoader(new URL[] {directory.toUri().toURL()}, getClass().getClassLoader()) {
+          @Override
+          protected synchronized Class<?> loadClass(String name, boolean resolve)
+              throws ClassNotFoundException {
+            return name.startsWith(self) && findLoadedClass(name) == null
+                ? findClass(name)
+                : super.loadClass(name, resolve);
+          }
+
+          @Override
+          public @Nullable URL getResource(String name) {
+            return findResource(name) == null ? super.getResource(name) : findResource(name);
+          }
+        }) {
+      assertRunsOnce(loader.loadClass(EveryCall.class.getName()));
+    }
+  }
+
+  private void assertRunsOnce(Class<?> workflow) {
+    WorkflowType<?, ?> type = WorkflowType.of(workflow, ledger);
+    DeployedCluster cluster = new DeployedCluster(OwnersMode.EVERY_NODE, type);
+    cluster.start("a", "'r'");
+    cluster.deploy(type);
+    cluster.signal("a", "go", "'!'");
+
+    assertThat(cluster.describe("a").result())
+        .as("%s", cluster.describe("a"))
+        .isEqualTo("\"r7declined!\"");
+    assertThat(ledger)
+        .containsExactly(
+            "load",
+            "withdraw 5",
+            "mail bound",
+            "mail unbound",
+            "withdraw 9",
+            "mail inner",
+            "mail auditor",
+            "attempt 1",
+            "attempt 2");
+    cluster.assertNeverBlocked();
+  }
+
+  /** In edition 1, the branch's read of a handler's field selects the THREADS scheduler. */
+  abstract static class Campaign {
+    private final Account account;
+    @Replicated private boolean stopped;
+
+    Campaign(Account account) {
+      this.account = account;
+    }
+
+    public boolean run(String to) {
+      account.mail(to);
+      return Workflow.all(
+              List.of(to),
+              _ -> {
+                Workflow.sleep(Duration.ofMinutes(1));
+                return stopped;
+              })
+          .getFirst();
+    }
+
+    @Signal
+    void stop(boolean value) {
+      stopped = value;
+    }
+  }
+
+  @DistributedWorkflow(name = "campaign")
+  static class Before extends Campaign {
+    Before(Account account) {
+      super(account);
+    }
+  }
+
+  @DistributedWorkflow(name = "campaign", edition = 2)
+  static class After extends Campaign {
+    After(Account account) {
+      super(account);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {Format.FIFTH, Format.NEWEST})
+  void openRunsKeepThePlainCallAndTheirSchedulerWhenTheTypeMovesToEditionTwo(int format) {
+    Account account = new Account(ledger);
+    DeployedCluster cluster =
+        new DeployedCluster(OwnersMode.EVERY_NODE, format, WorkflowType.of(Before.class, account));
+    cluster.start("old", "'old'");
+    cluster.deploy(WorkflowType.of(After.class, account));
+    cluster.start("new", "'new'");
+    cluster.signal("old", "stop", "true");
+    cluster.signal("new", "stop", "true");
+    cluster.three.advance(70_000);
+
+    assertThat(cluster.describe("old").result()).isEqualTo("false");
+    assertThat(cluster.describe("new").result()).isEqualTo("true");
+    assertThat(ledger)
+        .containsOnlyOnce("mail new")
+        .filteredOn("mail old"::equals)
+        .hasSizeGreaterThan(1);
+    cluster.assertNeverBlocked();
+  }
+
+  interface Invalid {
+    @SideEffect(timeout = "soon")
+    void late();
+
+    @SideEffect
+    Thread thread();
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class BadOption {
+    private final Invalid service;
+
+    BadOption(Invalid service) {
+      this.service = service;
+    }
+
+    public void run() {
+      service.late();
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class BadResult {
+    private final Invalid service;
+
+    BadResult(Invalid service) {
+      this.service = service;
+    }
+
+    public void run() {
+      service.thread();
+    }
+  }
+
+  @Test
+  void registrationValidatesTheSideEffectsOfServices() {
+    Object service =
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(), new Class<?>[] {Invalid.class}, (_, _, _) -> null);
+    assertThatThrownBy(() -> WorkflowType.of(BadOption.class, service))
+        .hasMessageContaining("Invalid.late, timeout");
+    assertThatThrownBy(() -> WorkflowType.of(BadResult.class, service))
+        .hasMessageContaining("Invalid.thread does not survive");
+  }
+}
