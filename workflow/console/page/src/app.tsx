@@ -89,6 +89,9 @@ const VIEWS: Record<string, (props: { route: Route }) => JSX.Element> = {
 
 const TITLES: Record<string, string> = { '': 'Overview', runs: 'Runs', queues: 'Queues', tasks: 'Tasks', schedules: 'Schedules', batch: 'Batch', batches: 'Batches' };
 
+/** The user of a console without authentication. */
+const ANONYMOUS = 'loopback';
+
 function Shell({ session }: { session: Session }): JSX.Element {
   const route = useRoute();
   const name = route.path[0] ?? '';
@@ -123,6 +126,11 @@ function Shell({ session }: { session: Session }): JSX.Element {
         <FindRun input={find} />
         <RunningBatch />
         <span class="space" />
+        {session.user !== ANONYMOUS && (
+          <span class="user" title={'Signed in as ' + session.user + ' (' + (session.roles ?? [session.role]).join(', ') + ')'}>
+            <Text value={session.user} max={40} />
+          </span>
+        )}
         <ZoneSwitch />
         <ThemeSwitch />
         <Liveness />

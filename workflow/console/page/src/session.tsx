@@ -23,6 +23,12 @@ export function useMayAct(): boolean {
   return useContext(Known)?.role === 'operator';
 }
 
+/** Whether the user may start, signal and update runs. */
+export function useMayStart(): boolean {
+  const session = useContext(Known);
+  return session?.role === 'operator' || session?.roles?.includes('starter') === true;
+}
+
 /** The node that serves this page; undefined if the console is standalone. */
 export function useOwnNode(): string | undefined {
   return useContext(Known)?.node ?? undefined;

@@ -86,16 +86,17 @@ function consoleOf(name: string, child: ChildProcess): Promise<string> {
 }
 
 /**
- * Starts three nodes. They serve requests once they have elected a leader.
+ * Starts the nodes. They serve requests once they have elected a leader.
  *
- * @param tokens operator tokens by user name; empty for no authentication
+ * @param tokens tokens by user name; empty for no authentication
+ * @param roles the roles of the users who are not operators
  */
-export async function startCluster(tokens: Record<string, string> = {}): Promise<RealCluster> {
+export async function startCluster(tokens: Record<string, string> = {}, roles: Record<string, string> = {}, size = 3): Promise<RealCluster> {
   const data = mkdtempSync(join(tmpdir(), 'raftoral-page-'));
-  const people = Object.entries(tokens).map(([name, token]) => 'operator ' + name + ' ' + token + '\n');
+  const people = Object.entries(tokens).map(([name, token]) => (roles[name] ?? 'operator') + ' ' + name + ' ' + token + '\n');
   const more = people.length === 0 ? [] : ['--console-tokens', join(data, 'tokens')];
   writeFileSync(join(data, 'tokens'), people.join(''));
-  const addresses = (await freePorts(3)).map((port, i) => ({ name: 'n' + (i + 1), listen: '127.0.0.1:' + port }));
+  const addresses = (await freePorts(size)).map((port, i) => ({ name: 'n' + (i + 1), listen: '127.0.0.1:' + port }));
   const peers = addresses.map(({ name, listen }) => name + '=' + listen).join(',');
   const processes = addresses.map(({ name, listen }) => startNode(name, listen, peers, join(data, name), more));
   const close = async (): Promise<void> => {

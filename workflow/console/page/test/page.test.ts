@@ -57,6 +57,25 @@ task('The overview lists the items that need attention and links to them', async
   assert.match(page.url(), /type=order-fulfilment&status=COMPLETED/);
 });
 
+task('A run that only the export has is found by its ID, and is read-only', async page => {
+  const exported = /runs\/order-41[/?]/;
+  await page.route(exported, async route => {
+    if (!route.request().url().includes('includeExport=true')) {
+      return route.fulfill({ status: 404, contentType: 'application/problem+json', json: { code: 'UNKNOWN_WORKFLOW', detail: 'unknown', retryable: false } });
+    }
+    return route.fulfill({ json: { ...((await (await route.fetch()).json()) as object), exported: true } });
+  });
+  await page.getByRole('search').getByRole('combobox').fill('order-41');
+  await page.keyboard.press('Enter');
+  await sees(page, 'It was read from the export');
+  await page.getByPlaceholder('Find a step').waitFor();
+  await page.getByRole('link', { name: /^Journal/ }).click();
+  await page.locator('main tbody tr').first().waitFor();
+  assert.equal(await page.getByRole('button', { name: /Restart|Delete|Query/ }).count(), 0);
+  assert.equal(await page.getByRole('link', { name: /Replicas|Related/ }).count(), 0);
+  await page.unroute(exported);
+});
+
 task('The labels of each node are shown, as text', async page => {
   const nodes = page.getByRole('region', { name: 'Nodes' });
   await nodes.getByRole('columnheader', { name: 'Labels' }).waitFor();

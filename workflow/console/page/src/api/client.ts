@@ -1,5 +1,5 @@
 import { parseExactly } from '../model/json';
-import type { ProblemBody } from './types';
+import type { ProblemBody, RunDetail } from './types';
 
 /** All requests go to the console that served this page. */
 
@@ -145,4 +145,16 @@ export function newKey(): string {
   // randomUUID is unavailable on pages that are served remotely without TLS.
   const random = crypto.getRandomValues(new Uint8Array(16));
   return 'console-' + Array.from(random, byte => byte.toString(16).padStart(2, '0')).join('');
+}
+
+/** Loads a run from the cluster or else from the export. Consoles of earlier releases reject only the second request. */
+export async function getRun(id: string, query: Query, signal?: AbortSignal): Promise<RunDetail> {
+  try {
+    return await get<RunDetail>(['runs', id], query, signal);
+  } catch (thrown) {
+    if (problemOf(thrown).status !== 404) {
+      throw thrown;
+    }
+    return get<RunDetail>(['runs', id], { ...query, includeExport: true }, signal);
+  }
 }

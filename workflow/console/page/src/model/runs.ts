@@ -6,6 +6,11 @@ export function earlierRun(run: RunDetail): string | undefined {
   return run.endedAt === null ? undefined : String(run.run);
 }
 
+/** The parameters by which to request more of a run's data. */
+export function runQuery(run: RunDetail): { run: string | undefined; includeExport: boolean | undefined } {
+  return { run: earlierRun(run), includeExport: run.exported };
+}
+
 /** Whether no later run of the ID is known. */
 export function isLatest(run: RunDetail): boolean {
   return (run.successor === null || run.successor === undefined) && run.status !== 'CONTINUED_AS_NEW';

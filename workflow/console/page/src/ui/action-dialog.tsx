@@ -1,7 +1,7 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { newKey, type Problem, problemOf } from '../api/client';
-import { useMayAct } from '../session';
+import { useMayAct, useMayStart } from '../session';
 import { Command } from './copy';
 import { Dialog } from './dialog';
 import { ProblemNotice } from './notice';
@@ -22,8 +22,8 @@ interface Props<T> {
   confirm: string;
   danger?: boolean;
   wide?: boolean;
-  /** Whether the action is read-only, and so allowed for readers. */
-  harmless?: boolean;
+  /** The role that the action requires, if it is not reserved for operators. */
+  requires?: 'reader' | 'starter';
   /** The form's content. A change triggers another dry run. */
   form: string;
   /** Why the form cannot be sent yet; empty if it can. */
@@ -42,7 +42,8 @@ interface Props<T> {
  * A confirmation dialog. A dry run shows in advance any rejection, and the equivalent CLI command.
  */
 export function ActionDialog<T extends { command: string }>(props: Props<T>): JSX.Element {
-  const mayAct = useMayAct() || props.harmless === true;
+  const role = props.requires ?? 'operator';
+  const mayAct = { reader: true, starter: useMayStart(), operator: useMayAct() }[role];
   const key = useRef(newKey());
   const [plan, setPlan] = useState<T | null>(null);
   const [problem, setProblem] = useState<Problem | null>(null);
@@ -105,7 +106,7 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
         <ProblemNotice problem={problem} />
         {problem?.code === 'RUN_ENDED' && props.meanwhile}
         {problem?.unsure === true && <p class="muted">The outcome is unknown. Retrying is safe: the request is idempotent.</p>}
-        {!mayAct && <p class="notice">You have read-only access. The CLI command needs its own client certificate.</p>}
+        {!mayAct && <p class="notice">This action requires the {role} role. The CLI command needs its own client certificate.</p>}
         <Command text={plan?.command} />
         <footer>
           {missing !== '' && <span class="muted">{missing}</span>}

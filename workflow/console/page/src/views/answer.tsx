@@ -3,7 +3,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import { newKey, type Problem, problemOf, send } from '../api/client';
 import type { RunDetail } from '../api/types';
 import { answersOf, type Draft, draftJson } from '../model/schema';
-import { useMayAct, useExpectedRun, useTypeRefresh, useTypes } from '../session';
+import { useMayStart, useExpectedRun, useTypeRefresh, useTypes } from '../session';
 import { announce } from '../ui/announce';
 import { ProblemNotice } from '../ui/notice';
 import { Text } from '../ui/text';
@@ -26,8 +26,8 @@ export function Answer({ run, onOther, onDone }: { run: RunDetail; onOther: () =
   const signal = signals.find(one => one.name === name);
   const schema = schemaOf(signal);
   useTypeRefresh(name !== undefined && signal === undefined);
-  const mayAct = useMayAct();
-  return name === undefined || schema === null || !mayAct ? null : (
+  const mayStart = useMayStart();
+  return name === undefined || schema === null || !mayStart ? null : (
     <Choices key={run.run + ' ' + name + ' ' + (doing?.since ?? '')} run={run} name={name} schema={schema} onOther={onOther} onDone={onDone} />
   );
 }

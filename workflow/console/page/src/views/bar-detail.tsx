@@ -26,7 +26,7 @@ function before(row: Row): number {
 
 /** Shows a step's details and actions. */
 export function BarDetail({ row, run, onRestart, onClose }: Props): JSX.Element {
-  const mayAct = useMayAct();
+  const mayAct = useMayAct() && run.exported !== true;
   const { bar } = row;
   const position = bar.position ?? null;
   const child = bar.child ?? null;

@@ -5,7 +5,7 @@ import { useLoad } from '../api/load';
 import type { Conversation, RunDetail } from '../api/types';
 import { money, tokensInWords } from '../model/conversation';
 import { pretty } from '../model/json';
-import { earlierRun } from '../model/runs';
+import { runQuery } from '../model/runs';
 import { count, counted } from '../model/text';
 import { Empty, Loading, ProblemNotice } from '../ui/notice';
 import { Text } from '../ui/text';
@@ -22,7 +22,7 @@ const ROLES: Record<string, string> = { system: 'System', user: 'User', tool: 'T
 /** Shows an agent's model calls as a conversation. */
 export function ConversationView({ run, version }: { run: RunDetail; version: number }): JSX.Element {
   const ask = (before?: number, signal?: AbortSignal): Promise<Conversation> =>
-    get<Conversation>(['runs', run.workflow, 'conversation'], { run: earlierRun(run), limit: PAGE, before }, signal);
+    get<Conversation>(['runs', run.workflow, 'conversation'], { ...runQuery(run), limit: PAGE, before }, signal);
   const loaded = useLoad('conversation ' + run.run, signal => ask(undefined, signal), version);
   const [earlier, setEarlier] = useState<Turn[]>([]);
   const [problem, setProblem] = useState<Problem | null>(null);

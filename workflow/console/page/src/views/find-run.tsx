@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import { useEffect, useId, useState } from 'preact/hooks';
-import { get } from '../api/client';
+import { get, getRun } from '../api/client';
 import type { Run, RunPage } from '../api/types';
 import { uniqueIdMatch } from '../model/runs';
 import { address, go } from '../router';
@@ -57,7 +57,7 @@ export function FindRun({ input }: { input: { current: HTMLInputElement | null }
       return run === undefined ? undefined : leave(address(['run', run.workflow]));
     }
     try {
-      await get(['runs', part], { values: 'text', valueChars: 0 });
+      await getRun(part, { values: 'text', valueChars: 0 });
       leave(address(['run', part]));
     } catch {
       const found = await get<RunPage>(['runs'], { text: part, newest: true, limit: 50 }).catch(() => null);

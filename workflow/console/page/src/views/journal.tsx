@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { get } from '../api/client';
 import { useLoad } from '../api/load';
 import type { JournalEntry, JournalPage, RunDetail, ValueText } from '../api/types';
-import { earlierRun } from '../model/runs';
+import { runQuery } from '../model/runs';
 import { count } from '../model/text';
 import { useMayAct } from '../session';
 import { Download } from '../ui/download';
@@ -33,7 +33,7 @@ export function Journal({
     signal =>
       get<JournalPage>(
         ['runs', run.workflow, 'journal'],
-        { run: earlierRun(run), limit: PAGE, pageToken: token, values: 'text', valueChars: VALUE_CHARS },
+        { ...runQuery(run), limit: PAGE, pageToken: token, values: 'text', valueChars: VALUE_CHARS },
         signal,
       ),
     version,
@@ -56,7 +56,7 @@ export function Journal({
           Page {pages.length}, {count(run.checkpoints)} positions in total
         </span>
         <span class="space" />
-        <Download path={['runs', run.workflow, 'journal']} query={{ run: earlierRun(run) }} file={run.workflow + '.ndjson'} />
+        <Download path={['runs', run.workflow, 'journal']} query={runQuery(run)} file={run.workflow + '.ndjson'} />
       </div>
       {entries.length === 0 ? (
         <Empty>The journal is empty.</Empty>
@@ -109,13 +109,13 @@ interface RowProps {
 }
 
 function EntryRow({ entry, run, open, onToggle, onRestart }: RowProps): JSX.Element {
-  const mayAct = useMayAct();
+  const mayAct = useMayAct() && run.exported !== true;
   // The API cannot return a single entry, so page through the journal without truncation.
   const whole = async (): Promise<ValueText> => {
     let token: string | null = '';
     while (token !== null) {
       const page: JournalPage = await get<JournalPage>(['runs', run.workflow, 'journal'], {
-        run: earlierRun(run),
+        ...runQuery(run),
         limit: 100,
         pageToken: token,
         values: 'text',

@@ -13,6 +13,7 @@ import { Value } from '../ui/value';
 import { type Edited, initialEdit, ValueEditor } from '../ui/value-editor';
 import { inWords } from './doing';
 import { ConflictNotice } from './conflict';
+import { ListedSubject, Subject } from './subject';
 
 const REASON_CHARS = 200;
 
@@ -63,7 +64,7 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
         </>
       }
       confirm={query ? 'Run query' : 'Send'}
-      harmless={query}
+      requires={query ? 'reader' : 'starter'}
       form={name + '\n' + (value.json ?? '')}
       missing={name === '' ? 'Choose a name' : value.problem}
       send={({ dryRun, key }: Try) =>
@@ -81,6 +82,7 @@ export function MessageDialog({ run, message, onClose }: { run: Run; message: Me
       meanwhile={<ConflictNotice run={run} onClose={onClose} />}
     >
       <p class="muted">{EXPLAINED[message]}</p>
+      {!query && ('input' in run ? <Subject run={run as RunDetail} /> : <ListedSubject run={run} />)}
       <NameField message={message} known={known} name={name} onChange={choose} />
       {name !== '' && <ValueEditor key={name} schema={schemaOf(handler)} value={value} optional={query} onChange={setValue} />}
       {answer !== null && (

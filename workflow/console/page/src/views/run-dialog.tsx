@@ -1,6 +1,6 @@
 import type { JSX } from 'preact';
 import type { Run } from '../api/types';
-import { AfterTypes, useMayAct } from '../session';
+import { AfterTypes, useMayAct, useMayStart } from '../session';
 import { RestartDialog } from './restart';
 import { DeleteDialog, EndDialog, type Message, MessageDialog } from './run-actions';
 
@@ -30,7 +30,8 @@ export function RunDialog({ open, onClose }: { open: Opened; onClose: () => void
 
 /** The most common actions, available directly in the list. */
 export function RowActions({ run, onOpen }: { run: Run; onOpen: (open: Opened) => void }): JSX.Element | null {
-  if (!useMayAct()) {
+  const mayAct = useMayAct();
+  if (!useMayStart()) {
     return null;
   }
   const button = (label: string, open: Open, danger = false): JSX.Element => (
@@ -46,7 +47,7 @@ export function RowActions({ run, onOpen }: { run: Run; onOpen: (open: Opened) =
   return (
     <span class="row-actions">
       {run.endedAt === null && button('Signal', { kind: 'signal' })}
-      {run.endedAt === null ? button('Terminate', { kind: 'terminate' }, true) : button('Restart', { kind: 'restart', position: null })}
+      {mayAct && (run.endedAt === null ? button('Terminate', { kind: 'terminate' }, true) : button('Restart', { kind: 'restart', position: null }))}
     </span>
   );
 }

@@ -1,15 +1,15 @@
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { get } from '../api/client';
+import { get, getRun } from '../api/client';
 import { useEvent } from '../api/live';
 import { useLoad } from '../api/load';
 import type { ReplicaList, Run, RunChange, RunDetail, RunPage, Timeline, ValueText } from '../api/types';
 import { blockageOf } from '../model/blocked';
 import { hasModelCalls } from '../model/conversation';
-import { earlierRun, isLatest } from '../model/runs';
+import { isLatest, runQuery } from '../model/runs';
 import { count, counted } from '../model/text';
 import { address, type Route } from '../router';
-import { useMayAct } from '../session';
+import { useMayAct, useMayStart } from '../session';
 import { Copy } from '../ui/copy';
 import { Loading, ProblemNotice } from '../ui/notice';
 import { BlockedBadge, isQueued, QueuedBadge, StatusBadge } from '../ui/status';
@@ -26,6 +26,7 @@ import { Journal } from './journal';
 import { HeaderList, RunNotes } from './notes';
 import { ReplicasView, ReplicaStrip, RetryBlocked } from './replicas';
 import { type Open, type Opened, RunDialog } from './run-dialog';
+import { Subject } from './subject';
 import { TimelineView } from './timeline';
 import { Variables } from './variables';
 
@@ -42,12 +43,11 @@ export function RunView({ route }: { route: Route }): JSX.Element {
   const id = route.path[1] ?? '';
   const number = route.query.get('run') ?? '';
   const asked = route.query.get('tab') as Tab | null;
-  const tab = asked !== null && TABS.includes(asked) ? asked : 'timeline';
   const key = id + '\n' + number;
   const version = useVersion(id);
   const run = useLoad(
     key,
-    signal => get<RunDetail>(['runs', id], { run: number, values: 'text', valueChars: VALUE_CHARS }, signal),
+    signal => getRun(id, { run: number, values: 'text', valueChars: VALUE_CHARS }, signal),
     version,
   );
   // Only a workflow's latest run has replicas.
@@ -73,13 +73,15 @@ export function RunView({ route }: { route: Route }): JSX.Element {
     );
   }
   const detail = run.data;
-  const newest = isLatest(detail);
+  const available = TABS.filter(one => detail.exported !== true || (one !== 'replicas' && one !== 'related'));
+  const tab = asked !== null && available.includes(asked) ? asked : 'timeline';
+  const newest = isLatest(detail) && detail.exported !== true;
   const blockage = blockageOf(detail, replicas.data?.replicas ?? []);
   const open = (wanted: Open): void => setOpened({ ...wanted, run: detail });
   const whole =
     (name: string): (() => Promise<ValueText>) =>
     async () => {
-      const all = await get<RunDetail>(['runs', id], { run: earlierRun(detail), values: 'text' });
+      const all = await get<RunDetail>(['runs', id], { ...runQuery(detail), values: 'text' });
       return name === 'input' ? all.input : name === 'result' ? all.result! : all.variables.find(one => one.name === name.slice(1))!.value;
     };
   const to = (other: Tab): string => address(['run', id], { run: number, tab: other === 'timeline' ? '' : other });
@@ -100,7 +102,8 @@ export function RunView({ route }: { route: Route }): JSX.Element {
     <main class="run">
       <Head run={detail} newest={newest} blocked={blockage?.stopsRun === true} onOpen={open} />
       <ProblemNotice problem={run.problem} />
-      {!newest && (
+      {detail.exported === true && <p class="notice">This run is no longer in the cluster. It was read from the export, and is read-only.</p>}
+      {!isLatest(detail) && (
         <p class="notice">
           This is an earlier run. <a href={address(['run', id])}>Show the latest run</a>
         </p>
@@ -127,12 +130,13 @@ export function RunView({ route }: { route: Route }): JSX.Element {
       )}
       {detail.endedAt === null && (
         <DoingList doing={detail.doing.filter(one => one.kind !== 'blocked')}>
+          {detail.doing.some(one => one.kind === 'signal' || one.kind === 'condition') && <Subject run={detail} />}
           <Answer run={detail} onOther={() => open({ kind: 'signal' })} onDone={run.reload} />
         </DoingList>
       )}
       <RunNotes run={detail} blockage={blockage} />
       <nav class="tabs" aria-label="Run details">
-        {TABS.filter(one => one !== 'conversation' || one === tab || AGENT_TYPES.has(detail.type)).map(one => (
+        {available.filter(one => one !== 'conversation' || one === tab || AGENT_TYPES.has(detail.type)).map(one => (
           <a key={one} href={to(one)} aria-current={one === tab ? 'page' : undefined}>
             {tabs[one]}
           </a>
@@ -237,7 +241,8 @@ function Count({ of }: { of: number }): JSX.Element {
 function Head(props: { run: RunDetail; newest: boolean; blocked: boolean; onOpen: (open: Open) => void }): JSX.Element {
   const { run, newest, blocked, onOpen } = props;
   const open = run.endedAt === null;
-  const mayAct = useMayAct();
+  const mayAct = useMayAct() && run.exported !== true;
+  const mayStart = useMayStart();
   const deleteButton = !open && mayAct && (
     <button type="button" class="danger-text" onClick={() => onOpen({ kind: 'delete' })}>
       Delete…
@@ -252,7 +257,7 @@ function Head(props: { run: RunDetail; newest: boolean; blocked: boolean; onOpen
         <Copy text={run.workflow} label="Copy ID" />
         {newest && (
           <div class="actions" role="group" aria-label="Actions">
-            {open && mayAct && (
+            {open && mayStart && (
               <>
                 <button type="button" onClick={() => onOpen({ kind: 'signal' })}>
                   Signal…
@@ -339,7 +344,7 @@ function TimelineTab({
 }): JSX.Element {
   const timeline = useLoad(
     'timeline ' + run.run,
-    signal => get<Timeline>(['runs', run.workflow, 'timeline'], { run: earlierRun(run) }, signal),
+    signal => get<Timeline>(['runs', run.workflow, 'timeline'], runQuery(run), signal),
     version,
   );
   const talking = timeline.data !== null && hasModelCalls(timeline.data.bars);

@@ -5,7 +5,7 @@ import type { Run } from '../api/types';
 import { conditionOf, type Filter, filterOf, narrows, queryOf, toParameters } from '../model/filter';
 import { briefError, count, counted } from '../model/text';
 import { address, go, present, type Route } from '../router';
-import { AfterTypes, useMayAct } from '../session';
+import { AfterTypes, useMayStart } from '../session';
 import { Command } from '../ui/copy';
 import { Download } from '../ui/download';
 import { Empty, Loading, ProblemNotice } from '../ui/notice';
@@ -32,7 +32,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
   const [chosen, setChosen] = useState<Chosen>(new Map());
   const [starting, setStarting] = useState(false);
   const [opened, setOpened] = useState<Opened | null>(null);
-  const mayAct = useMayAct();
+  const mayStart = useMayStart();
   useEffect(() => setChosen(new Map()), [key]);
   // Read the filter from the current URL, so that two quick changes do not overwrite each other.
   const change = (changed: Partial<Filter>): void => go(address(['runs'], queryOf({ ...filterOf(present().query), ...changed })), true);
@@ -50,7 +50,7 @@ export function Runs({ route }: { route: Route }): JSX.Element {
         {list.runs !== null && list.runs.length > 0 && (
           <Download path={['runs']} query={toParameters(filter, Date.now())} file="runs.csv" accept="text/csv" label="Export CSV" />
         )}
-        {mayAct && (
+        {mayStart && (
           <button type="button" onClick={() => setStarting(true)}>
             Start a run…
           </button>
@@ -74,7 +74,10 @@ export function Runs({ route }: { route: Route }): JSX.Element {
       {list.runs === null ? (
         list.problem === null && <Loading lines={8} />
       ) : list.runs.length === 0 && !list.hasMore ? (
-        <Empty>{narrows(filter) ? 'No run matches.' : 'No runs yet.'}</Empty>
+        <Empty>
+          {narrows(filter) ? 'No run matches.' : 'No runs yet.'}{' '}
+          {filter.text !== '' && <a href={address(['run', filter.text])}>Look up this ID in the export</a>}
+        </Empty>
       ) : (
         <RunTable
           runs={list.runs}

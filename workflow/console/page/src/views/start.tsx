@@ -21,6 +21,7 @@ export function StartDialog({ onClose }: { onClose: () => void }): JSX.Element {
     <ActionDialog<Done>
       title="Start a run"
       confirm="Start"
+      requires="starter"
       form={body}
       missing={type === '' ? 'Choose a type' : id === '' ? 'Enter an ID' : input.problem}
       send={({ dryRun, key }: Try) => send('POST', ['runs'], body, { query: { dryRun }, key })}

@@ -6,7 +6,7 @@ import type { RunDetail, Timeline } from '../api/types';
 import { Axis, idleRanges, type Range } from '../model/axis';
 import { labelOf, type Row, rowsOf, worstFirst } from '../model/rows';
 import { withCurrentActivities } from '../model/present';
-import { earlierRun } from '../model/runs';
+import { runQuery } from '../model/runs';
 import { count, counted } from '../model/text';
 import { duration } from '../model/time';
 import { Empty } from '../ui/notice';
@@ -145,7 +145,7 @@ function useFoundSteps(run: RunDetail, loaded: Timeline, wanted: string): Timeli
   }, [wanted]);
   const partly = loaded.total > loaded.bars.length && settled !== '';
   const found = useLoad<Timeline | null>(partly ? run.run + ' ' + settled : '', signal =>
-    partly ? get<Timeline>(['runs', run.workflow, 'timeline'], { run: earlierRun(run), find: settled }, signal) : Promise.resolve(null),
+    partly ? get<Timeline>(['runs', run.workflow, 'timeline'], { ...runQuery(run), find: settled }, signal) : Promise.resolve(null),
   );
   return partly && wanted !== '' && found.data !== null ? found.data : loaded;
 }

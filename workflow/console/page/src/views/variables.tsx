@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks';
 import { get } from '../api/client';
 import { useLoad } from '../api/load';
 import type { RunDetail, ValueText, Variable } from '../api/types';
-import { earlierRun } from '../model/runs';
+import { runQuery } from '../model/runs';
 import { Empty, Loading, ProblemNotice } from '../ui/notice';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
@@ -40,7 +40,7 @@ export function Variables({ run, whole }: { run: RunDetail; whole: (name: string
 function History({ run, name }: { run: RunDetail; name: string }): JSX.Element {
   const loaded = useLoad(
     run.run + name,
-    signal => get<Variable>(['runs', run.workflow, 'variables', name], { run: earlierRun(run), values: 'text', valueChars: 2_000 }, signal),
+    signal => get<Variable>(['runs', run.workflow, 'variables', name], { ...runQuery(run), values: 'text', valueChars: 2_000 }, signal),
     run.checkpoints,
   );
   if (loaded.data === null) {
