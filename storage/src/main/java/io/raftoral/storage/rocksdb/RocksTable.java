@@ -303,6 +303,7 @@ final class RocksTable implements Table {
           try (WriteBatch raw = new WriteBatch(batch.toByteArray())) {
             db.write(options, raw);
           }
+          requireNoBackgroundError();
         });
   }
 
@@ -383,6 +384,23 @@ final class RocksTable implements Table {
     // if compaction is blocked.
     try (FlushOptions options = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
       db.flush(options, List.copyOf(families));
+    }
+    requireNoBackgroundError();
+  }
+
+  /**
+   * Fails if a flush or compaction has ever failed, even if RocksDB has resumed since. An event
+   * listener would miss errors: RocksJava throws instead of calling it for the reasons that its
+   * enum lacks.
+   */
+  private void requireNoBackgroundError() throws RocksDBException {
+    if (db.getLongProperty("rocksdb.background-errors") > 0) {
+      // While RocksDB is stopped, a write fails with the original error.
+      try (WriteBatch empty = new WriteBatch()) {
+        db.write(unlogged, empty);
+      }
+      throw new RocksDBException(
+          "a background flush or compaction has failed, for example on a full disk; the file LOG in that directory has the cause");
     }
   }
 

@@ -7,9 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.rocksdb.AbstractEventListener;
 import org.rocksdb.AbstractNativeReference;
-import org.rocksdb.BackgroundErrorReason;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.ColumnFamilyDescriptor;
@@ -26,7 +24,6 @@ import org.rocksdb.Priority;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileWriter;
-import org.rocksdb.Status;
 import org.rocksdb.WALRecoveryMode;
 import org.rocksdb.util.StdErrLogger;
 
@@ -81,7 +78,6 @@ final class RocksTuning implements AutoCloseable {
   private final DBOptions options;
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
   private final List<AbstractNativeReference> owned = new ArrayList<>();
-  private final List<AbstractEventListener> listeners = new ArrayList<>();
 
   private RocksTuning(DBOptions options) {
     this.options = options;
@@ -150,9 +146,9 @@ final class RocksTuning implements AutoCloseable {
    * Configures RocksDB's own write-ahead log, and registers and takes ownership of {@code newest}.
    */
   RocksTuning writingAhead(NewestWal newest, long maxWalBytes) {
-    listeners.add(own(newest));
+
     // No manual WAL flush: an unsynced write, such as a commit index, must survive a process crash.
-    options.setListeners(listeners).setMaxTotalWalSize(maxWalBytes);
+    options.setListeners(List.of(own(newest))).setMaxTotalWalSize(maxWalBytes);
     // Files can only be deleted whole below level 0. They do not overlap, so moving them is free.
     families.get(Family.LOG.number()).getOptions().setLevel0FileNumCompactionTrigger(1);
     return this;
@@ -245,14 +241,12 @@ final class RocksTuning implements AutoCloseable {
   }
 
   private void common() {
-    listeners.add(own(new NoAutoRecovery()));
     options
         .setMaxBackgroundJobs(BACKGROUND_JOBS)
         // Unflushed data is recovered from the write-ahead log or the Raft log.
         .setAvoidFlushDuringShutdown(true)
         // A disk failure must stop the node. By default, RocksDB retries and blocks writes
         // meanwhile.
-        .setListeners(listeners)
         .setMaxBgErrorResumeCount(0)
         // One thread writes at a time.
         .setAllowConcurrentMemtableWrite(false)
@@ -266,18 +260,6 @@ final class RocksTuning implements AutoCloseable {
         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0);
-  }
-
-  /** Disables automatic recovery from background errors. */
-  private static final class NoAutoRecovery extends AbstractEventListener {
-    NoAutoRecovery() {
-      super(EnabledEventCallback.ON_ERROR_RECOVERY_BEGIN);
-    }
-
-    @Override
-    public boolean onErrorRecoveryBegin(BackgroundErrorReason reason, Status error) {
-      return false;
-    }
   }
 
   /** Returns the options for a column family that holds very little data. */
