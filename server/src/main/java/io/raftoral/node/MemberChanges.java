@@ -376,7 +376,7 @@ public final class MemberChanges {
   }
 
   private void handOver(Status status) {
-    status.successors().stream()
+    group.successors(status).stream()
         .findFirst()
         .ifPresent(best -> state.transferLeadership(best.node()));
   }

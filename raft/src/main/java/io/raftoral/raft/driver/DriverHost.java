@@ -54,4 +54,9 @@ public interface DriverHost {
    * @param cause states what happened, to which group, and what to do
    */
   void failed(Throwable cause);
+
+  /**
+   * Reports a condition that needs an operator, but does not stop the driver. It must not block.
+   */
+  default void warn(String message) {}
 }

@@ -3,6 +3,8 @@ package io.raftoral.raft.driver;
 import io.raftoral.raft.RawNode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -48,6 +50,11 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private final String name;
   private final long tickNanos;
   private final Consumer<Throwable> onFailure;
+  private volatile Consumer<String> onWarning = message -> {};
+
+  /** The apply and background threads, which must not wait for themselves. */
+  private final Set<Thread> workers = ConcurrentHashMap.newKeySet();
+
   private final List<ThreadPoolExecutor> applyThreads = new ArrayList<>();
 
   /**
@@ -111,14 +118,18 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   }
 
   /** Creates an executor with an unbounded queue; the driver submits only a few tasks per group. */
-  private static ThreadPoolExecutor singleThread(String threadName) {
+  private ThreadPoolExecutor singleThread(String threadName) {
     return new ThreadPoolExecutor(
         1,
         1,
         0,
         TimeUnit.SECONDS,
         new LinkedBlockingQueue<>(),
-        task -> new Thread(task, threadName));
+        task -> {
+          Thread worker = new Thread(task, threadName);
+          workers.add(worker);
+          return worker;
+        });
   }
 
   /**
@@ -202,6 +213,16 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     return System.currentTimeMillis();
   }
 
+  /** Sets the receiver of {@linkplain #warn warnings}. */
+  public void onWarning(Consumer<String> receiver) {
+    onWarning = receiver;
+  }
+
+  @Override
+  public void warn(String message) {
+    onWarning.accept(message);
+  }
+
   @Override
   public void failed(Throwable cause) {
     failure = cause;
@@ -250,7 +271,8 @@ public final class DriverThread implements DriverHost, AutoCloseable {
       background.shutdown();
     }
     if (!loopLock.isHeldByCurrentThread()
-        && !Thread.currentThread().getName().startsWith("raftoral-" + name + "-")) {
+        && loop != Thread.currentThread()
+        && !workers.contains(Thread.currentThread())) {
       applyThreads.forEach(each -> join(each, deadline));
       join(background, deadline);
     }

@@ -5,7 +5,10 @@ import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.DriverConfig.DriverLimits;
 import io.raftoral.raft.membership.ConfChange;
 import io.raftoral.raft.message.Message;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /** A handle to one Raft group on this node. All methods are thread-safe and return immediately. */
@@ -119,6 +122,34 @@ public interface Group {
    * known status.
    */
   void status(Consumer<Status> consumer);
+
+  /**
+   * Returns how many fewer entries than this node a member had applied at its latest report; 0 if
+   * it reports none.
+   */
+  default long applyLag(long node) {
+    return 0;
+  }
+
+  /**
+   * Returns {@link Status#successors()}, ordered by how many entries each must still receive and
+   * apply before it can serve requests.
+   */
+  default List<Status.Peer> successors(Status status) {
+    Map<Long, Long> backlogs = new TreeMap<>();
+    status
+        .peers()
+        .forEach(
+            peer ->
+                backlogs.put(
+                    peer.node(), status.lastIndex() - peer.match() + applyLag(peer.node())));
+    return status.successors().stream()
+        .sorted(
+            Comparator.comparing(
+                    (Status.Peer peer) -> peer.replication() != Status.Replication.REPLICATE)
+                .thenComparingLong(peer -> backlogs.getOrDefault(peer.node(), 0L)))
+        .toList();
+  }
 
   /** Returns the state of this node's outgoing snapshot transfers as of the last tick. */
   default TransferStatus transfers() {

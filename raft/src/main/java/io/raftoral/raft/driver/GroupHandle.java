@@ -231,6 +231,11 @@ final class GroupHandle implements Group {
     return transfers;
   }
 
+  @Override
+  public long applyLag(long node) {
+    return loop.checksums.applyLag(node);
+  }
+
   void publishTransfers(TransferStatus current) {
     transfers = current;
   }

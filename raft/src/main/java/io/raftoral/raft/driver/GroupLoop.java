@@ -49,6 +49,20 @@ final class GroupLoop {
   private final SnapshotSender sender;
   private final CommitNotifications commitNotifications;
   private final BootstrapControl bootstrap;
+  private final int electionTicks;
+  final ChecksumExchange checksums;
+
+  // The newest read index and snapshot announcement that wait for a comparison of checksums.
+  private @Nullable ReadState unverifiedRead;
+  private Message.@Nullable InstallSnapshot unverifiedSnapshot;
+
+  /**
+   * The last log index when this node became the leader. It cannot serve before it has applied it.
+   */
+  private long termStartIndex;
+
+  /** For how long a successor has been able to serve while this leader was not. */
+  private long ticksBehindSuccessor;
 
   /** Whether the log was still empty when it was last checked. */
   private boolean logEmpty = true;
@@ -119,6 +133,9 @@ final class GroupLoop {
     this.applyQueue = new ApplyQueue(this, machine, driver);
     this.compaction = new Compaction(config, persistence.firstIndex(), applied.index());
     this.sender = new SnapshotSender(this, driver, core, compaction);
+    this.electionTicks = config.raft().electionTicks();
+    this.checksums =
+        new ChecksumExchange(id, driver, config.raft(), core, machine, persistence, compaction);
     this.role = new RoleChange(persistence.hardState().term(), Message.NOBODY, false);
     this.soleVoter = isSoleVoter(persistence.confState());
     refreshBootstrap();
@@ -157,6 +174,9 @@ final class GroupLoop {
   }
 
   void step(Message message) {
+    if (!checksums.admit(message)) {
+      return;
+    }
     if (logEmpty) {
       refreshBootstrap();
     }
@@ -189,6 +209,10 @@ final class GroupLoop {
   }
 
   private void fetch(Message.InstallSnapshot install) {
+    unverifiedSnapshot = checksums.verify(install.from(), 0) ? null : install;
+    if (unverifiedSnapshot != null) {
+      return;
+    }
     SnapshotReceiver current = receiver;
     if (current == null || !current.isOfferedOrInstalling() && !current.isAnnouncedBy(install)) {
       if (current != null) {
@@ -204,6 +228,10 @@ final class GroupLoop {
 
   void unreachable(long node) {
     core.reportUnreachable(node);
+    checksums.disconnected(node);
+    if (node == role.leader()) {
+      checksums.reset();
+    }
     sender.lost(node);
   }
 
@@ -235,6 +263,9 @@ final class GroupLoop {
     campaignIfSoleVoter();
     reads.tick();
     confirmations.tick();
+    if (role.leads()) {
+      handOverIfReplaying();
+    }
     if (!sender.isIdle()) {
       sender.tick();
       compact();
@@ -284,6 +315,28 @@ final class GroupLoop {
     long best = bestSuccessor();
     if (best != Message.NOBODY) {
       transfer(best, Group.ANY_TERM);
+    }
+  }
+
+  /**
+   * Transfers the leadership of a node that was elected with a backlog, once a successor has been
+   * able to serve for an election timeout. The first attempt ends the lease, so the attempts
+   * continue until one succeeds.
+   */
+  private void handOverIfReplaying() {
+    boolean started = ticksBehindSuccessor >= electionTicks;
+    if (!started && compaction.appliedIndex() >= termStartIndex) {
+      return;
+    }
+    long successor =
+        handle.successors(core.status()).stream()
+            .mapToLong(Status.Peer::node)
+            .filter(node -> checksums.appliedIndex(node) >= termStartIndex)
+            .findFirst()
+            .orElse(started && soleVoter ? driver.node : Message.NOBODY);
+    if (successor != Message.NOBODY
+        && ++ticksBehindSuccessor % (2L * electionTicks) == electionTicks) {
+      transfer(successor, role.term());
     }
   }
 
@@ -345,6 +398,11 @@ final class GroupLoop {
 
   /** Submits queued reads, and proposes queued commands unless {@link BatchPacer} delays them. */
   void flush() {
+    Message.InstallSnapshot announced = unverifiedSnapshot;
+    if (announced != null) {
+      unverifiedSnapshot = null;
+      step(announced);
+    }
     if (!role.leads() || !proposals.shouldWaitForNextRound() || applyQueue.lagsTooMuch()) {
       proposeAll();
     }
@@ -384,7 +442,8 @@ final class GroupLoop {
       if (LeadershipConfirmations.isConfirmation(state)) {
         confirmations.confirmed(state);
       } else {
-        reads.confirmed(state);
+        unverifiedRead = state;
+        confirmReadIfVerified();
       }
     }
     if (!role.leads()) {
@@ -393,11 +452,22 @@ final class GroupLoop {
     return true;
   }
 
+  private void confirmReadIfVerified() {
+    ReadState read = unverifiedRead;
+    if (read != null
+        && (machine.checksum() == null
+            || role.leader() != Message.NOBODY && checksums.verify(role.leader(), read.index()))) {
+      unverifiedRead = null;
+      reads.confirmed(read);
+    }
+  }
+
   /**
    * Finishes the pump for this group. Returns whether the next pump must process the group even
    * without new input.
    */
   boolean finish() {
+    confirmReadIfVerified();
     driver.send(id, commitNotifications.due());
     if (receiver != null) {
       receiver.afterReadysProcessed();
@@ -411,7 +481,7 @@ final class GroupLoop {
     }
     // Delayed commands are proposed in the pump after the previous round is applied, rather than as
     // soon as it ends. By then, that round's clients have usually submitted their next commands.
-    applyQueue.requestWakeUpOnCompletion(!proposals.isEmpty());
+    applyQueue.requestWakeUpOnCompletion(!proposals.isEmpty() || unverifiedRead != null);
     return commitNotifications.hasDelayed() || !proposals.isEmpty();
   }
 
@@ -453,6 +523,7 @@ final class GroupLoop {
 
   /** Refuses proposals and reads that wait, and ends the lease. */
   void stop() {
+    driver.callListener(machine::driverStopped);
     handle.endLease(role.term());
     proposals.refuse(Reason.STOPPED, Message.NOBODY);
     reads.failAll();
@@ -530,6 +601,9 @@ final class GroupLoop {
         new RoleChange(
             term, leader, leads, leads ? core.quietTicks() * driver.config.tickNanos() : 0);
     role = change;
+    checksums.reset();
+    termStartIndex = core.status().lastIndex();
+    ticksBehindSuccessor = 0;
     handle.publishLeader(leader);
     proposals.rounds.reset();
     commitNotifications.reset();
@@ -572,7 +646,7 @@ final class GroupLoop {
     if (!role.leads()) {
       return Message.NOBODY;
     }
-    List<Status.Peer> successors = core.status().successors();
+    List<Status.Peer> successors = handle.successors(core.status());
     return successors.isEmpty() ? Message.NOBODY : successors.getFirst().node();
   }
 

@@ -262,6 +262,13 @@ final class Persistence implements LogStorage {
     return first != null && !isHeldBack(first);
   }
 
+  /** Returns the log's bootstrap ID, or 0 if only an upper bound on its time is known. */
+  long exactBootstrapId() {
+    return Long.numberOfTrailingZeros(newest.founding()) < HardState.FOUNDING_BITS
+        ? newest.founding()
+        : 0;
+  }
+
   /** Returns whether no write is queued or in flight. */
   boolean isIdle() {
     return waiting.isEmpty() && inFlight.isEmpty() && restartWrite == null;

@@ -6,11 +6,12 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replicated state machine of a Raft group. It receives committed commands and this node's role
  * changes in a single order, from one thread at a time: the driver's apply executor, never the loop
- * thread. Only {@link #stage} and {@link #makeDurable} are called from other threads.
+ * thread. Methods that are called from other threads say so.
  */
 public interface StateMachine {
 
@@ -50,6 +51,21 @@ public interface StateMachine {
    * @param batch consecutive entries, starting after the last applied entry
    */
   void apply(List<Committed> batch);
+
+  /**
+   * Returns the checksum of the applied entries, which the driver compares with those of other
+   * members. The default is null: nothing is compared. It is called on the loop thread,
+   * concurrently with {@link #apply}, and must not block.
+   */
+  default @Nullable LogChecksum checksum() {
+    return null;
+  }
+
+  /**
+   * Called on the loop thread when the driver has stopped. A call of {@link #apply} or {@link
+   * #restore} that is still running may then end early.
+   */
+  default void driverStopped() {}
 
   /**
    * Called when this node's role has changed. The call is ordered with {@link #apply}: entries

@@ -411,9 +411,10 @@ final class RunningNode implements RaftoralNode, MetricsSource {
         CompletableFuture<Status> status = new CompletableFuture<>();
         components.group.status(status::complete);
         Optional<Status.Peer> successor =
-            status
-                .get(settings.electionTimeout().toMillis(), TimeUnit.MILLISECONDS)
-                .successors()
+            components
+                .group
+                .successors(
+                    status.get(settings.electionTimeout().toMillis(), TimeUnit.MILLISECONDS))
                 .stream()
                 .findFirst();
         if (successor.isEmpty()) {
