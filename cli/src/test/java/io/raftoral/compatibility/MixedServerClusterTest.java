@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.server.CommandContext;
+import io.raftoral.server.RaftClient;
 import io.raftoral.server.RaftServer;
 import io.raftoral.server.RaftServerBuilder;
 import io.raftoral.server.RaftServerMetrics;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests standalone Raft servers of this release in one cluster with a process that runs the jars of
- * release 0.4.0.
+ * an earlier release.
  */
 class MixedServerClusterTest {
   @TempDir Path root;
@@ -56,9 +57,13 @@ class MixedServerClusterTest {
   }
 
   private ChildProcess startOld(String name, String directory) throws IOException {
+    return startOld("0.4.0", name, directory);
+  }
+
+  private ChildProcess startOld(String release, String name, String directory) throws IOException {
     List<String> command =
         Jvm.command(
-            Jvm.classPath(new Release("0.4.0")),
+            Jvm.classPath(new Release(release)),
             Jvm.testClasses(),
             CountingServer.class.getName(),
             name,
@@ -107,7 +112,7 @@ class MixedServerClusterTest {
     assertThat(format(n2)).as("a member that is down counts as old").isOne();
 
     RaftServer n1 = start(builder("n1", "n1"));
-    await().atMost(Duration.ofSeconds(90)).until(() -> format(n1) == 2);
+    await().atMost(Duration.ofSeconds(90)).until(() -> format(n1) == 3);
     submitLargeResults(n1, "second");
     execute(n1, "retained");
     assertThat(servers).allSatisfy(server -> assertThat(execute(server, "count")).isEqualTo("69"));
@@ -186,5 +191,46 @@ class MixedServerClusterTest {
 
     RaftServer removed = start(builder("n3", "n3").bootstrapWait(Duration.ofMinutes(1)));
     assertThatThrownBy(() -> execute(removed, "write")).hasMessageContaining("was removed");
+  }
+
+  @Test
+  void clientSessionsWaitForTheLastServerOfFormat2() throws IOException {
+    ChildProcess old = startOld("0.5.0", "n1", "n1");
+    RaftServer n2 = start(builder("n2", "n2").acceptClients());
+    n2.transferLeadership("n1").join();
+    RaftServer n3 = start(builder("n3", "n3").acceptClients());
+    execute(n3, "under the old leader");
+    n2.transferLeadership("n2").join();
+    assertThat(sendLine(old, "under the new leader")).isEqualTo("done");
+    String address = peers.split(",", -1)[1].substring("n2=".length());
+    try (RaftClient client =
+        RaftClient.builder(address).requestTimeout(Duration.ofSeconds(1)).build()) {
+      await()
+          .atMost(Duration.ofSeconds(90))
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> client.submit(new byte[1]).join())
+                      .hasMessageContaining("release 0.6.0"));
+    }
+    n3.snapshot().join();
+    n3.close();
+    ChildProcess rolledBack = startOld("0.5.0", "n3", "n3");
+    assertThat(sendLine(rolledBack, "count")).isEqualTo("2");
+    rolledBack.kill();
+    old.kill();
+    RaftServer n1 = start(builder("n1", "n1"));
+    execute(n1, "while a member is down");
+    assertThat(format(n1)).isEqualTo(2);
+
+    start(builder("n3", "n3"));
+    try (RaftClient client =
+        RaftClient.builder(address).requestTimeout(Duration.ofSeconds(90)).build()) {
+      client.submit(new byte[1]).join();
+    }
+    assertThat(execute(n1, "count")).isEqualTo("4");
+    n1.snapshot().join();
+    n1.close();
+    assertThatThrownBy(() -> startOld("0.5.0", "n1", "n1"))
+        .hasMessageContaining("unknown to this release");
   }
 }

@@ -105,10 +105,7 @@ final class AdminRequests {
     return pending.remove(change);
   }
 
-  /**
-   * Attempts and their responses are handled on the timer, so the application's callbacks never run
-   * on an I/O thread.
-   */
+  /** Attempts and their responses are handled on the timer. */
   private final class PendingChange {
     final CompletableFuture<@Nullable Void> future = new CompletableFuture<>();
     final long submittedNanos = host.nanoTime();

@@ -1,9 +1,12 @@
 package io.raftoral.server;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.raft.driver.LogChecksum;
+import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.server.RequestIdTable.StoredRequest;
@@ -33,12 +36,14 @@ final class CommandApplier {
   private final Deduplication sessions;
   private final RequestIdTable requests;
   private final ClusterClock clock;
+  private final ClientSessions clients;
 
   /** An on-disk state already contains the commands up to this sequence number. */
   private final long resumeAfter;
 
   private ReplicatedSettings settings;
   private Roster roster;
+  private LogChecksum checksum;
   private long lastSequence;
   private long entryIndex;
   private int position;
@@ -60,6 +65,10 @@ final class CommandApplier {
     sessions = new Deduplication(header.getSessionsList());
     requests = new RequestIdTable(stored.requests());
     clock = new ClusterClock(header.getClock());
+    clients = new ClientSessions(header.getClientSessionsList());
+    checksum =
+        LogChecksum.decode(
+            header.getChecksumHead().toByteArray(), header.getChecksumSamples().toByteArray());
     settings = ReplicatedSettings.decode(header.getSettings());
     roster = header.hasRoster() ? LogCommand.decodeRoster(header.getRoster()) : Roster.NONE;
     // Release 0.4.0 stored no sequence number, so assume the highest that its snapshot can contain.
@@ -86,6 +95,24 @@ final class CommandApplier {
     return sessions;
   }
 
+  ClientSessions clients() {
+    return clients;
+  }
+
+  LogChecksum checksum() {
+    return checksum;
+  }
+
+  /**
+   * Follows the commands of each entry, so the checksum starts with the entry that raises the
+   * format.
+   */
+  void finishEntry(StateMachine.Committed entry) {
+    if (settings.hasFormat3()) {
+      checksum = checksum.append(entry);
+    }
+  }
+
   RequestIdTable requests() {
     return requests;
   }
@@ -102,8 +129,15 @@ final class CommandApplier {
 
   /** Returns an immutable copy of the state. */
   SnapshotFormat.Contents capture(SnapshotMetadata applied) {
+    ServerProto.SnapshotHeader.Builder header = SnapshotFormat.header(applied);
+    if (settings.hasFormat3()) {
+      header
+          .setChecksumHead(ByteString.copyFrom(checksum.encodeHead()))
+          .setChecksumSamples(ByteString.copyFrom(checksum.encodeSamples()))
+          .addAllClientSessions(clients.encode());
+    }
     return new SnapshotFormat.Contents(
-        SnapshotFormat.header(applied)
+        header
             .setRoster(roster.encode())
             .addAllSessions(sessions.encode())
             .setSettings(settings.encode())
@@ -143,7 +177,12 @@ final class CommandApplier {
       return Message.NOBODY;
     }
     CommandOutcome outcome =
-        execute(command, Arrays.copyOfRange(bytes, command.payloadOffset(), end), term);
+        bytes[start] == LogCommand.CLIENT
+            ? clients.apply(
+                ByteBuffer.wrap(bytes, command.payloadOffset(), end - command.payloadOffset()),
+                currentSequence(),
+                payload -> callApplication(command, payload, term))
+            : execute(command, Arrays.copyOfRange(bytes, command.payloadOffset(), end), term);
     if (command.session() == session) {
       ownOutcomes.add(new AppliedCommand(command.sequence(), outcome.copy()));
     }
@@ -175,7 +214,7 @@ final class CommandApplier {
 
   /** Returns null if the on-disk state already contains the command. */
   private byte @Nullable [] callApplication(LogCommand command, byte[] payload, long term) {
-    long sequence = (entryIndex << POSITION_BITS) + position;
+    long sequence = currentSequence();
     boolean resuming = isResuming();
     lastSequence = sequence;
     if (resuming) {
@@ -192,6 +231,10 @@ final class CommandApplier {
           application.getClass().getName() + ".apply threw " + e + " for log entry " + entryIndex,
           e);
     }
+  }
+
+  private long currentSequence() {
+    return (entryIndex << POSITION_BITS) + position;
   }
 
   private void checkSkippable(LogCommand command, long sequence) {
@@ -222,6 +265,7 @@ final class CommandApplier {
         }
         case LogCommand.SETTINGS ->
             settings = ReplicatedSettings.decode(ServerProto.SharedSettings.parseFrom(encoded));
+        case LogCommand.EVICT -> requests.evictExpired(clock.elapsedMs(), settings);
         default -> throw LogCommand.unsupported("a command in log entry " + entryIndex);
       }
     } catch (InvalidProtocolBufferException e) {

@@ -24,7 +24,10 @@ sealed interface CommandOutcome {
     ID_REUSED,
     TABLE_FULL,
     RESULT_DROPPED,
-    IN_SNAPSHOT;
+    IN_SNAPSHOT,
+    CLIENT_COMMAND_IN_SNAPSHOT,
+    SESSION_EXPIRED,
+    OUT_OF_ORDER;
 
     RaftServerException toException(@Nullable String requestId) {
       String id = "request ID \"" + requestId + "\"";
@@ -38,15 +41,21 @@ sealed interface CommandOutcome {
                 "the table of request IDs is full; retry after some have expired, or raise maxRequestIdBytes");
         case RESULT_DROPPED ->
             new UnknownOutcomeException(
-                "the command with "
-                    + id
+                (requestId == null ? "the command" : "the command with " + id)
                     + " was applied earlier, but its result is no longer stored; it was not applied again",
                 true);
         // A request ID that the snapshot lacks has either expired or been rejected.
-        case IN_SNAPSHOT ->
+        case IN_SNAPSHOT, CLIENT_COMMAND_IN_SNAPSHOT ->
             new UnknownOutcomeException(
                 "the command was committed, but its result is unavailable because this server caught up from a snapshot",
-                requestId == null);
+                this == IN_SNAPSHOT && requestId == null);
+        case SESSION_EXPIRED ->
+            new NotAppliedException(
+                Reason.INVALID_REQUEST,
+                "the client's session has expired, because maxClientSessions was reached or the cluster was restored; the next command opens a new one");
+        case OUT_OF_ORDER ->
+            new NotAppliedException(
+                Reason.UNAVAILABLE, "an earlier command of the client was not applied");
       };
     }
   }

@@ -32,8 +32,7 @@ import org.jspecify.annotations.Nullable;
  * command that overtook an earlier one. All commands have the same timeout, so they expire in queue
  * order too.
  *
- * <p>Thread-safe. Futures are completed outside the monitor, because they run the application's
- * callbacks.
+ * <p>Thread-safe. Futures are completed outside the monitor.
  */
 final class CommandQueue {
   private static final int MAX_BATCH_COMMANDS = 4_096;
@@ -45,6 +44,7 @@ final class CommandQueue {
   private final long session;
   private final FormatNegotiation format;
   private final StateMachineAdapter state;
+  private final Group group;
   private final SendWindow window;
   private final Deque<Pending> backlog = new ArrayDeque<>();
   private final ReplicaHost host;
@@ -69,6 +69,10 @@ final class CommandQueue {
   private long epoch;
 
   private boolean forwarding;
+
+  // The latest epochs in which a read index was requested, and confirmed.
+  private long verifyingEpoch;
+  private long verifiedEpoch;
 
   /** An attempt has failed; sending resumes at the next {@link #sweep}. */
   private boolean backingOff;
@@ -111,6 +115,7 @@ final class CommandQueue {
       long node,
       long session,
       FormatNegotiation format,
+      Group group,
       StateMachineAdapter state,
       ReplicaHost host,
       RequestLimits limits,
@@ -118,6 +123,7 @@ final class CommandQueue {
     this.node = node;
     this.session = session;
     this.format = format;
+    this.group = group;
     this.state = state;
     // A period must span several round trips, or the window could not grow.
     window =
@@ -130,13 +136,15 @@ final class CommandQueue {
   }
 
   /** Submits a command; {@code requestId} is empty if it has none. */
-  CompletableFuture<byte[]> submit(byte[] requestId, byte[] payload) {
-    NotAppliedException rejection = limits.checkSize("command", payload.length);
+  CompletableFuture<byte[]> submit(byte type, byte[] requestId, byte[] payload) {
+    int payloadBytes =
+        payload.length - (type == LogCommand.CLIENT ? ClientSessions.HEADER_BYTES : 0);
+    NotAppliedException rejection = limits.checkSize("command", payloadBytes);
     if (rejection != null) {
       return counters.reject(rejection);
     }
     Pending command =
-        new Pending(LogCommand.encode(node, session, requestId, payload), payload.length);
+        new Pending(LogCommand.encode(type, node, session, requestId, payload), payloadBytes);
     rejection = enqueue(command);
     return rejection == null ? command.future : counters.reject(rejection);
   }
@@ -196,9 +204,42 @@ final class CommandQueue {
       for (Pending command = unsent; command != null && !backingOff; command = unsent) {
         format.propose(List.of(prepare(command)), role.term(), command);
       }
+    } else if (verifiedEpoch != epoch) {
+      verifyLog();
     } else if (unsent != null && !forwarding && !backingOff) {
       forward();
     }
+  }
+
+  /**
+   * Results come from the local state, so this server's log must be the leader's. The driver
+   * compares them before it confirms a read index.
+   */
+  private void verifyLog() {
+    if (verifyingEpoch == epoch) {
+      return;
+    }
+    long requestedInEpoch = epoch;
+    verifyingEpoch = epoch;
+    group.read(
+        new Group.ReadListener() {
+          @Override
+          public void confirmed(long index) {
+            synchronized (CommandQueue.this) {
+              verifiedEpoch = Math.max(verifiedEpoch, requestedInEpoch);
+              send();
+            }
+          }
+
+          @Override
+          public void failed() {
+            synchronized (CommandQueue.this) {
+              if (verifyingEpoch == requestedInEpoch) {
+                verifyingEpoch = 0;
+              }
+            }
+          }
+        });
   }
 
   /**
@@ -367,7 +408,9 @@ final class CommandQueue {
           header.requestId() == null ? null : requests.get(header.requestId());
       CommandOutcome outcome =
           stored == null
-              ? CommandOutcome.NoResult.IN_SNAPSHOT
+              ? command.encoded[0] == LogCommand.CLIENT
+                  ? CommandOutcome.NoResult.CLIENT_COMMAND_IN_SNAPSHOT
+                  : CommandOutcome.NoResult.IN_SNAPSHOT
               : stored.outcomeOfRetry(
                   RequestIdTable.checksum(
                       command.encoded, header.payloadOffset(), command.payloadBytes));

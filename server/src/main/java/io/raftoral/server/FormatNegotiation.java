@@ -36,6 +36,7 @@ final class FormatNegotiation {
   private final PeerProbes probes;
   private final Group group;
   private final DriverHost driver;
+  private final LeaderClock clock;
   private final ReplicatedSettings desired;
   private final long electionTimeoutNanos;
 
@@ -48,16 +49,19 @@ final class FormatNegotiation {
   // Confined to the timer.
   private long leaderTerm;
   private long leaderSinceNanos;
+  private int proposedFormat;
 
   FormatNegotiation(
       StateMachineAdapter state,
       MemberTable members,
       PeerProbes probes,
+      LeaderClock clock,
       ServerReplica.OpenGroup opened,
       ReplicaOptions options) {
     this.state = state;
     this.members = members;
     this.probes = probes;
+    this.clock = clock;
     group = opened.group();
     driver = opened.driver();
     desired =
@@ -72,12 +76,13 @@ final class FormatNegotiation {
    * Proposes copies of the commands in {@code term}, or rejects them while the format is undecided.
    */
   void propose(List<byte[]> commands, long term, Group.ProposalListener listener) {
-    if (!state.settings().isLegacy()) {
-      ClusterClock.ClockReading now = ClusterClock.ClockReading.of(driver);
+    ClusterClock.ClockReading now = clock.read();
+    boolean legacy = state.settings().isLegacy();
+    if (!legacy && now != null) {
       List<byte[]> timed = new ArrayList<>(commands.size());
       commands.forEach(command -> timed.add(LogCommand.withTime(now, command)));
       group.propose(timed, term, listener);
-    } else if (legacyTerm == term && proposedTerm != term) {
+    } else if (legacy && legacyTerm == term && proposedTerm != term) {
       group.propose(commands.stream().map(byte[]::clone).toList(), term, listener);
     } else {
       // The format may have been raised by an entry that is not applied yet, and commands after
@@ -103,7 +108,7 @@ final class FormatNegotiation {
     long term = raft.term();
     if (raft.role() != RoleName.LEADER
         || state.applied().term() != term
-        || proposedTerm == term
+        || proposedTerm == term && state.settings().format() < proposedFormat
         || state.settings().equals(desired)) {
       return;
     }
@@ -111,9 +116,18 @@ final class FormatNegotiation {
       leaderTerm = term;
       leaderSinceNanos = driver.nanoTime();
     }
-    List<Long> unconfirmed = state.settings().isLegacy() ? unconfirmedMembers() : List.of();
+    if (!state.settings().isLegacy()) {
+      int format = commonFormat(state.settings().format());
+      if (format > state.settings().format()
+          || proposedTerm != term
+              && !state.settings().equals(desired.withFormat(state.settings().format()))) {
+        proposeSettings(term, Math.max(format, state.settings().format()));
+      }
+      return;
+    }
+    List<Long> unconfirmed = unconfirmedMembers();
     if (unconfirmed.isEmpty()) {
-      proposeSettings(term);
+      proposeSettings(term, commonFormat(desired.format()));
     } else if (state.appliedSequence() > 0
         || unconfirmed.stream().anyMatch(node -> probes.get(node).isLegacy())) {
       if (legacyTerm != term) {
@@ -129,14 +143,31 @@ final class FormatNegotiation {
               .anyMatch(peer -> peer.match() > 0 && unconfirmed.contains(peer.node()));
       if (driver.nanoTime() - leaderSinceNanos
           >= electionTimeoutNanos * (running ? RUNNING_MEMBER_TIMEOUTS : 1)) {
-        proposeSettings(term);
+        proposeSettings(term, commonFormat(desired.format()));
       }
     }
   }
 
   /**
-   * Returns the members that are not known to support the newest format. That includes any member
-   * that is down, because it may be in the middle of a rollback.
+   * Returns the newest format that all members support. A member that is down counts with at most
+   * {@code assumed}.
+   */
+  private int commonFormat(int assumed) {
+    int format = desired.format();
+    for (long node : probes.others()) {
+      PeerProbes.ProbedPeer peer = probes.get(node);
+      int reported = peer.status().getNewestFormat();
+      format =
+          Math.min(
+              format,
+              peer.responsive() ? reported : reported == 0 ? assumed : Math.min(reported, assumed));
+    }
+    return format;
+  }
+
+  /**
+   * Returns the members that are not known to support format 2. That includes any member that is
+   * down, because it may be in the middle of a rollback.
    */
   private List<Long> unconfirmedMembers() {
     return probes.others().stream()
@@ -153,10 +184,14 @@ final class FormatNegotiation {
             + " are down or run release 0.4.0; start, upgrade or remove them";
   }
 
-  private void proposeSettings(long term) {
+  private void proposeSettings(long term, int format) {
+    ClusterClock.ClockReading now = clock.read();
+    if (now == null) {
+      return;
+    }
     proposedTerm = term;
-    byte[] command =
-        LogCommand.withTime(ClusterClock.ClockReading.of(driver), LogCommand.encode(desired));
+    proposedFormat = format;
+    byte[] command = LogCommand.withTime(now, LogCommand.encode(desired.withFormat(format)));
     group.propose(
         List.of(command),
         term,
@@ -167,7 +202,7 @@ final class FormatNegotiation {
                 "Server {}: from log entry {}, the cluster uses format {} and retains request IDs for {} ms",
                 members.self().name(),
                 index,
-                desired.format(),
+                format,
                 desired.requestIdRetentionMs());
           }
 

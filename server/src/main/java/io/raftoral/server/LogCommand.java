@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * ROSTER       the roster as a protocol buffer
  * TIMED        wallMs:8 monotonicMs:8 and another command (format 2)
  * SETTINGS     the replicated settings as a protocol buffer (format 2)
+ * CLIENT       as APPLICATION, with a {@link ClientSessions} command as the payload (format 3)
+ * EVICT        no fields; evicts the expired request IDs (format 3)
  * </pre>
  *
  * @param oldestPending the lowest sequence number that the session had not completed or given up
@@ -31,6 +33,8 @@ record LogCommand(
   static final byte ROSTER = 2;
   static final byte TIMED = 3;
   static final byte SETTINGS = 4;
+  static final byte CLIENT = 5;
+  static final byte EVICT = 6;
   static final int TIME_BYTES = 1 + 2 * Long.BYTES;
   static final int MAX_REQUEST_ID_BYTES = 255;
 
@@ -43,8 +47,12 @@ record LogCommand(
 
   /** Encodes an application command; {@link #setSequence} completes it. */
   static byte[] encode(long node, long session, byte[] requestId, byte[] payload) {
+    return encode(APPLICATION, node, session, requestId, payload);
+  }
+
+  static byte[] encode(byte type, long node, long session, byte[] requestId, byte[] payload) {
     return ByteBuffer.allocate(HEADER_BYTES + requestId.length + payload.length)
-        .put(APPLICATION)
+        .put(type)
         .putInt(Math.toIntExact(node))
         .putLong(session)
         .position(HEADER_BYTES - 1)
@@ -91,7 +99,10 @@ record LogCommand(
 
   static boolean isApplicationCommand(byte[] bytes, int offset, int length) {
     return length >= HEADER_BYTES
-        && bytes[offset] == APPLICATION
+        && (bytes[offset] == APPLICATION
+            || bytes[offset] == CLIENT
+                && bytes[offset + HEADER_BYTES - 1] == 0
+                && length >= HEADER_BYTES + ClientSessions.HEADER_BYTES)
         && length >= HEADER_BYTES + Byte.toUnsignedInt(bytes[offset + HEADER_BYTES - 1]);
   }
 

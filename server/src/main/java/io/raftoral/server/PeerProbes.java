@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -66,6 +67,11 @@ final class PeerProbes {
         .map(Roster.Node::id)
         .filter(id -> id != members.self().id())
         .toList();
+  }
+
+  /** Returns the latest statuses of the members that respond. */
+  Stream<ServerProto.ProbeResult> responses() {
+    return peers.values().stream().filter(ProbedPeer::responsive).map(ProbedPeer::status);
   }
 
   ProbedPeer get(long node) {

@@ -19,15 +19,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Serves the requests of other servers, on an I/O thread. With TLS, only members may propose
- * commands or change the cluster.
+ * Serves the requests of other servers and of clients, on an I/O thread. With TLS, only members may
+ * forward commands or change the cluster.
  */
 record PeerRequestHandler(
     Identity identity,
     MemberTable members,
     ServerReplica replica,
     ReadQueue reads,
-    AdminRequests admin)
+    AdminRequests admin,
+    ClientRequestHandler clients)
     implements RequestHandler {
   private static final Logger AUDIT = QueuedLog.of("io.raftoral.audit");
 
@@ -58,6 +59,7 @@ record PeerRequestHandler(
                   || members.isMember(sender, members.nameOf(request.getPropose().getOrigin()))
               ? propose(request.getPropose())
               : invalid(sender + " is not the member that the commands name");
+      case CLIENT -> clients.serve(request.getClient());
       case ADMIN -> administer(request.getAdmin(), sender);
       case BODY_NOT_SET ->
           invalid(
@@ -134,10 +136,11 @@ record PeerRequestHandler(
     return batch.response;
   }
 
-  private static boolean isValid(byte[] command, long origin) {
+  private boolean isValid(byte[] command, long origin) {
     return command.length <= RequestLimits.MAX_COMMAND_BYTES + LogCommand.MAX_OVERHEAD_BYTES
         && LogCommand.isApplicationCommand(command, 0, command.length)
-        && LogCommand.decode(command, 0).node() == origin;
+        && LogCommand.decode(command, 0).node() == origin
+        && (command[0] != LogCommand.CLIENT || replica.state.settings().hasFormat3());
   }
 
   private static CompletableFuture<ServerProto.PeerResponse> invalid(String message) {

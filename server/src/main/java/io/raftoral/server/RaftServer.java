@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * NotAppliedException} if the request had no effect, and with {@link UnknownOutcomeException} if it
  * may have had one. Cancelling a future does not withdraw its request.
  *
- * <p>Futures complete on the server's own threads. Use the {@code …Async} methods of {@code
- * CompletableFuture} for callbacks that block.
+ * <p>Futures complete in order on a thread that is reserved for callbacks. A callback may block: it
+ * delays other futures by about a quarter of a second, after which they complete on other threads.
  */
 public final class RaftServer implements AutoCloseable {
   final ServerProcess process;
@@ -46,11 +46,15 @@ public final class RaftServer implements AutoCloseable {
    * @throws RaftServerException if a library on the class path is too old
    */
   public static RaftServerBuilder builder(String name) {
+    checkLibraries();
+    return new RaftServerBuilder(name);
+  }
+
+  static void checkLibraries() {
     List<String> problems = HostLibraries.problems();
     if (!problems.isEmpty()) {
       throw new RaftServerException(HostLibraries.message(problems), null);
     }
-    return new RaftServerBuilder(name);
   }
 
   /**
@@ -61,7 +65,7 @@ public final class RaftServer implements AutoCloseable {
    * submission order.
    */
   public CompletableFuture<byte[]> submit(byte[] command) {
-    return process.replica.submit(command);
+    return process.callbacks.dispatch(process.replica.submit(command));
   }
 
   /**
@@ -87,7 +91,7 @@ public final class RaftServer implements AutoCloseable {
               + " bytes in UTF-8; this one has "
               + id.length);
     }
-    return process.replica.submit(id, command);
+    return process.callbacks.dispatch(process.replica.submit(id, command));
   }
 
   /**
@@ -96,7 +100,7 @@ public final class RaftServer implements AutoCloseable {
    * log and does not depend on clocks.
    */
   public CompletableFuture<byte[]> read(byte[] query) {
-    return process.replica.read(query);
+    return process.callbacks.dispatch(process.replica.read(query));
   }
 
   /**
@@ -113,7 +117,7 @@ public final class RaftServer implements AutoCloseable {
           minSequence
               + " is not a sequence number; pass 0, appliedSequence() or CommandContext.sequence()");
     }
-    return process.replica.readLocal(query, minSequence);
+    return process.callbacks.dispatch(process.replica.readLocal(query, minSequence));
   }
 
   /**
@@ -131,7 +135,7 @@ public final class RaftServer implements AutoCloseable {
    * RaftServerException} if the snapshot cannot be written.
    */
   public CompletableFuture<@Nullable Void> snapshot() {
-    return process.replica.snapshot();
+    return process.callbacks.dispatch(process.replica.snapshot());
   }
 
   /**
@@ -166,7 +170,7 @@ public final class RaftServer implements AutoCloseable {
     NetworkAddress parsed =
         ServerSettings.parseAddress(ServerSettings.checkName("server name", name), address);
     process.settings.checkPrivacy(parsed);
-    return process.replica.admin.submit(kind, name, parsed.toString());
+    return process.callbacks.dispatch(process.replica.admin.submit(kind, name, parsed.toString()));
   }
 
   /**
@@ -181,7 +185,8 @@ public final class RaftServer implements AutoCloseable {
 
   /** Makes a learner a voter, as soon as it has caught up. */
   public CompletableFuture<@Nullable Void> promote(String name) {
-    return process.replica.admin.submit(ServerProto.Admin.Kind.KIND_PROMOTE, name, "");
+    return process.callbacks.dispatch(
+        process.replica.admin.submit(ServerProto.Admin.Kind.KIND_PROMOTE, name, ""));
   }
 
   /**
@@ -190,12 +195,13 @@ public final class RaftServer implements AutoCloseable {
    * can be added again, with an empty directory.
    */
   public CompletableFuture<@Nullable Void> removeMember(String name) {
-    return process.replica.admin.submit(ServerProto.Admin.Kind.KIND_REMOVE, name, "");
+    return process.callbacks.dispatch(
+        process.replica.admin.submit(ServerProto.Admin.Kind.KIND_REMOVE, name, ""));
   }
 
   /**
    * Writes this server's state to a new file, for {@link RaftServerBuilder#restore}. Blocks until
-   * the file is durable, so do not call it from a future's callback.
+   * the file is durable.
    *
    * <p>The backup needs no quorum, and contains the commands that this server knows to be
    * committed. To include every acknowledged command of a healthy cluster, complete a {@link #read}
@@ -210,7 +216,8 @@ public final class RaftServer implements AutoCloseable {
 
   /** Makes a voter the leader. The future completes when it has been elected. */
   public CompletableFuture<@Nullable Void> transferLeadership(String name) {
-    return process.replica.admin.submit(ServerProto.Admin.Kind.KIND_TRANSFER_LEADERSHIP, name, "");
+    return process.callbacks.dispatch(
+        process.replica.admin.submit(ServerProto.Admin.Kind.KIND_TRANSFER_LEADERSHIP, name, ""));
   }
 
   /** Returns this server's current view of the cluster, without blocking. */
@@ -220,8 +227,12 @@ public final class RaftServer implements AutoCloseable {
 
   /**
    * Stops the server, and releases its port and its data directory. A leader first transfers its
-   * leadership. Requests that are still pending fail. Idempotent; blocks, so do not call it from a
-   * future's callback.
+   * leadership. Requests that are still pending fail. Idempotent.
+   *
+   * <p>The state machine is not called after this method has returned, so its resources can be
+   * released next. The method waits for a call in progress: 10 s, or 60 s for {@code restore}. A
+   * call that takes longer is logged and reported to {@link RaftServerListener#failed}. If the
+   * state machine itself calls this method, it only starts the shutdown.
    */
   @Override
   public void close() {

@@ -42,6 +42,8 @@ public final class RaftServerBuilder {
   private @Nullable LogLayout logLayout;
   private @Nullable TlsLoader tls;
   private boolean insecure;
+  private boolean acceptClients;
+  private int maxClientSessions = 16_384;
   private Duration electionTimeout = Duration.ofSeconds(1);
   private Duration requestTimeout = RequestLimits.DEFAULTS.timeout();
   private int maxCommandBytes = RequestLimits.DEFAULTS.maxCommandBytes();
@@ -66,7 +68,7 @@ public final class RaftServerBuilder {
   }
 
   @FunctionalInterface
-  private interface TlsLoader {
+  interface TlsLoader {
     TlsContext load() throws CertificateProblemException;
   }
 
@@ -314,11 +316,31 @@ public final class RaftServerBuilder {
    * Limits the memory for request IDs: at least 1 KiB, 128 MiB by default. An ID counts as its
    * length plus 192 bytes. While the table is full of unexpired IDs, commands with new ones fail
    * with {@link NotAppliedException.Reason#OVERLOADED}. Results of more than 32 bytes share another
-   * quarter of this size. The leader's setting applies to the whole cluster.
+   * quarter of this size. New IDs are also refused while request IDs take 40% of a member's maximum
+   * heap. The leader's setting applies to the whole cluster.
    */
   public RaftServerBuilder maxRequestIdBytes(long bytes) {
     checkRange("maxRequestIdBytes", bytes, 1 << 10, 1L << 37);
     maxRequestIdBytes = bytes;
+    return this;
+  }
+
+  /**
+   * Serves {@link RaftClient}s on this server's port; by default they are rejected. With TLS, any
+   * certificate of the cluster may then submit commands and read.
+   */
+  public RaftServerBuilder acceptClients() {
+    acceptClients = true;
+    return this;
+  }
+
+  /**
+   * Limits the cluster's client sessions: 1 to 1,000,000, and 16,384 by default. Opening one more
+   * expires the session that has been idle the longest. Use the same value on all servers.
+   */
+  public RaftServerBuilder maxClientSessions(int sessions) {
+    checkRange("maxClientSessions", sessions, 1, 1_000_000);
+    maxClientSessions = sessions;
     return this;
   }
 
@@ -366,13 +388,14 @@ public final class RaftServerBuilder {
                 : BootstrapGuard.Settings.JOINING,
             dataDir,
             logLayout,
-            security(),
+            security("server " + name, tls, insecure),
             electionTimeout,
             snapshotThresholdBytes,
             snapshotTransferBytesPerSecond,
             new RequestLimits(requestTimeout, maxCommandBytes, maxPending, maxPendingBytes),
             replicaOptions(),
-            snapshotOnClose);
+            snapshotOnClose,
+            acceptClients ? maxClientSessions : 0);
     settings.checkPrivacy(bind);
     peers.values().forEach(settings::checkPrivacy);
     join.forEach(settings::checkPrivacy);
@@ -415,7 +438,7 @@ public final class RaftServerBuilder {
         backup, dataDir, NodeIdentity.ofInitialMember(cluster, name, peers).identity(), logLayout);
   }
 
-  private Security security() {
+  static Security security(String owner, @Nullable TlsLoader tls, boolean insecure) {
     if (tls == null) {
       return insecure ? Security.insecure() : Security.loopbackOnly();
     }
@@ -425,11 +448,11 @@ public final class RaftServerBuilder {
     try {
       return new Security.Tls(tls.load());
     } catch (CertificateProblemException e) {
-      throw new RaftServerException("server " + name + " cannot start: " + e.getMessage(), e);
+      throw new RaftServerException(owner + " cannot start: " + e.getMessage(), e);
     }
   }
 
-  private static void checkRange(String what, long value, long min, long max) {
+  static void checkRange(String what, long value, long min, long max) {
     if (value < min || value > max) {
       throw new IllegalArgumentException(
           what + " must be " + min + " to " + max + ", but is " + value);

@@ -74,6 +74,12 @@ public final class RaftServerMetrics implements MeterBinder {
         "1 while the state machine makes no progress",
         () -> replica.isStalled() ? 1 : 0);
     meters.gauge(
+        "snapshot.stalled",
+        "1 while the writing of a snapshot makes no progress",
+        () -> replica.isSnapshotStalled() ? 1 : 0);
+    meters.gauge(
+        "client.sessions", "Open sessions of remote clients", replica.state::clientSessions);
+    meters.gauge(
         "format", "Format of the replicated state", () -> replica.state.settings().format());
     meters.gauge(
         "request.ids.bytes", "Size of the request ID table", replica.state::requestIdBytes);

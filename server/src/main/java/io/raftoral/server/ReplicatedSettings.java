@@ -13,8 +13,19 @@ record ReplicatedSettings(int format, long requestIdRetentionMs, long maxRequest
   /** Format 1 is that of release 0.4.0. */
   static final ReplicatedSettings LEGACY = new ReplicatedSettings(1, 0, 0);
 
-  /** Format 2 adds the leader's time to commands, and retains request IDs by time. */
-  static final int NEWEST_FORMAT = 2;
+  /**
+   * Format 2 adds the leader's time to commands, and retains request IDs by time. Format 3 adds the
+   * log checksum, client sessions and the command that evicts expired request IDs.
+   */
+  static final int NEWEST_FORMAT = 3;
+
+  boolean hasFormat3() {
+    return format >= 3;
+  }
+
+  ReplicatedSettings withFormat(int other) {
+    return new ReplicatedSettings(other, requestIdRetentionMs, maxRequestIdBytes);
+  }
 
   boolean isLegacy() {
     return format == LEGACY.format;

@@ -8,7 +8,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replicated request IDs and their results, least recently used first. Not thread-safe.
+ * The replicated request IDs and their results, least recently used first. Only the apply thread
+ * changes the table; any thread may call {@link #get} and {@link #heapBytes}.
  *
  * <p>An ID is never evicted within its retention time. Large results are dropped earlier. Which IDs
  * the table holds does not depend on the results, because a server that resumes from an on-disk
@@ -70,7 +71,7 @@ final class RequestIdTable {
     return (int) crc.getValue();
   }
 
-  @Nullable StoredRequest get(String id) {
+  synchronized @Nullable StoredRequest get(String id) {
     return requests.get(id);
   }
 
@@ -86,7 +87,7 @@ final class RequestIdTable {
   /**
    * Restarts an ID's retention time, so that the ID does not expire while a caller keeps retrying.
    */
-  void renew(StoredRequest request, long nowMs, ReplicatedSettings settings) {
+  synchronized void renew(StoredRequest request, long nowMs, ReplicatedSettings settings) {
     if (!settings.isLegacy()) {
       remove(request);
       add(new StoredRequest(request.id(), request.commandCrc(), request.result(), nowMs));
@@ -94,7 +95,7 @@ final class RequestIdTable {
   }
 
   /** Evicts expired IDs as needed, and returns whether a new ID fits. */
-  boolean makeSpace(String id, long nowMs, ReplicatedSettings settings) {
+  synchronized boolean makeSpace(String id, long nowMs, ReplicatedSettings settings) {
     if (settings.isLegacy()) {
       return true;
     }
@@ -107,12 +108,23 @@ final class RequestIdTable {
     return sizeBytes() <= limit;
   }
 
+  synchronized void evictExpired(long nowMs, ReplicatedSettings settings) {
+    while (!requests.isEmpty() && isExpired(oldest(), nowMs, settings)) {
+      remove(oldest());
+    }
+  }
+
+  /** Estimates the heap use, including large results. */
+  synchronized long heapBytes() {
+    return sizeBytes() + largeResultBytes + (long) ENTRY_BYTES / 3 * withLargeResult.size();
+  }
+
   private static boolean isExpired(StoredRequest request, long nowMs, ReplicatedSettings settings) {
     return nowMs - request.usedAtMs() > settings.requestIdRetentionMs();
   }
 
   /** Stores a new ID. The newest result is kept whatever its size. */
-  void store(StoredRequest request, ReplicatedSettings settings) {
+  synchronized void store(StoredRequest request, ReplicatedSettings settings) {
     add(request);
     if (settings.isLegacy()) {
       while (requests.size() > LEGACY_MAX_IDS

@@ -161,6 +161,9 @@ final class ServerBackup {
     ServerProto.SnapshotHeader.Builder header =
         backup.header().toBuilder()
             .clearRoster()
+            .clearChecksumHead()
+            .clearChecksumSamples()
+            .clearClientSessions()
             .clearConfiguration()
             .setIndex(backup.header().getIndex() + INDEX_GAP);
     header.getConfigurationBuilder().addAllVoters(node.initialMembers().values());

@@ -31,7 +31,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ToDoubleFunction;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Runs a {@link ServerReplica} on real threads, sockets and files, and owns their lifecycle. */
@@ -41,10 +40,24 @@ final class ServerProcess implements ReplicaHost {
   /** Events that the listener has not received yet. Further ones are dropped, with a warning. */
   private static final int MAX_QUEUED_EVENTS = 10_000;
 
-  private static final long SNAPSHOT_ABORT_MS = 2_000;
+  // How long closing waits for a call of the state machine: from its start, and at least after it
+  // has aborted the call.
+  private static final long CLOSE_MS = 10_000;
+  private static final long CLOSE_DURING_RESTORE_MS = 60_000;
+  private static final long ABORT_MS = 2_000;
+
+  /**
+   * Installing a snapshot briefly needs a second table, so request IDs must stay below half of the
+   * heap.
+   */
+  private static final long REQUEST_ID_HEAP_BYTES = Runtime.getRuntime().maxMemory() / 5 * 2;
+
+  /** The servers that share this JVM's heap. */
+  private static final List<ServerProcess> RUNNING = new CopyOnWriteArrayList<>();
 
   final ServerSettings settings;
   final ServerReplica replica;
+  final CallbackDispatcher callbacks;
 
   private final RaftServerListener listener;
   private final NodeAssembly assembly = new NodeAssembly();
@@ -57,7 +70,7 @@ final class ServerProcess implements ReplicaHost {
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Boolean> started = new CompletableFuture<>();
   private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
-  private volatile @Nullable Thread closer;
+  private volatile long closingSinceNanos;
   private volatile boolean closeRequested;
 
   /** Runs when the members have changed. */
@@ -69,6 +82,7 @@ final class ServerProcess implements ReplicaHost {
     this.settings = settings;
     this.listener = listener;
     String threadPrefix = "raftoral-" + settings.name();
+    callbacks = new CallbackDispatcher(threadPrefix);
     events =
         Workers.occasional(
             MAX_QUEUED_EVENTS,
@@ -139,6 +153,7 @@ final class ServerProcess implements ReplicaHost {
       replica.start();
       new TransferMonitor(replication.group(), members, this).start();
       replication.bootstrap().listening(this);
+      RUNNING.add(this);
       started.complete(true);
       replication.bootstrap().awaitIfAlone();
     } catch (IOException | RuntimeException e) {
@@ -220,16 +235,50 @@ final class ServerProcess implements ReplicaHost {
     }
     replica.snapshots.stop("server " + settings.name() + " is closed");
     snapshotThread.shutdown();
+    awaitStateMachine();
+  }
+
+  /** Waits for calls in progress, because the application may release its resources next. */
+  private void awaitStateMachine() {
+    long limitMs = replica.state.isRestoring() ? CLOSE_DURING_RESTORE_MS : CLOSE_MS;
+    long nowNanos = System.nanoTime();
+    long deadlineNanos =
+        nowNanos
+            + Math.max(
+                TimeUnit.MILLISECONDS.toNanos(ABORT_MS),
+                closingSinceNanos + TimeUnit.MILLISECONDS.toNanos(limitMs) - nowNanos);
     try {
-      // The application may release its resources next, so give an aborted snapshot time to return.
-      if (!snapshotThread.awaitTermination(SNAPSHOT_ABORT_MS, TimeUnit.MILLISECONDS)) {
-        log.warn(
-            "Server {} closes while its state machine is still writing a snapshot, which is discarded",
-            settings.name());
+      if (snapshotThread.awaitTermination(deadlineNanos - nowNanos, TimeUnit.NANOSECONDS)
+          && replica.state.awaitIdle(deadlineNanos - System.nanoTime())) {
+        return;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    RaftServerException hung =
+        new RaftServerException(
+            "server "
+                + settings.name()
+                + " is closed, but a call of its state machine has not returned within "
+                + limitMs
+                + " ms. Do not release what that call uses; end the process instead",
+            replica.state.callerStack());
+    log.error("The {}", hung.getMessage(), hung.getCause());
+    notifyListener(() -> listener.failed(hung));
+  }
+
+  @Override
+  public int maxClientSessions() {
+    return settings.maxClientSessions();
+  }
+
+  @Override
+  public boolean isRequestIdMemoryFull() {
+    long bytes = 0;
+    for (ServerProcess server : RUNNING) {
+      bytes += server.replica.state.requests().heapBytes();
+    }
+    return bytes >= REQUEST_ID_HEAP_BYTES;
   }
 
   private void runOrFail(Runnable task) {
@@ -295,9 +344,9 @@ final class ServerProcess implements ReplicaHost {
   void close() {
     closeRequested = true;
     beginClose("server " + settings.name() + " is closed", () -> {});
-    // The callback of a future that fails during the shutdown may call close().
-    if (!Thread.currentThread().equals(closer)) {
+    if (!replica.state.isCallingOnCurrentThread()) {
       closed.join();
+      callbacks.flush();
     }
   }
 
@@ -317,7 +366,7 @@ final class ServerProcess implements ReplicaHost {
   }
 
   private void shutDown(String reason, Runnable lastEvent) {
-    closer = Thread.currentThread();
+    closingSinceNanos = System.nanoTime();
     try {
       if (started.join()) {
         replica.commands.rejectNew(reason);
@@ -331,6 +380,7 @@ final class ServerProcess implements ReplicaHost {
         notifyListener(lastEvent);
       }
     } finally {
+      RUNNING.remove(this);
       closed.complete(true);
     }
   }

@@ -1,5 +1,7 @@
 package io.raftoral.server;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.raftoral.node.ClusterLocator;
 import io.raftoral.node.LearnerPromotion;
 import io.raftoral.node.MemberTable;
@@ -18,6 +20,7 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
+import io.raftoral.server.NotAppliedException.Reason;
 import io.raftoral.server.internal.ReplicaHost;
 import io.raftoral.server.internal.ReplicaOptions;
 import io.raftoral.server.internal.SnapshotStore;
@@ -53,6 +56,9 @@ public final class ServerReplica {
   /** The interval for timeouts and retries. */
   private static final long SWEEP_MS = 20;
 
+  /** The interval for evicting expired request IDs while they fill the heap of a member. */
+  private static final long EVICT_MS = 1_000;
+
   final StateMachineAdapter state;
   final CommandQueue commands;
   final ReadQueue reads;
@@ -68,6 +74,8 @@ public final class ServerReplica {
   private final AppliedState applied = new AppliedState();
   private final MembershipRefresher refresher;
   private final PeerProbes probes;
+  private final DriverHost driver;
+  private final LeaderClock clock;
   private final StallDetector stalls;
   private final SnapshotScheduler scheduler;
   private volatile RoleChange role = new RoleChange(0, Message.NOBODY, false);
@@ -76,6 +84,11 @@ public final class ServerReplica {
   private RoleChange polledRole = role;
 
   private volatile boolean running = true;
+
+  private volatile boolean peerMemoryFull;
+
+  /** Confined to the timer. */
+  private long sinceEvictionMs;
 
   /** An open Raft group and the host of its driver. */
   public record OpenGroup(Group group, DriverHost driver) {}
@@ -121,7 +134,9 @@ public final class ServerReplica {
     group = opened.group();
     long electionTimeoutMs = options.electionTimeout().toMillis();
     probes = new PeerProbes(members, host, electionTimeoutMs);
-    format = new FormatNegotiation(state, members, probes, opened, options);
+    driver = opened.driver();
+    clock = new LeaderClock(identity.node(), driver, probes);
+    format = new FormatNegotiation(state, members, probes, clock, opened, options);
     stalls = new StallDetector(identity.node(), state, probes, group, electionTimeoutMs);
     snapshots = new SnapshotJobs(identity.node(), state, host);
     scheduler =
@@ -129,7 +144,7 @@ public final class ServerReplica {
             identity.nodeId(), state, snapshots, probes, host, options.staggerSnapshots());
     commands =
         new CommandQueue(
-            identity.nodeId(), session, format, state, host, limits, electionTimeoutMs);
+            identity.nodeId(), session, format, group, state, host, limits, electionTimeoutMs);
     reads = new ReadQueue(group, opened.driver(), state, host, limits);
     admin =
         new AdminRequests(
@@ -176,11 +191,28 @@ public final class ServerReplica {
       applied.roleChanged(current);
     }
     polledRole = current;
-    probes.poll(raft.commit(), current.leads() && format.isUndecided(raft.term()));
+    clock.poll(raft);
+    boolean lacksTime = clock.read() == null;
+    probes.poll(
+        raft.commit(),
+        current.leader() != Message.NOBODY && lacksTime
+            || current.leads() && format.isUndecided(raft.term()));
     format.poll(raft);
     stalls.poll(raft, intervalMs);
     scheduler.poll();
-    monitorAfter(state.settings().isLegacy() ? SWEEP_MS : MONITOR_MS);
+    peerMemoryFull = probes.responses().anyMatch(ServerProto.ProbeResult::getRequestIdMemoryFull);
+    sinceEvictionMs += intervalMs;
+    if (current.leads() && sinceEvictionMs >= EVICT_MS && isRequestIdMemoryFull()) {
+      sinceEvictionMs = 0;
+      format.propose(
+          List.of(new byte[] {LogCommand.EVICT}), raft.term(), Group.ProposalListener.IGNORE);
+    }
+    monitorAfter(state.settings().isLegacy() || lacksTime ? SWEEP_MS : MONITOR_MS);
+  }
+
+  /** Before format 3 only new IDs evict expired ones, so refusing them would never end. */
+  private boolean isRequestIdMemoryFull() {
+    return state.settings().hasFormat3() && (peerMemoryFull || host.isRequestIdMemoryFull());
   }
 
   ServerProto.ProbeResult probeResult() {
@@ -190,6 +222,9 @@ public final class ServerReplica {
         .setStalled(stalls.isStalled())
         .setSnapshotIndex(state.durableIndex())
         .setSnapshotTurn(scheduler.turn())
+        .setWallMs(driver.nowMs())
+        .setSnapshotStalled(stalls.isSnapshotStalled())
+        .setRequestIdMemoryFull(host.isRequestIdMemoryFull())
         .build();
   }
 
@@ -209,7 +244,13 @@ public final class ServerReplica {
 
   /** Returns the handler for the requests of other servers. */
   public RequestHandler requestHandler() {
-    return new PeerRequestHandler(identity, members, this, reads, admin);
+    return new PeerRequestHandler(
+        identity,
+        members,
+        this,
+        reads,
+        admin,
+        new ClientRequestHandler(this, members, host.maxClientSessions()));
   }
 
   /** See {@link RaftServer#submit(byte[])}. */
@@ -222,9 +263,21 @@ public final class ServerReplica {
    * is none.
    */
   public CompletableFuture<byte[]> submit(byte[] requestId, byte[] command) {
+    if (requestId.length > 0
+        && isRequestIdMemoryFull()
+        && state.requests().get(new String(requestId, UTF_8)) == null) {
+      return commands.counters.reject(
+          new NotAppliedException(
+              Reason.OVERLOADED,
+              "request IDs fill the heap of a member; retry after some have expired. Enlarge the heap, shorten requestIdRetention, or use RaftClient, which needs no IDs"));
+    }
+    return submit(LogCommand.APPLICATION, requestId, command);
+  }
+
+  CompletableFuture<byte[]> submit(byte type, byte[] requestId, byte[] command) {
     return isStalled()
         ? commands.counters.reject(stalls.rejection())
-        : commands.submit(requestId, command);
+        : commands.submit(type, requestId, command);
   }
 
   /** See {@link RaftServer#read}. */
@@ -237,6 +290,10 @@ public final class ServerReplica {
     return isStalled()
         ? reads.counters.reject(stalls.rejection())
         : reads.readLocal(query, minSequence);
+  }
+
+  boolean isSnapshotStalled() {
+    return running && stalls.isSnapshotStalled();
   }
 
   boolean isStalled() {

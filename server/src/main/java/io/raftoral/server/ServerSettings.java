@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param peers the initial members; empty if the server joins an existing cluster
  * @param join addresses of existing members; empty for an initial member
  * @param addresses local overrides of members' addresses
+ * @param maxClientSessions 0 if the server accepts no remote clients
  */
 record ServerSettings(
     String cluster,
@@ -34,7 +35,8 @@ record ServerSettings(
     long snapshotTransferBytesPerSecond,
     RequestLimits limits,
     ReplicaOptions replica,
-    Duration snapshotOnClose) {
+    Duration snapshotOnClose,
+    int maxClientSessions) {
 
   /** Returns {@code name} if it is a valid server or cluster name. */
   static String checkName(String what, String name) {
@@ -59,6 +61,10 @@ record ServerSettings(
    * consent.
    */
   void checkPrivacy(NetworkAddress address) {
+    checkPrivacy(security, address);
+  }
+
+  static void checkPrivacy(Security security, NetworkAddress address) {
     if (security.equals(Security.loopbackOnly()) && !address.isLoopback()) {
       throw new IllegalArgumentException(
           address

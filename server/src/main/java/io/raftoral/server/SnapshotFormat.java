@@ -31,7 +31,9 @@ final class SnapshotFormat {
   /** Release 0.4.0 reads only this version, and ignores the header fields that it does not know. */
   private static final int LEGACY_VERSION = 1;
 
-  private static final int VERSION = 2;
+  /** The version is the format of the cluster, but at least this for a checkpoint. */
+  private static final int CHECKPOINT_VERSION = 2;
+
   private static final int BUFFER_BYTES = 256 << 10;
   private static final int WRITE_BUFFER_BYTES = 64 << 10;
 
@@ -99,10 +101,9 @@ final class SnapshotFormat {
     DataOutputStream out = new DataOutputStream(new BufferedOutputStream(sink, WRITE_BUFFER_BYTES));
     out.writeInt(MAGIC);
     out.writeInt(
-        ReplicatedSettings.decode(contents.header().getSettings()).isLegacy()
-                && !contents.isCheckpoint()
-            ? LEGACY_VERSION
-            : VERSION);
+        Math.max(
+            contents.header().getSettings().getFormat(),
+            contents.isCheckpoint() ? CHECKPOINT_VERSION : LEGACY_VERSION));
     contents.header().toBuilder()
         .setRequestCount(contents.requests().size())
         .build()
@@ -135,7 +136,7 @@ final class SnapshotFormat {
             new BufferedInputStream(
                 new BlobInput(blob, end, onProgress), Math.clamp(end, 1, BUFFER_BYTES)));
     int version = in.readInt() == MAGIC ? in.readInt() : 0;
-    if (version != LEGACY_VERSION && version != VERSION) {
+    if (version < LEGACY_VERSION || version > ReplicatedSettings.NEWEST_FORMAT) {
       throw LogCommand.unsupported("the format of snapshot " + blob);
     }
     ServerProto.SnapshotHeader header = ServerProto.SnapshotHeader.parseDelimitedFrom(in);

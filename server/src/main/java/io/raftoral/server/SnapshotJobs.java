@@ -10,6 +10,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -89,7 +90,7 @@ final class SnapshotJobs {
       PendingSnapshot pending = state.capture(job.export());
       // A separate task, so that the simulator can apply commands in between.
       host.runSnapshotTask(() -> write(job, pending, startNanos));
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       failed(job, e);
     }
   }
@@ -103,7 +104,7 @@ final class SnapshotJobs {
           state.commit(written.blob(), written.metadata().index());
         }
       }
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       failed(job, e);
       return;
     }
@@ -120,10 +121,10 @@ final class SnapshotJobs {
     }
   }
 
-  private void failed(SnapshotJob job, Exception cause) {
+  private void failed(SnapshotJob job, Throwable cause) {
     if (!(cause instanceof CancellationException || cause instanceof NotAppliedException)) {
       failures.increment();
-      host.snapshotFailed(cause);
+      host.snapshotFailed(cause instanceof Exception e ? e : new ExecutionException(cause));
       log.warn(
           "Server {} could not write a snapshot. Its log grows until a retry succeeds",
           name,

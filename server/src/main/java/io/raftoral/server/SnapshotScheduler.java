@@ -76,6 +76,12 @@ final class SnapshotScheduler {
   }
 
   private void ifUnopposed(Runnable next) {
+    // The same code would probably block this server too, and no other is left to serve requests.
+    if (probes.responses().anyMatch(ServerProto.ProbeResult::getSnapshotStalled)
+        && probes.responses().allMatch(ServerProto.ProbeResult::getStalled)) {
+      timer.schedule(0, this::backOff);
+      return;
+    }
     CompletableFuture<Boolean> mustWait = CompletableFuture.completedFuture(false);
     if (staggered && timer.nanoTime() - waitingSinceNanos < MAX_WAIT_NANOS) {
       for (long other : probes.others()) {
@@ -94,7 +100,7 @@ final class SnapshotScheduler {
             ? other < node
             : status.getSnapshotIndex() < state.durableIndex();
     return peer.responsive()
-        && !status.getStalled()
+        && (!status.getStalled() || status.getSnapshotStalled())
         && (status.getSnapshotTurn() == SnapshotTurn.SNAPSHOT_TURN_CLAIMED
             || status.getSnapshotTurn() == SnapshotTurn.SNAPSHOT_TURN_WAITING && older);
   }

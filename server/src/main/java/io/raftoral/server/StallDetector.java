@@ -36,7 +36,10 @@ final class StallDetector {
    */
   private long idleMs;
 
-  private long nextTransferMs;
+  private long snapshotProgress;
+  private long snapshotIdleMs;
+  private long transferPauseMs;
+  private volatile boolean snapshotStalled;
   private volatile boolean stalled;
 
   StallDetector(
@@ -56,6 +59,10 @@ final class StallDetector {
     return stalled;
   }
 
+  boolean isSnapshotStalled() {
+    return snapshotStalled;
+  }
+
   NotAppliedException rejection() {
     return new NotAppliedException(
         Reason.UNAVAILABLE,
@@ -63,6 +70,43 @@ final class StallDetector {
   }
 
   void poll(Status raft, long intervalMs) {
+    long limitMs = Math.max(MIN_LIMIT_MS, LIMIT_ELECTION_TIMEOUTS * electionTimeoutMs);
+    pollCommands(raft, intervalMs, limitMs);
+    pollSnapshot(intervalMs, limitMs);
+    transferPauseMs -= intervalMs;
+    if (transferPauseMs <= 0
+        && (stalled
+            || snapshotIdleMs
+                >= limitMs
+                    * (state.isInSnapshot() && !state.isExporting() ? 1 : SNAPSHOT_FACTOR))) {
+      MemberChanges.successors(raft)
+          .filter(peer -> isHealthy(probes.get(peer.node()), raft))
+          .findFirst()
+          .ifPresent(
+              peer -> {
+                // Pause between attempts: the leader rejects commands during a transfer.
+                transferPauseMs = 2 * electionTimeoutMs;
+                group.transferLeadership(peer.node(), raft.term());
+              });
+    }
+  }
+
+  private void pollSnapshot(long intervalMs, long limitMs) {
+    long current = state.snapshotProgress();
+    snapshotIdleMs =
+        current == snapshotProgress && state.isWritingSnapshot() ? snapshotIdleMs + intervalMs : 0;
+    snapshotProgress = current;
+    if (!snapshotStalled && snapshotIdleMs >= limitMs) {
+      log.warn(
+          "Server {}: the state machine has written nothing to its snapshot for {} ms. The log grows until it finishes; restart the server if it does not",
+          name,
+          snapshotIdleMs,
+          state.snapshotStack());
+    }
+    snapshotStalled = snapshotIdleMs >= limitMs;
+  }
+
+  private void pollCommands(Status raft, long intervalMs, long limitMs) {
     long current = state.progress();
     if (current != progress || raft.commit() <= state.applied().index() && !state.isBusy()) {
       if (stalled) {
@@ -70,33 +114,20 @@ final class StallDetector {
       }
       progress = current;
       idleMs = 0;
-      nextTransferMs = 0;
+
       stalled = false;
       return;
     }
     idleMs += intervalMs;
-    long limitMs =
-        Math.max(MIN_LIMIT_MS, LIMIT_ELECTION_TIMEOUTS * electionTimeoutMs)
-            * (state.isInSnapshot() ? SNAPSHOT_FACTOR : 1);
-    if (!stalled && idleMs >= limitMs) {
+
+    if (!stalled && idleMs >= limitMs * (state.isInSnapshot() ? SNAPSHOT_FACTOR : 1)) {
       stalled = true;
       log.error(
-          "Server {}: the state machine or a future's callback has made no progress for {} ms after log entry {}. The server rejects requests until it resumes; restart it if it does not",
+          "Server {}: the state machine has made no progress for {} ms after log entry {}. The server rejects requests until it resumes; restart it if it does not",
           name,
           idleMs,
           state.applied().index(),
           state.callerStack());
-    }
-    if (stalled && idleMs >= nextTransferMs) {
-      MemberChanges.successors(raft)
-          .filter(peer -> isHealthy(probes.get(peer.node()), raft))
-          .findFirst()
-          .ifPresent(
-              peer -> {
-                // Pause between attempts: the leader rejects commands during a transfer.
-                nextTransferMs = idleMs + 2 * electionTimeoutMs;
-                group.transferLeadership(peer.node(), raft.term());
-              });
     }
   }
 
@@ -107,6 +138,7 @@ final class StallDetector {
   private boolean isHealthy(PeerProbes.ProbedPeer peer, Status raft) {
     return peer.responsive()
         && !peer.status().getStalled()
+        && (stalled || !peer.status().getSnapshotStalled())
         && (peer.isLegacy()
             || peer.status().getAppliedIndex()
                 >= Math.min(raft.commit(), state.applied().index() + 1));

@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.node.NodeTimer;
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.raft.driver.StateMachine.SnapshotStaging;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
@@ -70,6 +71,7 @@ final class StateMachineAdapter implements StateMachine {
   private final Object commitLock = new Object();
   private final AtomicLong progress = new AtomicLong();
   private final AtomicInteger snapshotCalls = new AtomicInteger();
+  private final AtomicLong snapshotProgress = new AtomicLong();
   private final AtomicLong bytesSinceSnapshot = new AtomicLong();
   private final AtomicBoolean snapshotDue = new AtomicBoolean();
 
@@ -81,7 +83,7 @@ final class StateMachineAdapter implements StateMachine {
   private final Map<Long, Long> activeServers = new HashMap<>();
 
   /** Changed only by the apply thread, under the lock. */
-  private CommandApplier applier;
+  private volatile CommandApplier applier;
 
   /**
    * The application has thrown, so its state may be inconsistent. It must not be queried or written
@@ -98,6 +100,15 @@ final class StateMachineAdapter implements StateMachine {
   private volatile long snapshotIndex;
   private volatile long snapshotBytes;
   private volatile boolean closed;
+  private volatile boolean driverStopped;
+  private volatile boolean restoring;
+  private volatile boolean exporting;
+  private volatile int clientSessions;
+  private volatile LogChecksum checksum = LogChecksum.EMPTY;
+
+  /** The snapshot thread, while it calls the application. */
+  private volatile @Nullable Thread snapshotCaller;
+
   private volatile LongConsumer onDurable = index -> {};
   private volatile @Nullable PendingSnapshot pendingSnapshot;
   private volatile Thread caller = Thread.currentThread();
@@ -236,10 +247,66 @@ final class StateMachineAdapter implements StateMachine {
 
   /** Returns the current stack of the thread that last called the application. */
   Throwable callerStack() {
-    Thread thread = caller;
+    return lock.isLocked() ? stackOf(caller) : snapshotStack();
+  }
+
+  Throwable snapshotStack() {
+    return stackOf(Objects.requireNonNullElse(snapshotCaller, caller));
+  }
+
+  private static Throwable stackOf(Thread thread) {
     Throwable stack = new RaftServerException("stack of thread " + thread.getName(), null);
     stack.setStackTrace(thread.getStackTrace());
     return stack;
+  }
+
+  boolean isRestoring() {
+    return restoring;
+  }
+
+  boolean isWritingSnapshot() {
+    return snapshotCaller != null;
+  }
+
+  /** Returns whether the latest snapshot is for a follower or a backup. */
+  boolean isExporting() {
+    return exporting;
+  }
+
+  /** Returns a number that changes whenever the application writes to a snapshot. */
+  long snapshotProgress() {
+    return snapshotProgress.get();
+  }
+
+  boolean isCallingOnCurrentThread() {
+    return lock.isHeldByCurrentThread() || Thread.currentThread().equals(snapshotCaller);
+  }
+
+  /** Waits until the application has returned from any call under the lock; false on a timeout. */
+  boolean awaitIdle(long nanos) throws InterruptedException {
+    boolean idle = lock.tryLock(nanos, TimeUnit.NANOSECONDS);
+    if (idle) {
+      lock.unlock();
+    }
+    return idle;
+  }
+
+  RequestIdTable requests() {
+    return applier.requests();
+  }
+
+  int clientSessions() {
+    return clientSessions;
+  }
+
+  @Override
+  public LogChecksum checksum() {
+    return checksum;
+  }
+
+  @Override
+  public void driverStopped() {
+    driverStopped = true;
   }
 
   long snapshotBytes() {
@@ -277,6 +344,7 @@ final class StateMachineAdapter implements StateMachine {
       beforeApplicationCall();
       broken = true;
       ConfState configuration = applied.confState();
+      Committed last = batch.getFirst();
       for (Committed entry : batch) {
         switch (entry) {
           case Committed.Configuration change -> configuration = change.confState();
@@ -286,9 +354,14 @@ final class StateMachineAdapter implements StateMachine {
             bytesSinceSnapshot.addAndGet(commands.sizeBytes());
           }
         }
+        applier.finishEntry(entry);
+        checksum = applier.checksum();
+        last = entry;
+        if (driverStopped) {
+          break; // Between entries, the state is fit for a last snapshot.
+        }
       }
-      setApplied(
-          new SnapshotMetadata(batch.getLast().index(), batch.getLast().term(), configuration));
+      setApplied(new SnapshotMetadata(last.index(), last.term(), configuration));
       if (onDisk && wasLegacy && requestIdBytes > 0) {
         // An on-disk state cannot resume among legacy request IDs, so a restart should not replay
         // them.
@@ -312,6 +385,9 @@ final class StateMachineAdapter implements StateMachine {
       int offset,
       int length,
       List<CommandApplier.AppliedCommand> ownOutcomes) {
+    if (closed) {
+      throw new NotAppliedException(Reason.STOPPED, "the server is closed");
+    }
     long startNanos = timer.nanoTime();
     long origin = applier.apply(entry.index(), entry.term(), bytes, offset, length, ownOutcomes);
     progress.incrementAndGet();
@@ -328,6 +404,8 @@ final class StateMachineAdapter implements StateMachine {
     settings = applier.settings();
     appliedSequence = applier.appliedSequence();
     requestIdBytes = applier.requests().sizeBytes();
+    clientSessions = applier.clients().size();
+    checksum = applier.checksum();
     applied = position;
   }
 
@@ -452,13 +530,18 @@ final class StateMachineAdapter implements StateMachine {
     try {
       snapshotCalls.incrementAndGet();
       beforeApplicationCall();
-      PendingSnapshot pending = onDisk && !export ? captureCheckpointOrStop() : captureFullState();
+      exporting = export;
+      snapshotProgress.incrementAndGet();
+      snapshotCaller = Thread.currentThread();
+      PendingSnapshot checkpoint = onDisk && !export ? captureCheckpointOrStop() : null;
+      PendingSnapshot pending = checkpoint != null ? checkpoint : captureFullState();
       if (!export) {
         bytesSinceSnapshot.set(0);
         snapshotDue.set(false);
       }
       return pending;
     } finally {
+      snapshotCaller = null;
       progress.incrementAndGet();
       snapshotCalls.decrementAndGet();
       lock.unlock();
@@ -479,7 +562,12 @@ final class StateMachineAdapter implements StateMachine {
       pending.cancel();
     }
     if (concurrent.isEmpty()) {
-      var ignored = pending.write(progress::incrementAndGet);
+      var ignored =
+          pending.write(
+              () -> {
+                progress.incrementAndGet();
+                snapshotProgress.incrementAndGet();
+              });
     }
     return pending;
   }
@@ -488,7 +576,7 @@ final class StateMachineAdapter implements StateMachine {
    * Captures a checkpoint, and stops the server if the flush fails. A retry is unsafe, because it
    * could succeed although the failed sync lost writes.
    */
-  private PendingSnapshot captureCheckpointOrStop() {
+  private @Nullable PendingSnapshot captureCheckpointOrStop() {
     try {
       return captureCheckpoint();
     } catch (RaftServerException e) {
@@ -498,11 +586,15 @@ final class StateMachineAdapter implements StateMachine {
     }
   }
 
-  private PendingSnapshot captureCheckpoint() {
+  /**
+   * Returns null if the state has no sequence number although commands were applied, as after a
+   * snapshot of an in-memory state machine. A checkpoint could not tell that state from a lost one.
+   */
+  private @Nullable PendingSnapshot captureCheckpoint() {
     long flushed;
     try {
       flushed = application.flush().orElseThrow();
-    } catch (IOException | RuntimeException e) {
+    } catch (IOException | RuntimeException | Error e) {
       throw new RaftServerException(applicationName() + ".flush failed: " + e, e);
     }
     if (flushed != 0 && CommandApplier.indexOf(flushed) <= 0
@@ -514,12 +606,19 @@ final class StateMachineAdapter implements StateMachine {
               + ", which is not the sequence number of an applied command; store context.sequence() in apply, and replace it in restore",
           null);
     }
+    if (flushed == 0 && applier.appliedSequence() > 0) {
+      return null;
+    }
     return new PendingSnapshot(
         snapshots, applier.capture(applied).asCheckpoint(flushed), out -> {});
   }
 
   private void storeCheckpoint() throws IOException {
-    try (WrittenSnapshot written = captureCheckpoint().write(progress::incrementAndGet)) {
+    PendingSnapshot checkpoint = captureCheckpoint();
+    if (checkpoint == null) {
+      return;
+    }
+    try (WrittenSnapshot written = checkpoint.write(progress::incrementAndGet)) {
       commit(written.blob(), written.metadata().index());
     }
   }
@@ -527,8 +626,10 @@ final class StateMachineAdapter implements StateMachine {
   /** Finishes a captured snapshot, concurrently with commands. */
   WrittenSnapshot write(PendingSnapshot pending) throws IOException {
     try {
-      return pending.write(() -> {});
+      snapshotCaller = Thread.currentThread();
+      return pending.write(snapshotProgress::incrementAndGet);
     } finally {
+      snapshotCaller = null;
       pendingSnapshot = null;
     }
   }
@@ -589,6 +690,7 @@ final class StateMachineAdapter implements StateMachine {
       snapshotCalls.incrementAndGet();
       beforeApplicationCall();
       broken = true;
+      restoring = true;
       releaseSnapshot();
       install(received.blob());
       broken = false;
@@ -600,6 +702,7 @@ final class StateMachineAdapter implements StateMachine {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot store the leader's snapshot: " + e, e);
     } finally {
+      restoring = false;
       progress.incrementAndGet();
       snapshotCalls.decrementAndGet();
       lock.unlock();
@@ -614,7 +717,7 @@ final class StateMachineAdapter implements StateMachine {
       // Stored first, so that a crash in the middle of the application's restore repeats it.
       commit(
           received,
-          SnapshotFormat.open(received, progress::incrementAndGet).contents().header().getIndex());
+          SnapshotFormat.open(received, this::continueRestore).contents().header().getIndex());
       try (SnapshotStore.Blob stored = Objects.requireNonNull(snapshots.openLatest())) {
         load(stored, 0);
       }
@@ -633,10 +736,12 @@ final class StateMachineAdapter implements StateMachine {
    */
   private boolean load(SnapshotStore.Blob blob, long flushedSequence) {
     try {
-      SnapshotFormat.OpenedSnapshot opened = SnapshotFormat.open(blob, progress::incrementAndGet);
+      SnapshotFormat.OpenedSnapshot opened = SnapshotFormat.open(blob, this::continueRestore);
       SnapshotFormat.Contents contents = opened.contents();
       if (!contents.isCheckpoint()) {
         application.restore(opened.applicationData());
+        // The application may have swallowed the exception from an aborted stream.
+        continueRestore();
       } else if (flushedSequence < contents.header().getFlushedSequence()) {
         throw new RaftServerException(
             applicationName()
@@ -645,6 +750,11 @@ final class StateMachineAdapter implements StateMachine {
                 + ", but now has "
                 + flushedSequence
                 + ". If that state is lost and the other servers are healthy, empty both the state and this server's data directory",
+            null);
+      } else if (!onDisk && contents.header().getLastSequence() > 0) {
+        throw new RaftServerException(
+            applicationName()
+                + " keeps its state in memory, but the data directory was last used with a state on disk and has no copy of it. Use that state machine again or, if the other servers are healthy, empty this server's data directory",
             null);
       }
       applier =
@@ -659,6 +769,16 @@ final class StateMachineAdapter implements StateMachine {
       throw new RaftServerException(
           "cannot restore " + applicationName() + " from snapshot " + blob + ": " + e, e);
     }
+  }
+
+  /**
+   * Records progress, or aborts the restore if the server is closing. The next start repeats it.
+   */
+  private void continueRestore() {
+    if (driverStopped) {
+      throw new NotAppliedException(Reason.STOPPED, "the server is closed");
+    }
+    progress.incrementAndGet();
   }
 
   private record ReceivedSnapshot(SnapshotStore.Blob blob) implements SnapshotStaging {

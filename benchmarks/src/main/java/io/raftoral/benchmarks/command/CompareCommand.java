@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
       "Run the same load on Raftoral and on other systems, one after the other, each in its own JVM with the same"
           + " flags. A system whose server is not installed is skipped, with instructions for installing it.",
       "",
-      "Assignments: raftoral (the RaftServer API), raftoral-segments, raftoral-driver, aeron, sofajraft, ratis,"
+      "Assignments: raftoral (the RaftServer API), raftoral-segments, raftoral-remote, raftoral-driver, aeron, sofajraft, ratis,"
           + " microraft.",
       "Workflow steps: raftoral-assign, raftoral-effect, restate, dbos, temporal (the in-memory test server),"
           + " temporal-server.",

@@ -7,6 +7,7 @@ import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.benchmarks.load.HeapValues;
 import io.raftoral.benchmarks.load.Workload;
+import io.raftoral.server.RaftClient;
 import io.raftoral.server.RaftServer;
 import io.raftoral.server.RaftServerBuilder.LogStorageType;
 import io.raftoral.server.RaftStateMachine;
@@ -23,9 +24,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Measures the public {@link RaftServer} API: three servers that take snapshots, with commands
  * submitted to the leader. Every command returns a result, which is checked. The plan's variant is
- * the name of the log store.
+ * the name of the log store, or {@link #REMOTE}.
  */
 final class RaftServerTrial implements Workload {
+  /**
+   * The variant that submits through a {@link RaftClient} over loopback, with the default log
+   * store.
+   */
+  static final String REMOTE = "remote";
+
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
 
   /** As for the other systems: long enough that a busy machine causes no election. */
@@ -41,6 +48,7 @@ final class RaftServerTrial implements Workload {
   private final int valueBytes;
   private final List<RaftServer> servers = new ArrayList<>();
   private final RaftServer leader;
+  private final @Nullable RaftClient client;
 
   private RaftServerTrial(TrialPlan plan) throws UnavailableException {
     if (!plan.durable()) {
@@ -48,6 +56,7 @@ final class RaftServerTrial implements Workload {
           "RaftServer always syncs its log; use raftoral-driver with --durable false");
     }
     valueBytes = plan.valueBytes();
+    boolean remote = plan.variant().equals(REMOTE);
     String peers =
         NAMES.stream()
             .map(name -> name + "=127.0.0.1:" + FreePorts.next())
@@ -57,7 +66,8 @@ final class RaftServerTrial implements Workload {
           RaftServer.builder(name)
               .peers(peers)
               .dataDir(plan.directory().resolve(name))
-              .logStore(LogStorageType.valueOf(plan.variant()))
+              .logStore(remote ? LogStorageType.ROCKSDB : LogStorageType.valueOf(plan.variant()))
+              .acceptClients()
               .snapshotThresholdBytes(Trial.SNAPSHOT_BYTES)
               .electionTimeout(ELECTION_TIMEOUT)
               .maxPending(MAX_PENDING, MAX_PENDING_BYTES)
@@ -65,6 +75,12 @@ final class RaftServerTrial implements Workload {
               .start());
     }
     leader = Await.first("a leader", servers, server -> server.status().isLeader());
+    client =
+        remote
+            ? RaftClient.builder(peers.substring(peers.lastIndexOf('=') + 1))
+                .maxPending(MAX_PENDING, MAX_PENDING_BYTES)
+                .build()
+            : null;
   }
 
   public static void main(String[] arguments) {
@@ -78,9 +94,9 @@ final class RaftServerTrial implements Workload {
   }
 
   private void submit(long number, ClosedLoop loop) {
+    byte[] command = Assignments.command(number, valueBytes);
     var _ =
-        leader
-            .submit(Assignments.command(number, valueBytes))
+        (client == null ? leader.submit(command) : client.submit(command))
             .whenComplete((result, failure) -> finish(number, result, failure, loop));
   }
 
@@ -99,6 +115,9 @@ final class RaftServerTrial implements Workload {
 
   @Override
   public void close() {
+    if (client != null) {
+      client.close();
+    }
     servers.forEach(RaftServer::close);
   }
 

@@ -47,6 +47,14 @@ public record SystemSetup(
               SERVER,
               "the same, with the log in segment files"),
           new SystemSetup(
+              "raftoral-remote",
+              "Raftoral, remote client",
+              ComparedOperation.ASSIGNMENTS,
+              RaftServerTrial.REMOTE,
+              true,
+              SERVER,
+              "as the first, with commands from a RaftClient over loopback"),
+          new SystemSetup(
               "raftoral-driver",
               "Raftoral, internal driver",
               ComparedOperation.ASSIGNMENTS,

@@ -35,4 +35,14 @@ public interface ReplicaHost extends NodeTimer {
 
   /** A snapshot could not be written. The replica has logged the failure and continues. */
   default void snapshotFailed(Exception cause) {}
+
+  /** Returns whether this process's heap has no capacity for more request IDs. */
+  default boolean isRequestIdMemoryFull() {
+    return false;
+  }
+
+  /** Returns the limit on the sessions of remote clients; 0 if this server accepts no clients. */
+  default int maxClientSessions() {
+    return 0;
+  }
 }

@@ -51,6 +51,13 @@ public final class MemoryDisk {
     unsynced.clear();
   }
 
+  /** Returns a new disk with the durable contents of this one. */
+  public synchronized MemoryDisk copy() {
+    MemoryDisk copy = new MemoryDisk();
+    copy.durable = durable;
+    return copy;
+  }
+
   /** How many writes a crash may lose. */
   public synchronized int unsynced() {
     return unsynced.size();

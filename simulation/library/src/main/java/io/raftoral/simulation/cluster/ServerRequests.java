@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Submits the simulated clients' requests to one {@code RaftServer} process, and checks that each
- * request ends in time. It randomly adds bursts of commands, retries and local reads.
+ * request ends in time. It randomly adds bursts of commands, retries, local reads and the requests
+ * of a remote client.
  */
 final class ServerRequests {
   /** More than the interval at which a server expires requests. */
@@ -41,6 +42,7 @@ final class ServerRequests {
   private final SimRandom random;
   private final int node;
   private final long session;
+  private final SimRemoteClient remote;
   private int pending;
 
   ServerRequests(
@@ -49,7 +51,9 @@ final class ServerRequests {
       ServerReplica replica,
       SimRuntime.Host host,
       SimRandom random,
-      int node) {
+      int node,
+      SimRemoteClient remote) {
+    this.remote = remote;
     this.cluster = cluster;
     this.workload = workload;
     this.replica = replica;
@@ -107,8 +111,26 @@ final class ServerRequests {
     if (!cluster.healed() && pending < 50 && random.chance(workload.extraChance / 20)) {
       overflowRequestIds();
     }
+    if (workload.maxClientSessions > 0 && !cluster.healed() && pending < 50 && random.chance(0.2)) {
+      requestRemotely(key);
+    }
     if (random.chance(0.01)) {
       var _ = replica.snapshot();
+    }
+  }
+
+  private void requestRemotely(byte[] key) {
+    checkFreshness(remote.reads.add(key));
+    for (int remaining = random.pick(1, 3, 12); remaining > 0; remaining--) {
+      KvCommand command = new KvCommand(0, 1, cluster.clients().nextProposal(), new Input.Read(0));
+      workload.ledger.submitted(command, ~session);
+      pending++;
+      whenDone(
+          remote.commands.add(command.encode(0)),
+          (bytes, failure) -> {
+            pending--;
+            workload.ledger.completed(node, command, bytes, failure);
+          });
     }
   }
 
@@ -139,6 +161,11 @@ final class ServerRequests {
   }
 
   private CompletableFuture<byte[]> checkRead(CompletableFuture<byte[]> read) {
+    checkFreshness(read);
+    return watch(read);
+  }
+
+  private void checkFreshness(CompletableFuture<byte[]> read) {
     long requiredSequence = workload.ledger.newestSequence();
     whenDone(
         read,
@@ -153,7 +180,6 @@ final class ServerRequests {
               "a read to see sequence number " + requiredSequence,
               "a read at " + readSequence);
         });
-    return watch(read);
   }
 
   /**

@@ -37,6 +37,9 @@ final class ServerWorkload {
    */
   final double extraChance;
 
+  /** 0 if the run has no remote clients. A low limit expires their sessions. */
+  final int maxClientSessions;
+
   private final SimCluster cluster;
   private final World world;
   private final SimRandom random;
@@ -74,6 +77,7 @@ final class ServerWorkload {
             random.pick(8L << 10, 24L << 10),
             random.chance(0.7));
     extraChance = random.pick(0.02, 0.15);
+    maxClientSessions = world.random("servers.clients").pick(0, 2, 100);
     ledger = new ServerLedger(cluster, options.requestIdRetention());
     List<Roster.Node> nodes = new ArrayList<>();
     for (long id = 1; id <= plan.nodes(); id++) {
@@ -88,7 +92,7 @@ final class ServerWorkload {
     return "n" + node;
   }
 
-  private static String address(long node) {
+  static String address(long node) {
     return "simulated:" + node;
   }
 

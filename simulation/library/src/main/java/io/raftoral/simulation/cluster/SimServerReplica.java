@@ -5,6 +5,7 @@ import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.ServerProto;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.raft.driver.StateMachine.SnapshotStaging;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
@@ -96,7 +97,15 @@ final class SimServerReplica implements ReplicaHost {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    requests = new ServerRequests(cluster, workload, replica, process, random, node.id);
+    requests =
+        new ServerRequests(
+            cluster,
+            workload,
+            replica,
+            process,
+            random,
+            node.id,
+            new SimRemoteClient(this, node.id, random.nextLong()));
     replica.start();
   }
 
@@ -241,6 +250,11 @@ final class SimServerReplica implements ReplicaHost {
   }
 
   @Override
+  public int maxClientSessions() {
+    return workload.maxClientSessions;
+  }
+
+  @Override
   public void leadershipChanged() {}
 
   @Override
@@ -259,6 +273,11 @@ final class SimServerReplica implements ReplicaHost {
 
     ReportingMachine(StateMachine adapter) {
       this.adapter = adapter;
+    }
+
+    @Override
+    public @Nullable LogChecksum checksum() {
+      return adapter.checksum();
     }
 
     @Override

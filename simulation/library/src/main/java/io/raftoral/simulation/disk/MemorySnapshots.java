@@ -25,6 +25,16 @@ public final class MemorySnapshots implements SnapshotStore {
     return latest;
   }
 
+  /** Returns an action that makes the current snapshot the latest again. */
+  public Runnable copy() {
+    MemoryBlob blob = latest;
+    long index = latestIndex;
+    return () -> {
+      latest = blob;
+      latestIndex = index;
+    };
+  }
+
   @Override
   public Blob create() {
     return new MemoryBlob();

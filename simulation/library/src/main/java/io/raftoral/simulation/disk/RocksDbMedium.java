@@ -21,7 +21,7 @@ import java.util.function.UnaryOperator;
  * crash, like a power cut, loses any number of the newest unsynced batches.
  */
 final class RocksDbMedium extends LogMedium {
-  private final MemoryDisk disk = new MemoryDisk();
+  private MemoryDisk disk = new MemoryDisk();
   private final String name;
   private final SimRandom random;
   private boolean failNextWrite;
@@ -41,6 +41,13 @@ final class RocksDbMedium extends LogMedium {
       LogFormat.stamp(faultFreeBackend, LogFormat.PLAIN);
     }
     return new TableBackend(new FailingTable(table));
+  }
+
+  /** Returns a medium with the durable contents of this one. */
+  RocksDbMedium copy() {
+    RocksDbMedium copy = new RocksDbMedium(name, random);
+    copy.disk = disk.copy();
+    return copy;
   }
 
   @Override

@@ -153,6 +153,21 @@ public final class SimDisk {
     durableLogs.clear();
   }
 
+  /**
+   * Copies the durable contents of a RocksDB log, as a volume snapshot does. The returned action
+   * puts the copy back on the closed disk, once.
+   */
+  public Runnable copy() {
+    LogMedium copy = ((RocksDbMedium) medium).copy();
+    Map<Long, LogImage> logs = new TreeMap<>();
+    durableLogs.forEach((group, log) -> logs.put(group, new LogImage(log)));
+    return () -> {
+      replace();
+      medium = copy;
+      durableLogs.putAll(logs);
+    };
+  }
+
   /** Returns a group's durable log on the previous disk. */
   public LogImage formerMedia(long group) {
     return previousDiskLogs.computeIfAbsent(group, key -> new LogImage());

@@ -83,6 +83,9 @@ final class SimulatedServer {
 
   Duration requestTimeout = Duration.ofSeconds(1);
   long keepEntries;
+  long snapshotEntries = SNAPSHOT_ENTRIES;
+  int maxClientSessions;
+  boolean requestIdMemoryFull;
 
   /** The error of the wall clock. */
   long clockOffsetMs;
@@ -129,6 +132,27 @@ final class SimulatedServer {
     Objects.requireNonNull(process).alive = false;
     process = null;
     disk.crash(power);
+  }
+
+  /**
+   * Takes a volume snapshot. The returned action is the fault "the disk returns from an old copy";
+   * the server must be down for it.
+   */
+  Runnable copyDisk() {
+    List<Runnable> parts = List.of(disk.copy(), snapshots.copy());
+    return () -> parts.forEach(Runnable::run);
+  }
+
+  /** Begins a graceful shutdown, which transfers the leadership. */
+  void leave() {
+    Objects.requireNonNull(process).driver.leave();
+  }
+
+  /** Returns and forgets the reason for which the process has stopped; null if it has not. */
+  @Nullable AssertionError takeFailure() {
+    AssertionError taken = failure;
+    failure = null;
+    return taken;
   }
 
   /** Called by a state machine: keeps its thread busy for some virtual time. */
@@ -218,7 +242,7 @@ final class SimulatedServer {
       driver = new RaftDriver(config, disk.open(), this, this);
       GroupConfig group =
           NodeAssembly.groupConfig(identity.identity(), random)
-              .withCompaction(SNAPSHOT_ENTRIES, 1L << 30, keepEntries);
+              .withCompaction(snapshotEntries, 1L << 30, keepEntries);
       replica =
           ServerReplica.open(
               identity.identity(),
@@ -333,6 +357,16 @@ final class SimulatedServer {
                   new RequestFailedException(
                       RequestFailedException.Reason.TIMED_OUT, "timed out", true)));
       return response;
+    }
+
+    @Override
+    public int maxClientSessions() {
+      return maxClientSessions;
+    }
+
+    @Override
+    public boolean isRequestIdMemoryFull() {
+      return requestIdMemoryFull;
     }
 
     // The members of a simulation never change, and it has no listener.

@@ -1,6 +1,7 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
@@ -13,6 +14,7 @@ import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the production workflow engine as the Raft state machine of one simulated process, on a
@@ -132,6 +134,11 @@ public final class EngineMachine implements StateMachine {
   @Override
   public SnapshotMetadata applied() {
     return engine.applied();
+  }
+
+  @Override
+  public @Nullable LogChecksum checksum() {
+    return engine.checksum();
   }
 
   @Override

@@ -159,8 +159,10 @@ class ServerTimingTest {
   void timeKeepsAdvancingUnderALeaderWhoseClockIsBehind() {
     start();
     SimulatedServer first = leader();
-    first.clockOffsetMs = Duration.ofHours(1).toMillis();
+    servers.forEach(server -> server.clockOffsetMs = Duration.ofHours(1).toMillis());
+    advance(700);
     submit("a");
+    servers.forEach(server -> server.clockOffsetMs = 0);
     first.crash(true);
     advance(2_000);
     first.start();

@@ -1,6 +1,7 @@
 package com.example.keyvalue.manual;
 
 import com.example.keyvalue.KeyValueStore;
+import io.raftoral.server.RaftClient;
 import io.raftoral.server.RaftServer;
 import java.nio.file.Path;
 
@@ -27,6 +28,13 @@ interface RaftServerPage {
             .start()) {
       byte[] result = server.submit(command).join();
       byte[] value = server.read(query).join();
+    }
+  }
+
+  default void remoteClient(byte[] command, byte[] query) {
+    try (RaftClient client = RaftClient.builder("127.0.0.1:7101", "127.0.0.1:7102").build()) {
+      byte[] result = client.submit(command).join();
+      byte[] value = client.read(query).join();
     }
   }
 }

@@ -1,0 +1,87 @@
+package io.raftoral.server;
+
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.raft.Status;
+import io.raftoral.raft.driver.DriverHost;
+import io.raftoral.server.ClusterClock.ClockReading;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/**
+ * Reads the time that a leader adds to commands. The cluster's time never goes back, so the leader
+ * uses its wall clock only if the clocks of a majority of the voters have about reached it.
+ * Otherwise it uses the latest time that a majority has reached. Thread-safe.
+ */
+final class LeaderClock {
+  private static final Logger log = QueuedLog.of(LeaderClock.class);
+  private static final long TOLERANCE_MS = 5_000;
+  private static final long UNKNOWN = Long.MIN_VALUE;
+  private static final long UNLIMITED = Long.MAX_VALUE / 2;
+
+  private final String name;
+  private final DriverHost driver;
+  private final PeerProbes probes;
+
+  /**
+   * The latest time that enough other voters have reached, relative to this process's monotonic
+   * clock.
+   */
+  private volatile long limitMs = UNKNOWN;
+
+  /** Confined to the timer. */
+  private boolean reportedAhead;
+
+  LeaderClock(String name, DriverHost driver, PeerProbes probes) {
+    this.name = name;
+    this.driver = driver;
+    this.probes = probes;
+  }
+
+  /** Returns null until a majority has reported its clocks. */
+  @Nullable ClockReading read() {
+    long limit = limitMs;
+    if (limit == UNKNOWN) {
+      return null;
+    }
+    ClockReading own = ClockReading.of(driver);
+    return aheadMs(own, limit) > TOLERANCE_MS
+        ? new ClockReading(own.monotonicMs() + limit, own.monotonicMs())
+        : own;
+  }
+
+  private static long aheadMs(ClockReading own, long limit) {
+    return own.wallMs() - own.monotonicMs() - limit;
+  }
+
+  /** Called on the timer. */
+  void poll(Status raft) {
+    List<Long> voters = raft.confState().voters();
+    long[] others =
+        voters.stream()
+            .filter(node -> node != raft.node())
+            .mapToLong(this::offsetMs)
+            .sorted()
+            .toArray();
+    int needed = voters.size() / 2;
+    long limit = needed == 0 ? UNLIMITED : others[others.length - needed];
+    limitMs = limit;
+    long aheadMs = limit == UNKNOWN ? 0 : aheadMs(ClockReading.of(driver), limit);
+    if (aheadMs > TOLERANCE_MS && !reportedAhead) {
+      log.warn(
+          "Server {}: its clock is {} s ahead of the other voters, and is not used for commands. Synchronize the clocks",
+          name,
+          aheadMs / 1000);
+    }
+    reportedAhead = aheadMs > TOLERANCE_MS;
+  }
+
+  private long offsetMs(long node) {
+    PeerProbes.ProbedPeer peer = probes.get(node);
+    if (peer.status().hasWallMs()) {
+      return peer.status().getWallMs() - Math.floorDiv(peer.contactNanos(), 1_000_000);
+    }
+    // Releases before 0.6.0 report no clock.
+    return peer.status().getNewestFormat() == 0 ? UNKNOWN : UNLIMITED;
+  }
+}

@@ -1,0 +1,108 @@
+package io.raftoral.simulation.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.proto.v1.ServerProto;
+import io.raftoral.server.NotAppliedException;
+import io.raftoral.server.RaftServerStatus;
+import io.raftoral.server.ServerReplica;
+import io.raftoral.server.internal.ReplicaOptions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import net.jqwik.api.Example;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import net.jqwik.api.constraints.IntRange;
+
+/** Tests that one server's wrong clock, backlog or small heap does not harm the cluster. */
+class DegradedServerProperties {
+  private static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
+
+  @Property(tries = 30, seed = "1")
+  void oneClockThatIsAYearAheadDoesNotMoveTheTime(
+      @ForAll long seed,
+      @ForAll @IntRange(min = 2, max = 5) int size,
+      @ForAll boolean fromTheStart) {
+    VirtualServers cluster = new VirtualServers(seed, size);
+    SimulatedServer wrong = cluster.all.getFirst();
+    long yearMs = Duration.ofDays(365).toMillis();
+    wrong.clockOffsetMs = fromTheStart ? yearMs : 0;
+    cluster.start();
+    cluster.until(
+        wrong.replica().administer(ServerProto.Admin.Kind.KIND_TRANSFER_LEADERSHIP, "n1", "")
+            ::isDone);
+    assertThat(cluster.leader()).isSameAs(wrong);
+    wrong.clockOffsetMs = yearMs;
+    cluster.submit(wrong, "while it leads");
+    cluster.all.forEach(server -> server.crash(false));
+    cluster.all.forEach(SimulatedServer::start);
+    cluster.submit(wrong, "after a restart");
+
+    assertThat(cluster.times.values())
+        .hasSize(2)
+        .allSatisfy(
+            time ->
+                assertThat(time)
+                    .isBetween(
+                        START.plusSeconds(1),
+                        START.plusNanos(cluster.world.nowNanos()).plusMillis(2)));
+  }
+
+  @Property(tries = 20, seed = "1")
+  void leadershipGoesToTheServerThatIsNotReplaying(@ForAll long seed, @ForAll boolean graceful) {
+    VirtualServers cluster = new VirtualServers(seed, 3);
+    cluster.network.lossless = true;
+    cluster.all.forEach(server -> server.snapshotEntries = 10_000);
+    cluster.start();
+    SimulatedServer leader = cluster.leader();
+    List<SimulatedServer> followers =
+        cluster.all.stream().filter(server -> !server.equals(leader)).toList();
+    SimulatedServer replaying = followers.getFirst();
+    replaying.crash(false);
+    cluster.submit(leader, "slow");
+    cluster.applyTime.put(replaying, Duration.ofSeconds(30));
+    replaying.start();
+    cluster.advance(500);
+    cluster.submit(leader, "backlog");
+    cluster.advance(300);
+    long term = leader.replica().status().term();
+    if (graceful) {
+      leader.leave();
+      cluster.advance(50);
+    }
+    leader.crash(false);
+    cluster.advance(graceful ? 10 : 1_500);
+
+    RaftServerStatus ready = followers.getLast().replica().status();
+    assertThat(ready.isLeader()).isTrue();
+    assertThat(ready.term()).isLessThanOrEqualTo(term + (graceful ? 1 : 3));
+    assertThat(cluster.submit(followers.getLast(), "next")).isEqualTo("slow,backlog,next,");
+  }
+
+  @Example
+  void fullHeapOfAnyMemberRefusesNewRequestIdsButServesRetriesUntilTheyExpire() {
+    VirtualServers cluster = new VirtualServers(1, 3);
+    cluster.all.forEach(
+        server ->
+            server.options =
+                new ReplicaOptions(
+                    server.options.electionTimeout(), Duration.ofSeconds(10), 1 << 20, false));
+    cluster.start();
+    ServerReplica server = cluster.all.getFirst().replica();
+    byte[] a = {'a'};
+    cluster.await(server.submit(a, a));
+    cluster.all.getLast().requestIdMemoryFull = true;
+    cluster.advance(8_000);
+
+    assertThat(server.submit(new byte[] {'b'}, a).exceptionNow())
+        .isInstanceOf(NotAppliedException.class)
+        .hasMessageContaining("heap");
+    assertThat(cluster.await(server.submit(a, a))).isEqualTo("a,");
+    assertThat(cluster.submit(cluster.leader(), "no ID")).isEqualTo("a,no ID,");
+    cluster.advance(12_000);
+    cluster.all.getLast().requestIdMemoryFull = false;
+    cluster.advance(1_000);
+    assertThat(cluster.await(server.submit(a, a))).as("the ID was evicted").isEqualTo("a,no ID,a,");
+  }
+}
