@@ -44,7 +44,8 @@ final class LogOrder {
   /** Records the log entry that wrote these positions of a branch. */
   void filled(long run, String branch, long first, int count, long index) {
     for (long position = first; position < first + count; position++) {
-      positions.putIfAbsent(new Position(run, branch, position), index);
+      // If the applier has dropped a run's last turn, a later entry writes those positions.
+      positions.merge(new Position(run, branch, position), index, Math::max);
     }
   }
 

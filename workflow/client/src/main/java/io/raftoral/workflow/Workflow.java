@@ -594,7 +594,7 @@ public final class Workflow {
   /**
    * Returns whether every signal and update that has a handler has been handled, except by the
    * calling handler. Await this condition before continuing as new, which cancels waiting handlers.
-   * A check takes a journal position unless another handler is open.
+   * The answer is recorded, so removing a call needs a version marker.
    */
   public static boolean handlersFinished() {
     return context().handlersFinished();

@@ -345,4 +345,68 @@ class DeploymentCoincidencesTest {
     cluster.signal("stop", "");
     cluster.assertResult("mails 1");
   }
+
+  @Test
+  void aHandlerThatEndsAfterACommitIsProtectedToo() {
+    RacingCluster cluster = RacingCluster.running(withHandler(WorkflowContext::commit));
+    cluster.signal("claim", "");
+    cluster.deployed.deploy(withHandler(context -> call(context, ledger, "pay")));
+    assertThat(ledger).isEmpty();
+    assertThat(cluster.run().problem()).contains("branch");
+  }
+
+  @Test
+  void awaitingTheHandlersCanBeAddedWithoutAMarker() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_1.type(
+                (context, _) -> call(context, ledger, "a") + context.receive("end", String.class)));
+    cluster.deployed.deploy(
+        Rules.EDITION_1.type(
+            (context, _) -> {
+              context.await(context::handlersFinished);
+              return call(context, ledger, "a") + context.receive("end", String.class);
+            }));
+    cluster.signal("end", "b");
+    cluster.assertResult("ab");
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class WritesField {
+    private String id = "none";
+
+    public String run(String input) {
+      authorize();
+      return id;
+    }
+
+    @SideEffect
+    String authorize() {
+      id = "p1";
+      return id;
+    }
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class ReturnsId {
+    public String run(String input) {
+      return authorize();
+    }
+
+    @SideEffect
+    String authorize() {
+      return "p2";
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, p2", "1, p1"})
+  void onlyARestartPassesAnEffectThatWroteAField(long position, String id) {
+    RacingCluster cluster = RacingCluster.running(DeployedCluster.build(WritesField.class));
+    cluster.deployed.deploy(DeployedCluster.build(ReturnsId.class));
+    assertThat(cluster.run().problem())
+        .contains("from position 0 to repeat", "from position 1 to continue");
+    cluster.deployed.execute(new Request.Restart("w", position, 0, "restart"));
+    assertThat(cluster.run().result()).contains(id);
+  }
 }

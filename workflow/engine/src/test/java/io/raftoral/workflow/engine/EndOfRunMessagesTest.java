@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -285,5 +286,58 @@ class EndOfRunMessagesTest {
     cluster.assertResult(rules == Rules.EDITION_2 ? "RUN_ENDED" : "sent");
     assertThat(cluster.warningKinds())
         .isEqualTo(rules == Rules.EDITION_2 ? List.of() : List.of(RunWarning.UNDELIVERED_MESSAGE));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"EDITION_1", "EDITION_2"})
+  void aLoopInABranchProcessesTheSignalToo(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  Queue<String> work = work(context);
+                  Callable<String> loop =
+                      () -> {
+                        while (context.await(() -> !work.isEmpty(), SECOND)) {
+                          call(context, ledger, work.remove());
+                        }
+                        return "done";
+                      };
+                  return context.all(List.of(loop)).getFirst();
+                }));
+    cluster.proposeSignal("add", "a");
+    cluster.runAhead(1_000);
+    cluster.assertResult("done");
+    assertThat(ledger).containsExactly("a");
+  }
+
+  @Test
+  void checksOfTheInboxDoNotCountAsJournalLength() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_1.type(
+                (context, _) -> {
+                  Queue<String> work = work(context);
+                  context.await(() -> context.handlersFinished() && work.size() == 3);
+                  return "length " + context.journalLength();
+                }));
+    List.of("a", "b", "c").forEach(each -> cluster.signal("add", each));
+    cluster.assertResult("length 3");
+  }
+
+  @Test
+  void aRunThatOnlyPollsStillRunsItsHandlers() {
+    RacingCluster cluster =
+        new RacingCluster(
+            Format.NEWEST,
+            Rules.EDITION_2.type(
+                (context, _) -> {
+                  context.onSignal("add", String.class, each -> call(context, ledger, each));
+                  return context.poll("other", String.class).orElse("none");
+                }));
+    cluster.nodes.submit("w", "w", "\"\"");
+    cluster.signal("add", "a");
+    cluster.assertResult("none");
+    assertThat(ledger).containsExactly("a");
   }
 }

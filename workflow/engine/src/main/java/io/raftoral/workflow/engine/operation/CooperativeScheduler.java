@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * branch has no {@link BranchTurn} until the run forks or registers a handler.
  */
 record CooperativeScheduler(RunContext context) implements BranchScheduler {
+  private static final String INBOX_CHECK = "handlers finished";
+
   @Override
   public <T extends @Nullable Object> List<T> fork(
       Outcome.Join join, List<? extends Callable<? extends T>> branches, int maxConcurrency) {
@@ -37,16 +39,24 @@ record CooperativeScheduler(RunContext context) implements BranchScheduler {
     if (turn != null && !turn.areOtherHandlersFinished()) {
       return false;
     }
-    if (!context.hasCorrections() || branch.scope().isNested()) {
+    if (!context.hasCorrections()
+        || branch.journal().isPastHandlerEnd()
+        || branch.scope().isNested()) {
+      return true;
+    }
+    Outcome next = branch.journal().peekNext();
+    if (next == null ? branch.scope().isJournalFull() : !next.name().equals(INBOX_CHECK)) {
+      // The journal is full, or a deployment has added this call.
       return true;
     }
     // Replicas see different inboxes, so the answer is recorded.
 
     boolean finished =
         context.<Boolean>compute(
-            "handlers finished",
+            INBOX_CHECK,
             Boolean.class,
             () -> context.firstUnclaimed(each -> branch.scope().isHandled(each.name())) == null);
+    branch.incarnation().exemptLastPosition();
     if (finished) {
       context.lastTurn().onNoMessage(branch, "");
     }

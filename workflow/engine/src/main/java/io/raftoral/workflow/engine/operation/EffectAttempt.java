@@ -170,11 +170,11 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   /**
    * Keeps the code from continuing with state that only one replica has. An exception could make it
-   * repeat the effect, so the run waits for corrected code instead.
+   * repeat the effect, and no deployment restores that state, so an operator has to decide.
    */
   private void blockOnUnrecordedState() {
     EntryNotes notes = branch.journal().lastNotes();
-    if (notes.hasBlockedCode() && notes.getBlockedCode() == codeFingerprint()) {
+    if (notes.getBlocks()) {
       throw branch
           .journal()
           .blocker()
@@ -182,7 +182,11 @@ final class EffectAttempt<T extends @Nullable Object> {
               RunProblem.of(
                   RunProblem.Kind.DIVERGED,
                   notes.getWarningsList().getLast().getMessage()
-                      + ". The outcome is recorded, and the run resumes when corrected code is deployed"));
+                      + ". Deploy corrected code, and restart the run from position "
+                      + (firstPosition - 1)
+                      + " to repeat the effect, or from position "
+                      + branch.journal().position()
+                      + " to continue with its recorded outcome"));
     }
   }
 
@@ -194,15 +198,11 @@ final class EffectAttempt<T extends @Nullable Object> {
           .annotateNext(
               EntryNotes.newBuilder()
                   .addWarnings(WarningCodec.encode(new RunWarning(kind, problem, 1)))
-                  .setBlockedCode(codeFingerprint())
+                  .setBlocks(true)
                   .build());
     } else {
       context.warn(kind, problem);
     }
-  }
-
-  private int codeFingerprint() {
-    return branch.incarnation().host().code().fingerprint();
   }
 
   private Outcome execute() {

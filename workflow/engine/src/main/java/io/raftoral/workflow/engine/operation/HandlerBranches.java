@@ -50,7 +50,7 @@ final class HandlerBranches {
     Branch branch = context.branch();
     try {
       var _ = runCode(Executors.callable(handler, true));
-      branch.requireTurn().recordHandlerEnd();
+      recordReturn(branch);
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
@@ -66,6 +66,25 @@ final class HandlerBranches {
       if (!(thrown instanceof ContinueAsNew)) {
         ForkJoin.recordEnd(branch, context.toFailure(thrown));
       }
+    }
+  }
+
+  /**
+   * Records that a handler has returned, so that a step which is added to it later is not executed
+   * for this message. That is normally a note in the latest entry. It takes an entry of its own if
+   * the latest one is sent, or if {@link LastTurn} might keep it and run the handler again.
+   */
+  private void recordReturn(Branch handler) {
+    BranchJournal journal = handler.journal();
+    if (!context.hasCorrections()
+        || journal.isPastHandlerEnd()
+        || !hasMainReturned && handler.requireTurn().tryNoteHandlerEnd()) {
+      return;
+    }
+    Outcome next = journal.peekNext();
+    if (next == null || next instanceof Outcome.BranchEnded) {
+      ForkJoin.recordEnd(handler, ForkJoin.DONE);
+      handler.incarnation().exemptLastPosition();
     }
   }
 

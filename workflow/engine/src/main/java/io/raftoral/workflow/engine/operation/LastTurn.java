@@ -4,7 +4,7 @@ import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
-import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import java.util.HashSet;
 import java.util.Set;
@@ -23,7 +23,8 @@ import java.util.Set;
  * outcome, is kept with the note {@code messages_first}. Nothing outside has seen the dropped
  * outcomes, because effects, responses and queries all wait for the commit.
  *
- * <p>Confined to the main branch's thread; calls from other branches are ignored.
+ * <p>Confined to the holder of the turn. Calls from handlers, and from branches with their own
+ * journal, are ignored.
  */
 final class LastTurn {
   /**
@@ -42,6 +43,9 @@ final class LastTurn {
   /** The signals without a handler that the code has looked for since {@link #missedAt}. */
   private Set<String> missedSignals = Set.of();
 
+  /** Whether handlers would run if the code were repeated from there. A poll runs none. */
+  private boolean missedByHandlers;
+
   /** The position from which the main branch last resumed. */
   private long resumedAt = NONE;
 
@@ -55,14 +59,16 @@ final class LastTurn {
   void onAcceptingMessages(Branch branch) {
     if (run.info().rules().hasCorrections()) {
       branch.journal().holdTurns();
-      if (branch.scope().belongsToMain()) {
+      if (branch.turn() != null || branch.scope().belongsToMain()) {
         acceptsMessages = true;
       }
     }
   }
 
   private boolean tracks(Branch branch) {
-    return acceptsMessages && branch.path().equals(BranchPath.MAIN);
+    BranchTurn turn = branch.turn();
+    return (turn == null ? branch.scope().belongsToMain() : !turn.belongsToHandler())
+        && acceptsMessages;
   }
 
   /** Called when the code starts a wait or a side effect, and so has decided not to end. */
@@ -75,12 +81,20 @@ final class LastTurn {
     }
   }
 
-  /** Called after a timeout or an empty poll. {@code signal} is empty if only handlers listened. */
+  /** Called if neither the handlers nor a wait for {@code signal}, if any, have found a message. */
   void onNoMessage(Branch branch, String signal) {
+    onEmptyPoll(branch, signal);
+    if (tracks(branch)) {
+      missedByHandlers = true;
+    }
+  }
+
+  void onEmptyPoll(Branch branch, String signal) {
     if (tracks(branch)) {
       if (!branch.journal().isHeld(missedAt)) {
         missedAt = branch.journal().position();
         missedSignals = new HashSet<>();
+        missedByHandlers = false;
       }
       missedSignals.add(signal);
     }
@@ -88,7 +102,9 @@ final class LastTurn {
 
   /** Called when the code resumes at a point before which further handlers could have run. */
   void onResumed(Branch branch) {
-    if (tracks(branch) && !branch.scope().handledNames().isEmpty()) {
+    if (tracks(branch)
+        && branch.scope().belongsToMain()
+        && !branch.scope().handledNames().isEmpty()) {
       resumedAt = branch.journal().position();
     }
   }
@@ -100,9 +116,15 @@ final class LastTurn {
         && main.incarnation().host().overtakenEnds() < MAX_OVERTAKEN_ENDS;
   }
 
-  /** Whether the decision to end is still unsent, so that it can be made again. */
+  /** Whether the decision to end is still unsent, and making it again would consume a message. */
   boolean canRedo(Branch main) {
-    return main.journal().isHeld(missedAt) || main.journal().isHeld(resumedAt);
+    return main.journal().isHeld(resumedAt)
+        || main.journal().isHeld(missedAt)
+            && (missedByHandlers || run.firstUnclaimed(this::wasMissed) != null);
+  }
+
+  private boolean wasMissed(Outcome.InboxEntry message) {
+    return !message.update() && missedSignals.contains(message.name());
   }
 
   /** Appends the end of the run, on condition that no message is pending for it. */
@@ -116,11 +138,10 @@ final class LastTurn {
     // Read before the inbox, so that the applier sees every message that the search misses.
     long lastMessage = main.incarnation().lastKnownMessage();
     Set<String> handled = main.scope().handledNames();
-    Set<String> missed = journal.isHeld(missedAt) ? missedSignals : Set.of();
+    boolean mayLookAgain = journal.isHeld(missedAt);
     boolean isPending =
         run.firstUnclaimedInStore(
-                each ->
-                    handled.contains(each.name()) || !each.update() && missed.contains(each.name()))
+                each -> handled.contains(each.name()) || mayLookAgain && wasMissed(each))
             != null;
     EndGuard.Builder guard = EndGuard.newBuilder().setLastMessage(isPending ? 0 : lastMessage);
     journal.produceEnd(

@@ -366,7 +366,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
 
   @Override
   public long journalLength() {
-    return branch().journal().position();
+    return branch().journal().position() - incarnation.exemptPositionCount();
   }
 
   @Override

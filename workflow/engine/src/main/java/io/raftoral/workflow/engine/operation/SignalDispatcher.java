@@ -382,7 +382,7 @@ final class SignalDispatcher {
       Outcome outcome =
           context.branch().perform(new Operation.Poll(signal), () -> pollInbox(signal, type));
       if (!(outcome instanceof Outcome.Received received)) {
-        context.lastTurn().onNoMessage(context.branch(), signal);
+        context.lastTurn().onEmptyPoll(context.branch(), signal);
         return Optional.empty();
       }
       Optional<Value> value = read(received, type);

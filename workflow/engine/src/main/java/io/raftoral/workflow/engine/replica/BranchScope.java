@@ -301,7 +301,8 @@ public final class BranchScope {
     Incarnation incarnation = branch.incarnation();
     long exemptPositions =
         item ? itemAllowance() : Math.min(itemAllowance(), incarnation.itemPositionCount());
-    return incarnation.positionCount() - exemptPositions + 2 >= maxJournal();
+    return incarnation.positionCount() - exemptPositions - incarnation.exemptPositionCount() + 2
+        >= maxJournal();
   }
 
   private long itemAllowance() {

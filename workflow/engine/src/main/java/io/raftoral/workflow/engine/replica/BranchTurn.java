@@ -169,19 +169,24 @@ public final class BranchTurn {
     return branch.path().path().getLast().position();
   }
 
+  public boolean belongsToHandler() {
+    return handler != null;
+  }
+
   boolean hasRecordedEnd() {
     return branch.scope().isHandler() && turns.hasRecordedEnd(this);
   }
 
   /**
-   * Notes in the latest entry that this handler has returned, unless that entry is sent already.
+   * Notes in the latest entry that this handler has returned. Returns false if that is sent
+   * already.
    */
-  public void recordHandlerEnd() {
+  public boolean tryNoteHandlerEnd() {
     try (ShortLock _ = host.hold()) {
-      branch
+      return branch
           .journal()
           .writer()
-          .annotateLast(EntryNotes.newBuilder().addEndedHandlers(messagePosition()).build());
+          .tryAnnotateLast(EntryNotes.newBuilder().addEndedHandlers(messagePosition()).build());
     }
   }
 

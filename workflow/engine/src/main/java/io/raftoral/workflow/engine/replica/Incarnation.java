@@ -105,6 +105,9 @@ public final class Incarnation {
   /** The part of {@link #positionCount} that items of a bounded {@code all} have used. */
   private final AtomicLong itemPositionCount = new AtomicLong();
 
+  /** The part of {@link #positionCount} that the journal limit ignores. */
+  private final AtomicLong exemptPositionCount = new AtomicLong();
+
   /** Growth of its estimated size that the memory budget has not been charged yet. */
   private final AtomicLong unchargedBytes = new AtomicLong();
 
@@ -172,6 +175,20 @@ public final class Incarnation {
   /** The number of positions replayed or produced, summed over all branches. */
   public long positionCount() {
     return positionCount.get();
+  }
+
+  /**
+   * Keeps one of the engine's own entries out of the journal limit and {@code journalLength()}. At
+   * most three quarters of a journal are exempt, so it stays bounded.
+   */
+  public void exemptLastPosition() {
+    if (4 * exemptPositionCount.get() < 3 * positionCount.get()) {
+      exemptPositionCount.incrementAndGet();
+    }
+  }
+
+  public long exemptPositionCount() {
+    return exemptPositionCount.get();
   }
 
   long itemPositionCount() {

@@ -177,10 +177,11 @@ final class JournalWriter {
   }
 
   /** Adds notes to the last outcome, if that is still held. */
-  void annotateLast(EntryNotes notes) {
+  boolean tryAnnotateLast(EntryNotes notes) {
     if (isHeld(lastProduced)) {
       batch.add(OutcomeCodec.addNotes(batch.removeLast(), notes));
     }
+    return isHeld(lastProduced);
   }
 
   /** Releases the held outcomes. */

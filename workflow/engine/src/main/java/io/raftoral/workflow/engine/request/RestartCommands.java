@@ -79,15 +79,15 @@ final class RestartCommands {
     }
 
     void add(RunInfo source, BranchPath branch, JournalEntry entry, boolean isLast) {
-      // What follows the last entry is decided by the new run, whose handlers may have more steps.
-      EntryNotes notes =
-          isLast
-              ? entry.tag().notes().toBuilder().clearEndedHandlers().clearMessagesFirst().build()
-              : entry.tag().notes();
+      EntryNotes.Builder notes = entry.tag().notes().toBuilder().clearBlocks();
+      if (isLast) {
+        // What follows is decided by the new run, whose handlers may have more steps.
+        notes.clearEndedHandlers().clearMessagesFirst();
+      }
       ByteString encoded =
           ByteString.copyFrom(
               OutcomeCodec.encode(
-                  reencryption.outcome(entry.outcome()), entry.tag().withNotes(notes)));
+                  reencryption.outcome(entry.outcome()), entry.tag().withNotes(notes.build())));
       timesMs.computeIfAbsent(branch, any -> new ArrayList<>()).add(entry.timeMs());
       outcomes.computeIfAbsent(branch, any -> new ArrayList<>()).add(encoded);
       addBytes(source, encoded.size());
