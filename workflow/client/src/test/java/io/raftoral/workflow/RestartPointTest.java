@@ -78,4 +78,16 @@ class RestartPointTest {
     assertThat(of(entry("assign", "cents", "5"), entry("effect", "charge", "null"))).isEqualTo(2);
     assertThat(of()).isZero();
   }
+
+  @Test
+  void aFailureThatAnUpdateReturnedDoesNotCount() {
+    assertThat(
+            of(
+                entry("", 1, "update", "pay", "5"),
+                entry("1.0.", 2, "effect", "charge", DECLINED),
+                entry("1.0.", 3, "answer", "", DECLINED),
+                entry("", 4, "assign", "status", "1"),
+                entry("", 5, "failed", "", "shop.Defect: of the code")))
+        .isEqualTo(4);
+  }
 }

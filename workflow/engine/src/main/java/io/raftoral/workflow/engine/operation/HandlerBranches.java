@@ -134,7 +134,7 @@ final class HandlerBranches {
           RunWarning.LATE_MESSAGE,
           "signal "
               + message.name()
-              + " was handled after the workflow's code had returned, so the result does not reflect it");
+              + " was handled after the workflow's code had returned, so the result does not reflect it; await Workflow.handlersFinished() before reading what handlers change");
     }
   }
 

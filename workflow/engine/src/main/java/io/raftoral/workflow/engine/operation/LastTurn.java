@@ -57,11 +57,10 @@ final class LastTurn {
 
   /** Called before the code registers a handler, or looks for a signal. */
   void onAcceptingMessages(Branch branch) {
-    if (run.info().rules().hasCorrections()) {
+    boolean writesMainJournal = branch.turn() != null || branch.scope().belongsToMain();
+    if (writesMainJournal && run.info().rules().hasCorrections()) {
       branch.journal().holdTurns();
-      if (branch.turn() != null || branch.scope().belongsToMain()) {
-        acceptsMessages = true;
-      }
+      acceptsMessages = true;
     }
   }
 
