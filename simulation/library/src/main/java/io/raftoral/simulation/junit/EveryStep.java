@@ -143,8 +143,9 @@ public final class EveryStep<I, O extends @Nullable Object> {
    * is proposed, and while that step is replicated, each time on a fresh cluster.
    *
    * <p>Every run must end, and pass the {@linkplain #withCheck check}. Without a check, it must not
-   * fail, unless the run without these requests fails with the same exception type. If a request is
-   * refused because the run has ended, the rest of {@code injected} is skipped.
+   * fail, unless the run without these requests fails with the same exception type, and cancelled
+   * code must not call a step outside {@code Workflow.shielded}. If a request is refused because
+   * the run has ended, the rest of {@code injected} is skipped.
    *
    * @throws AssertionError with the step, the moment and the journal of the first run that is wrong
    */
@@ -183,13 +184,15 @@ public final class EveryStep<I, O extends @Nullable Object> {
         throw failureOf(when, runFailure);
       }
       RunDescription run = cluster.describe(id);
-      if (check == null
-          && run.summary().status() == RunStatus.FAILED
-          && !Objects.equals(run.failureType(), baseline.failureType())) {
+      boolean failed =
+          run.summary().status() == RunStatus.FAILED
+              && !Objects.equals(run.failureType(), baseline.failureType());
+      String problem = failed ? describeOutcome(run) : session.userErrors().refusedStep();
+      if (check == null && problem != null) {
         throw new AssertionError(
             failure(when, run)
                 + "\n"
-                + describeOutcome(run)
+                + problem
                 + "\nif that is expected, check the outcome with withCheck(…)");
       }
       verify(when, run);

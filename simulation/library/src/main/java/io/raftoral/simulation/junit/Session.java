@@ -21,6 +21,7 @@ import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
@@ -524,6 +525,7 @@ final class Session {
             ? userErrors.divergence()
             : callers.illegalCallMessage();
     userError = userError == null ? userErrors.forbiddenMutation() : userError;
+    userError = userError == null ? userErrors.handlerFailure() : userError;
     if (userError != null) {
       throw new AssertionError(envelopes.showText(userError));
     }
@@ -661,6 +663,13 @@ final class Session {
         @Override
         public void changedInPlace(String workflowType, String variable) {
           userErrors.changedInPlace(workflowType, variable);
+        }
+
+        @Override
+        public void warned(String workflowId, long run, int edition, RunWarning warning) {
+          if (edition >= 2) {
+            userErrors.warned(node, workflowId, warning);
+          }
         }
 
         @Override

@@ -7,16 +7,19 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.RunThread;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotated.Calls;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.SequencedSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +36,12 @@ final class UserErrors {
   private boolean forbidsMutations;
   private List<WorkflowType<?, ?>> types;
   private boolean deployed;
+  private final Set<String> allowedHandlerFailures = new HashSet<>();
+
+  private record HandlerFailure(int node, String workflowId, String warning) {}
+
+  private @Nullable HandlerFailure handlerFailure;
+  private @Nullable String refusedStep;
 
   /** A replica that has diverged from the journal. */
   private record DivergedReplica(int node, String workflowId, RunProblem problem) {}
@@ -64,6 +73,9 @@ final class UserErrors {
    */
   private String explain(DivergedReplica replica) {
     RunProblem problem = replica.problem;
+    if (problem.expected().isEmpty() && problem.actual().isEmpty()) {
+      return "workflow " + replica.workflowId + " is blocked: " + problem.message();
+    }
     // If only a side effect's arguments differ, the expected and actual operations are equal.
     boolean isArgument = problem.message().contains(" of @SideEffect ");
     String mismatch =
@@ -217,6 +229,56 @@ final class UserErrors {
     if (mutations.add(message)) {
       LOG.warn("{}", message);
     }
+  }
+
+  void allowHandlerFailures(String workflowId) {
+    allowedHandlerFailures.add(workflowId);
+  }
+
+  /** Records a warning of an edition 2 run. */
+  void warned(int node, String workflowId, RunWarning warning) {
+    if (warning.kind().equals(RunWarning.HANDLER_FAILED)
+        && handlerFailure == null
+        && !allowedHandlerFailures.contains(workflowId)) {
+      handlerFailure = new HandlerFailure(node, workflowId, warning.message());
+    } else if (warning.kind().equals(RunWarning.STEP_REFUSED) && refusedStep == null) {
+      refusedStep = "workflow " + workflowId + ": " + warning.message();
+    }
+  }
+
+  /** Describes the first step that cancelled code was not allowed to take, or returns null. */
+  @Nullable String refusedStep() {
+    return refusedStep;
+  }
+
+  /**
+   * Describes the first failure of a signal handler that the test does not allow, or returns null.
+   */
+  @Nullable String handlerFailure() {
+    HandlerFailure failure = handlerFailure;
+    if (failure == null) {
+      return null;
+    }
+    // A warning contains no values, so the exception's message and stack trace come from the
+    // journal.
+    WorkflowEngine engine = control.engine(failure.node);
+    RunDescription run = engine == null ? null : engine.views().describe(failure.workflowId);
+    String trace =
+        run == null
+            ? ""
+            : run.journal().reversed().stream()
+                .map(RunDescription.Checkpoint::value)
+                .filter(value -> value.contains("\n\tat "))
+                .findFirst()
+                .orElse("");
+    return "workflow "
+        + failure.workflowId
+        + ": "
+        + failure.warning
+        + ". If the test expects this, call cluster.allowHandlerFailures(\""
+        + failure.workflowId
+        + "\") first\n"
+        + trace;
   }
 
   void forbidMutations() {

@@ -78,6 +78,9 @@ public class VirtualCluster implements AutoCloseable {
   private final Payloads payloads = Payloads.ofRequests();
   private @Nullable Session currentSession;
 
+  /** Outlives the sessions that {@link EveryStep} opens, but not the test. */
+  private final List<String> allowedHandlerFailures = new ArrayList<>();
+
   /**
    * Caches the type of each deployed class, so that the {@code deployTo} calls of one rollout
    * deploy the same build.
@@ -108,6 +111,7 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Starts a fresh cluster, replacing any previous one, and returns once it has a leader. */
   public VirtualCluster open() {
+    allowedHandlerFailures.clear();
     open(Session.SNAPSHOT_ENTRIES);
     return this;
   }
@@ -130,7 +134,18 @@ public class VirtualCluster implements AutoCloseable {
     if (settings.failOnInPlaceMutation) {
       currentSession.userErrors().forbidMutations();
     }
+    allowedHandlerFailures.forEach(currentSession.userErrors()::allowHandlerFailures);
     settings.workers.forEach(currentSession.workers()::supervise);
+  }
+
+  /**
+   * Lets the signal handlers of a workflow fail for the rest of this test. Otherwise, an exception
+   * that leaves a signal handler of edition 2 code fails the test, because neither the sender nor
+   * the run's result shows it.
+   */
+  public void allowHandlerFailures(String workflowId) {
+    session().userErrors().allowHandlerFailures(workflowId);
+    allowedHandlerFailures.add(workflowId);
   }
 
   /**
@@ -196,7 +211,8 @@ public class VirtualCluster implements AutoCloseable {
   public <I, O extends @Nullable Object> SimulatedRun<O> start(
       WorkflowType<I, O> type, String id, I input) {
     Session session = session();
-    byte[] json = payloads.encode("the input of " + id, type.inputType(), input);
+    byte[] json =
+        payloads.inEdition(type.edition()).encode("the input of " + id, type.inputType(), input);
     boolean[] done = {false};
     while (!done[0]) {
       session.await("a node that starts " + id, () -> session.control().ownerOf(id) != 0);

@@ -30,6 +30,15 @@ class EveryStepRequestsTest {
 
     public String run(String variant) {
       address = "home";
+      if (variant.equals("unshielded")) {
+        boolean waited = true;
+        try {
+          Workflow.sleep(Duration.ofDays(1));
+        } catch (RuntimeException e) {
+          waited = false;
+        }
+        return call(waited ? "ship" : "refund");
+      }
       return Workflow.saga(
           saga -> {
             if (!variant.equals("no refund")) {
@@ -134,6 +143,14 @@ class EveryStepRequestsTest {
     assertThatThrownBy(() -> cancelAtEveryStep("no refund"))
         .hasMessageContaining("when it is cancelled at position");
     cancelAtEveryStep("");
+  }
+
+  @Test
+  void aRefusedRefundFailsATestWithoutACheck() {
+    assertThatThrownBy(
+            () -> cluster.everyStepOf(Order::run, "o", "unshielded").survivesCancellation())
+        .hasMessageContainingAll("shielded", "withCheck");
+    cluster.everyStepOf(Order::run, "o", "").survivesCancellation();
   }
 
   private void cancelAtEveryStep(String order) {
