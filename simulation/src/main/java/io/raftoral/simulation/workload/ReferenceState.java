@@ -1,5 +1,6 @@
 package io.raftoral.simulation.workload;
 
+import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.membership.ConfState;
@@ -25,6 +26,7 @@ import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -85,6 +87,9 @@ public final class ReferenceState implements ReferenceModel {
   private Replica spare = new Replica();
 
   private @Nullable Command applying;
+
+  /** The checksum of the real entries. */
+  private LogChecksum checksum = LogChecksum.EMPTY;
 
   /** Creates the empty state of a group with these initial members. */
   public ReferenceState(World world, WorkflowCluster cluster, Marks marks, ConfState members) {
@@ -167,7 +172,12 @@ public final class ReferenceState implements ReferenceModel {
     GroupMetadata real =
         meta.withApplied(
             new SnapshotMetadata(entry.index(), entry.term(), meta.applied().confState()));
-    digests.add(current.table.digest() - hash(meta) + hash(real));
+    long digest = current.table.digest() - hash(meta) + hash(real);
+    if (FormatFeature.LOG_CHECKSUM.isIn(meta.format())) {
+      checksum = checksum.append(entry);
+      digest += hash(checksum) - hash(current.applier.checksum());
+    }
+    digests.add(digest);
   }
 
   private void apply(byte[] bytes, long term) {
@@ -212,6 +222,11 @@ public final class ReferenceState implements ReferenceModel {
 
   private long nextIndex() {
     return current.applier.applied().index() + 1;
+  }
+
+  private static long hash(LogChecksum sum) {
+    return SimRandom.hash(KEYS.checksumHead(), sum.encodeHead())
+        + SimRandom.hash(KEYS.checksumSamples(), sum.encodeSamples());
   }
 
   private static long hash(GroupMetadata meta) {

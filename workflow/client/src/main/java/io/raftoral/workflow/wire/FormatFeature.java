@@ -8,6 +8,9 @@ public enum FormatFeature {
   /** Branches and handlers may take turns and share one journal. */
   COOPERATIVE_RUNS(Format.FIFTH),
 
+  /** The state has a running checksum of the applied entries. */
+  LOG_CHECKSUM(Format.SIXTH),
+
   /** Runs record their edition. */
   EDITIONS(Format.SIXTH),
 

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.apply;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.Roster;
+import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.SnapshotMetadata;
@@ -33,6 +34,7 @@ import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WarningCodec;
@@ -69,6 +71,8 @@ public final class Applier {
   private final DeploymentState deployments;
   private Roster roster = Roster.NONE;
   private boolean groupChanged;
+  private volatile LogChecksum checksum = LogChecksum.EMPTY;
+  private LogChecksum writtenChecksum = LogChecksum.EMPTY;
 
   /** The runs that the most recently applied entries changed. */
   private List<OpenRun> revisedRuns = List.of();
@@ -95,6 +99,9 @@ public final class Applier {
     executions.load();
     deployments.load();
     roster = writer.roster();
+    checksum =
+        LogChecksum.decode(writer.get(keys.checksumHead()), writer.get(keys.checksumSamples()));
+    writtenChecksum = checksum;
   }
 
   /** Replaces the group's state atomically and durably with a staged snapshot, and reloads it. */
@@ -120,6 +127,11 @@ public final class Applier {
    */
   public StateReader reader(StateStore current) {
     return new StateReader(keys, current, ids);
+  }
+
+  /** Returns the checksum of the applied entries. Any thread. */
+  public LogChecksum checksum() {
+    return checksum;
   }
 
   /** Returns the group-wide metadata. */
@@ -221,6 +233,9 @@ public final class Applier {
         }
       }
       applied = new SnapshotMetadata(entry.index(), entry.term(), members);
+      if (FormatFeature.LOG_CHECKSUM.isIn(writer.meta.format())) {
+        checksum = checksum.append(entry);
+      }
     }
     writer.meta = writer.meta.withApplied(applied);
     revisedRuns = writer.takeRevised();
@@ -233,6 +248,13 @@ public final class Applier {
   }
 
   void write() {
+    if (!checksum.equals(writtenChecksum)) {
+      writer.batch.put(keys.checksumHead(), checksum.encodeHead());
+      if (!checksum.hasSamplesOf(writtenChecksum)) {
+        writer.batch.put(keys.checksumSamples(), checksum.encodeSamples());
+      }
+      writtenChecksum = checksum;
+    }
     queues.write();
     writer.write();
   }

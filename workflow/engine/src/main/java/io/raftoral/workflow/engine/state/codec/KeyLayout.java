@@ -39,6 +39,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'F'                                           the expiry index: see {@link ExpiryKeys}
  * group:8 0xFFFF 'H' node:8 generation:8                       PlaceHolder: a process that has requested permits
  * group:8 0xFFFF 'J' node:8 generation:8 number:8              AskedPlace: a permit request, in {@link RecordPage}s
+ * group:8 0xFFFF 'K' part:1                                    LogChecksum: its head (0) and its samples (1)
  * group:8 0xFFFF 'L' workflow type                             SchemaHistory
  * group:8 0xFFFF 'M'                                           GroupMetadata
  * group:8 0xFFFF 'N' node:8                                    Announce: the node's workflow types
@@ -71,6 +72,7 @@ public final class KeyLayout {
   private static final byte ID = 'I';
   private static final byte PERMIT_HOLDER = 'H';
   private static final byte PERMIT_REQUEST = 'J';
+  private static final byte CHECKSUM = 'K';
   private static final byte SCHEMAS = 'L';
   private static final byte META = 'M';
   private static final byte NODE = 'N';
@@ -124,6 +126,14 @@ public final class KeyLayout {
 
   public byte[] meta() {
     return slotKey(GROUP_SLOT, META, 0).array();
+  }
+
+  public byte[] checksumHead() {
+    return slotKey(GROUP_SLOT, CHECKSUM, 1).put((byte) 0).array();
+  }
+
+  public byte[] checksumSamples() {
+    return slotKey(GROUP_SLOT, CHECKSUM, 1).put((byte) 1).array();
   }
 
   public byte[] owners() {
