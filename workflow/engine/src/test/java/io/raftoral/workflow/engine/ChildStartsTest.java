@@ -46,9 +46,8 @@ class ChildStartsTest {
     assertThat(ledger).containsExactly("book");
     if (rules == Rules.EDITION_2) {
       assertThat(run.failureMessage()).contains("its id is in use");
-    } else {
-      assertThat(cluster.warningKinds()).containsExactly(RunWarning.CHILD_NOT_STARTED);
     }
+    assertThat(cluster.warningKinds()).containsExactly(RunWarning.CHILD_NOT_STARTED);
   }
 
   @ParameterizedTest

@@ -340,4 +340,27 @@ class EndOfRunMessagesTest {
     cluster.assertResult("none");
     assertThat(ledger).containsExactly("a");
   }
+
+  @Test
+  void anOuterLoopCatchesASignalDuringAClosingEffect() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_2.type(
+                (context, _) -> {
+                  Queue<String> work = work(context);
+                  do {
+                    while (context.await(() -> !work.isEmpty(), SECOND)) {
+                      call(context, ledger, work.remove());
+                    }
+                    call(context, ledger, "flush");
+                  } while (!work.isEmpty());
+                  return "done";
+                }));
+    cluster.runAhead(1_000);
+    cluster.commitOnce();
+    cluster.proposeSignal("add", "a");
+    cluster.runAhead(0);
+    cluster.assertResult("done");
+    assertThat(ledger).containsExactly("flush", "a", "flush");
+  }
 }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,7 +38,8 @@ class LastingCancellationTest {
   void aCatchingLoopContinuesToPayOnlyInEdition1(Rules rules) {
     RacingCluster cluster = RacingCluster.running(rules.type((context, _) -> payroll(context, 3)));
     cluster.cancel();
-    cluster.assertResult(rules == Rules.EDITION_2 ? "skipped 3" : "skipped 1");
+    assertThat(cluster.finish().summary().status())
+        .isEqualTo(rules == Rules.EDITION_2 ? RunStatus.CANCELLED : RunStatus.COMPLETED);
     assertThat(ledger).hasSize(rules == Rules.EDITION_2 ? 1 : 3);
     assertThat(cluster.warningKinds())
         .isEqualTo(rules == Rules.EDITION_2 ? List.of(RunWarning.STEP_REFUSED) : List.of());
@@ -126,5 +128,59 @@ class LastingCancellationTest {
     cluster.cancel();
     assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
     assertThat(ledger).containsExactly("pay");
+  }
+
+  @Test
+  void branchesCannotHideTheCancellation() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_2.type(
+                (context, _) ->
+                    context.all(List.of(1, 2, 3), 1, _ -> payroll(context, 1)).toString()));
+    cluster.cancel();
+    assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(ledger).containsExactly("pay");
+  }
+
+  @Test
+  void aSagaWithSkippedStepsCompensates() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_2.type(
+                (context, _) ->
+                    context.saga(
+                        saga -> {
+                          saga.compensateWith(() -> call(context, ledger, "undo"));
+                          return payroll(context, 2);
+                        })));
+    cluster.cancel();
+    assertThat(ledger).containsExactly("pay", "undo");
+  }
+
+  @Test
+  void rolledBackCodeBlocksInsteadOfSkippingItsCleanup() {
+    WorkflowType<String, String> shielded =
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              try {
+                return context.receive("never", String.class);
+              } finally {
+                context.shielded(() -> call(context, ledger, "release"));
+              }
+            });
+    RacingCluster cluster = RacingCluster.running(shielded);
+    cluster.deployed.deploy(
+        Rules.EDITION_1.type(
+            (context, _) -> {
+              try {
+                return context.receive("never", String.class);
+              } finally {
+                call(context, ledger, "release");
+              }
+            }));
+    cluster.cancel();
+    assertThat(cluster.run().problem()).contains("deploy the edition 2 code");
+    cluster.deployed.deploy(shielded);
+    assertThat(ledger).containsExactly("release");
   }
 }

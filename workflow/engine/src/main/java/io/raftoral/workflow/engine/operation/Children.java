@@ -94,6 +94,9 @@ final class Children {
         var _ = awaitEnd(id);
         return start(type, id, input, onClose, queue);
       }
+      if (refusal.isA(ID_IN_USE)) {
+        context.warn(RunWarning.CHILD_NOT_STARTED, refusal.message());
+      }
       throw new RefusedException(
           refusal.isA(ID_IN_USE)
               ? RefusedException.Code.ID_IN_USE

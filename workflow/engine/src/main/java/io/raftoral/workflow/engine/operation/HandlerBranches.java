@@ -59,7 +59,7 @@ final class HandlerBranches {
             RunWarning.UNHANDLED_MESSAGE,
             "the handler of signal "
                 + name
-                + " was cancelled before it finished; to let handlers finish, await Workflow.handlersFinished() before the run ends");
+                + " was cancelled before it finished; to let handlers finish, await Workflow.handlersFinished() before the run ends; in a cancelled run, shield their steps");
       } else if (onFailure(registeringBranch, name, thrown)) {
         registeringBranch.requireTurn().interruptWait();
       }
@@ -89,7 +89,13 @@ final class HandlerBranches {
   }
 
   private <T extends @Nullable Object> T runCode(Callable<? extends T> code) throws Exception {
-    return Interception.<T>runBranch(context, () -> CancelledCodeAborted.<T>confine(code));
+    return Interception.<T>runBranch(
+        context,
+        () -> {
+          T result = CancelledCodeAborted.<T>confine(code);
+          context.branch().scope().rethrowSwallowedCancel();
+          return result;
+        });
   }
 
   /**

@@ -107,6 +107,11 @@ public final class RunCode implements RunProgram {
   }
 
   @Override
+  public int edition() {
+    return type == null ? 1 : type.edition();
+  }
+
+  @Override
   public int fingerprint() {
     return type == null ? 0 : CodeFingerprint.of(type.code());
   }

@@ -345,6 +345,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
         .<T, E>runSaga(
             saga -> {
               T result = steps.run(saga);
+              branch.scope().rethrowSwallowedCancel();
               if (hasCorrections()) {
                 HandlerBranches.throwHandlerFailure(branch, true);
               }

@@ -5,10 +5,12 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunLimits;
+import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.Shielded;
 import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -134,6 +136,7 @@ public final class BranchScope {
   private @Nullable String observedCancel;
 
   private int refusals;
+  private boolean hasRefusedStep;
 
   /** The number of nested sagas that are compensating. */
   private int compensationDepth;
@@ -431,14 +434,26 @@ public final class BranchScope {
    */
   public void refuseIfCancelled(Operation operation) {
     if (shieldDepth == 0 && observedCancel != null && host.info().rules().isEdition2()) {
+      if (host.code().edition() < 2) {
+        branch
+            .journal()
+            .blocker()
+            .blockUnlessRecorded(
+                RunProblem.of(
+                    RunProblem.Kind.DIVERGED,
+                    "the run is cancelled and has edition 2, which would skip the unshielded cleanup of this edition 1 code; deploy the edition 2 code again"));
+      }
       if (operation.isStep()) {
+        hasRefusedStep = true;
         branch
             .incarnation()
             .warn(
                 RunWarning.STEP_REFUSED,
                 "\""
                     + operation.describe(_ -> "").strip()
-                    + "\" was not started, because the code is cancelled; rethrow WorkflowCancelledException, and put cleanup in Workflow.shielded");
+                    + "\" at "
+                    + ApplicationFrames.line()
+                    + " was not started, because the code is cancelled; rethrow WorkflowCancelledException, and put cleanup in Workflow.shielded");
       }
       throwIfStillCancelled();
     }
@@ -451,6 +466,20 @@ public final class BranchScope {
       if (++refusals >= MAX_REFUSALS) {
         throw new CancelledCodeAborted(observedCancel);
       }
+      throw new WorkflowCancelledException(observedCancel);
+    }
+  }
+
+  /**
+   * Called when the code of a branch or a saga body returns. In edition 2, work that a cancellation
+   * has cut short must not count as done. Only the main code and handlers may turn the cancellation
+   * into a result, and only if they have tried no further step.
+   */
+  public void rethrowSwallowedCancel() {
+    if (shieldDepth == 0
+        && (hasRefusedStep || parent != null && !isHandler())
+        && observedCancel != null
+        && host.info().rules().isEdition2()) {
       throw new WorkflowCancelledException(observedCancel);
     }
   }

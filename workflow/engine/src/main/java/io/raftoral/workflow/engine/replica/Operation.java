@@ -306,6 +306,9 @@ public sealed interface Operation {
           + marked.changeId()
           + "\"), which this run recorded. Restore the call and redeploy; keep it until all such runs have finished";
     }
+    if (recorded.outcome() instanceof Outcome.BranchEnded(Result.Failure _)) {
+      return "a handler or branch failed here, and must fail again during replay. Guard its fix with changed(...) and redeploy, or restart the run from before that message or fork";
+    }
     return "if the code changed after the run started, keep the old path for existing runs and"
         + " redeploy: if (changed(\""
         + suggestChangeId(recorded, isTaken)

@@ -16,6 +16,9 @@ public interface RunProgram {
   /** Whether the code runs for the replay check of a new build. */
   boolean isCheck();
 
+  /** The edition that the deployed code declares. */
+  int edition();
+
   /** A hash of the code, by which nodes detect whether they run the same release. */
   int fingerprint();
 
