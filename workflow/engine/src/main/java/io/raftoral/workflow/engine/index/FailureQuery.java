@@ -64,6 +64,11 @@ final class FailureQuery {
                         notWithinNumber)));
   }
 
+  /** Whether the query has a number, which release 0.4.0 treated as a wildcard. */
+  boolean hasDigits() {
+    return hasDigits;
+  }
+
   /** Evaluates the condition for an entry of the {@link FailureDictionary}. */
   Verdict evaluate(String entry) {
     String text = entry.toLowerCase(Locale.ROOT);

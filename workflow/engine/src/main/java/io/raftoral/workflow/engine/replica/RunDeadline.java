@@ -168,6 +168,14 @@ final class RunDeadline {
     }
     if (suspended && !resumed) {
       resumed = host.unblock(true);
+    } else {
+      services
+          .capabilities()
+          .types()
+          .warnOnce(
+              info,
+              "stays open past its timeout, because it is blocked and may have to compensate."
+                  + " Deploy code that can replay it, or end it with raftoral workflow terminate");
     }
     scheduleCheckIn(BLOCKED_CHECK_MS);
   }
