@@ -488,7 +488,15 @@ final class WorkflowClient {
     }
   }
 
-  private void onEnded(RunEnd end, @Nullable Finished run, int node) {
+  private void onEnded(RunEnd response, @Nullable Finished run, int node) {
+    // The result type is not replicated state: a node without the workflow type does not know it.
+    RunEnd end =
+        new RunEnd(
+            response.workflowId(),
+            response.run(),
+            response.status(),
+            response.outcome(),
+            response.format());
     RunEnd earlierResponse = ended;
     if (generations.isPast(end.run())) {
       // A newer run has started, which this node has not applied yet.
