@@ -25,6 +25,7 @@ record ObjectStoreProperties(@Nullable Path directory, @Nullable S3 s3) {
    *     AWS SDK's default
    * @param accessKey the access key ID; the AWS SDK's default credentials unless set
    * @param secretKey the secret of the access key
+   * @param checksums whether uploads carry checksum trailers, which some servers reject
    */
   record S3(
       @Nullable String bucket,
@@ -32,7 +33,8 @@ record ObjectStoreProperties(@Nullable Path directory, @Nullable S3 s3) {
       @Nullable URI endpoint,
       @Nullable String region,
       @Nullable String accessKey,
-      @Nullable String secretKey) {
+      @Nullable String secretKey,
+      @DefaultValue("true") boolean checksums) {
     /** Omits the credentials. */
     @Override
     public String toString() {

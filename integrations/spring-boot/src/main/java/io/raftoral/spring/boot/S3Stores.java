@@ -4,6 +4,7 @@ import io.raftoral.s3.S3ObjectStore;
 import io.raftoral.workflow.ObjectStore;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
@@ -27,6 +28,9 @@ final class S3Stores {
       client.credentialsProvider(
           StaticCredentialsProvider.create(
               AwsBasicCredentials.create(s3.accessKey(), s3.secretKey())));
+    }
+    if (!s3.checksums()) {
+      client.requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED);
     }
     return S3ObjectStore.of(client.build(), bucket, s3.prefix());
   }
