@@ -1,6 +1,5 @@
 package io.raftoral.spring.boot;
 
-import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RaftoralNode;
 import org.springframework.boot.availability.ApplicationAvailability;
 import org.springframework.boot.availability.AvailabilityState;
@@ -12,23 +11,15 @@ import org.springframework.boot.health.application.LivenessStateHealthIndicator;
  * restart.
  */
 final class NodeLiveness extends LivenessStateHealthIndicator {
-  private final RaftoralNode node;
+  private final NodeProbes probes;
 
   NodeLiveness(ApplicationAvailability availability, RaftoralNode node) {
     super(availability);
-    this.node = node;
+    probes = new NodeProbes(node);
   }
 
   @Override
   protected AvailabilityState getState(ApplicationAvailability availability) {
-    return hasFailed() ? LivenessState.BROKEN : super.getState(availability);
-  }
-
-  private boolean hasFailed() {
-    try {
-      return node.health().failure() != null;
-    } catch (NodeStoppedException notRunning) {
-      return false;
-    }
+    return probes.hasFailed() ? LivenessState.BROKEN : super.getState(availability);
   }
 }
