@@ -253,7 +253,9 @@ class ModuleDirectionTest {
         .check(production);
   }
 
-  /** {@code ExceptionStream} accepts no bytes, and reads only the stream that it has just built. */
+  /**
+   * The two classes that use it accept no bytes, and read only streams that they have just built.
+   */
   @Test
   void storedAndReceivedDataNeverUsesJavaSerialization() {
     String stream = "io.raftoral.workflow.payload.ExceptionStream";
@@ -261,11 +263,15 @@ class ModuleDirectionTest {
         .filteredOn(each -> !each.getModifiers().contains(JavaModifier.PRIVATE))
         .extracting(JavaCodeUnit::getFullName)
         .containsExactlyInAnyOrder(
-            stream + ".<clinit>()",
             stream + ".create(java.lang.Class, java.lang.Exception, java.util.Map)");
+    String closed = "io.raftoral.workflow.payload.ClosedFields";
+    assertThat(production.get(closed).getCodeUnits())
+        .filteredOn(each -> !each.getModifiers().contains(JavaModifier.PRIVATE))
+        .extracting(JavaCodeUnit::getFullName)
+        .containsExactlyInAnyOrder(closed + ".get(java.lang.reflect.Field, java.lang.Throwable)");
     noClasses()
         .that()
-        .haveNameNotMatching(stream + "(\\$.*)?")
+        .haveNameNotMatching("(" + stream + "|" + closed + ")(\\$.*)?")
         .should()
         .dependOnClassesThat()
         .areAssignableTo(ObjectInputStream.class)

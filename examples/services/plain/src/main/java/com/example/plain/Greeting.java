@@ -1,5 +1,6 @@
 package com.example.plain;
 
+import com.example.plain.errors.NameTooLong;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -9,13 +10,21 @@ public class Greeting {
   @Replicated private int greeted;
 
   public String run(String whom) {
-    String greeting = greet(whom);
+    String greeting;
+    try {
+      greeting = greet(whom);
+    } catch (NameTooLong e) {
+      greeting = greet(e.shorten(whom));
+    }
     greeted++;
     return greeting + " (" + greeted + ")";
   }
 
   @SideEffect
   private String greet(String whom) {
+    if (whom.length() > 20) {
+      throw new NameTooLong(20);
+    }
     return "Hello, " + whom;
   }
 }

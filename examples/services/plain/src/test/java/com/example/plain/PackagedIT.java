@@ -1,6 +1,8 @@
 package com.example.plain;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs the packaged program, as a shaded jar and on the module path. */
 class PackagedIT {
   @TempDir private Path directory;
+  private String name = "world";
 
   @Test
   void oneShadedJarRuns() throws Exception {
@@ -24,12 +27,37 @@ class PackagedIT {
         "Hello, world (1)",
         greeting(
             "--enable-native-access=ALL-UNNAMED,rocksdbjni",
-            "--add-modules",
-            "ALL-MODULE-PATH",
             "--module-path",
             "target/plain.jar:target/lib",
             "--module",
             "com.example.plain/com.example.plain.Main"));
+  }
+
+  @Test
+  void anExceptionFromAPackageThatIsNotOpenIsCaughtWithItsFields() throws Exception {
+    name = "x".repeat(30);
+    assertEquals(
+        "Hello, " + "x".repeat(20) + " (1)",
+        greeting(
+            "-p", "target/plain.jar:target/lib", "-m", "com.example.plain/com.example.plain.Main"));
+  }
+
+  @Test
+  void unresolvedModulesAreNamed() {
+    String message =
+        assertThrows(
+                AssertionError.class,
+                () ->
+                    greeting(
+                        "-p",
+                        "target/lib",
+                        "--add-modules",
+                        "io.raftoral.client",
+                        "-cp",
+                        "target/plain.jar",
+                        "com.example.plain.Main"))
+            .getMessage();
+    assertTrue(message.contains("requires tools.jackson.databind;"), message);
   }
 
   private String greeting(String... launchOptions) throws Exception {
@@ -37,7 +65,7 @@ class PackagedIT {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
     command.addAll(List.of(launchOptions));
-    command.addAll(List.of(directory.resolve("data").toString(), "world"));
+    command.addAll(List.of(directory.resolve("data").toString(), name));
     Path stdout = directory.resolve("said.txt");
     Path stderr = directory.resolve("complained.txt");
     int code =

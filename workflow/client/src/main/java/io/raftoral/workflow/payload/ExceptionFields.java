@@ -10,10 +10,12 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +35,9 @@ public final class ExceptionFields {
 
   /** Recorded instead of a value that is too large or not serializable. */
   private static final String OMITTED = "{\"raftoral.omitted\":true}";
+
+  private static final Set<String> HOOKS =
+      Set.of("readObject", "readResolve", "readExternal", "writeObject");
 
   private ExceptionFields() {}
 
@@ -54,8 +59,20 @@ public final class ExceptionFields {
 
   private static String encode(Field field, Throwable thrown) {
     try {
-      return isStorable(field) ? toJson(field.getGenericType(), field.get(thrown)) : OMITTED;
-    } catch (IllegalAccessException | RuntimeException | Error notSerializable) {
+      if (!isStorable(field)) {
+        return OMITTED;
+      }
+      if (field.trySetAccessible()) {
+        return toJson(field.getGenericType(), field.get(thrown));
+      }
+      // Only ExceptionStream can restore a field in a package that is not open.
+      for (Class<?> each = thrown.getClass(); !isPlatform(each); each = each.getSuperclass()) {
+        if (customizesSerialization(each)) {
+          return OMITTED;
+        }
+      }
+      return toJson(field.getGenericType(), ClosedFields.get(field, thrown));
+    } catch (IOException | IllegalAccessException | RuntimeException | Error notSerializable) {
       return OMITTED;
     }
   }
@@ -305,6 +322,14 @@ public final class ExceptionFields {
     return fields;
   }
 
+  /** Whether a class itself declares how it is serialized. */
+  static boolean customizesSerialization(Class<?> type) {
+    return Arrays.stream(type.getDeclaredMethods())
+            .anyMatch(method -> HOOKS.contains(method.getName()))
+        || Arrays.stream(type.getDeclaredFields())
+            .anyMatch(field -> field.getName().equals("serialPersistentFields"));
+  }
+
   private static boolean areStorable(Map<String, Field> fields) {
     return fields.values().stream().allMatch(ExceptionFields::isStorable);
   }
@@ -312,7 +337,7 @@ public final class ExceptionFields {
   /** Returns whether the journal can store a field. */
   private static boolean isStorable(Field field) {
     try {
-      return isValue(field.getType()) && field.trySetAccessible();
+      return isValue(field.getType());
     } catch (RuntimeException | LinkageError notSerializable) {
       return false;
     }

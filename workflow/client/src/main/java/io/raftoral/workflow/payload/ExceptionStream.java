@@ -21,11 +21,9 @@ import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,9 +36,6 @@ import org.jspecify.annotations.Nullable;
  * is deserialized.
  */
 final class ExceptionStream {
-  private static final Set<String> HOOKS =
-      Set.of("readObject", "readResolve", "readExternal", "writeObject");
-
   /** Stands for an object value in the stream. */
   private record Placeholder() implements Serializable {}
 
@@ -60,10 +55,7 @@ final class ExceptionStream {
       throws IOException, ReflectiveOperationException {
     List<ObjectStreamClass> subclasses = new ArrayList<>();
     for (Class<?> each = type; each != base.getClass(); each = each.getSuperclass()) {
-      if (Arrays.stream(each.getDeclaredMethods())
-              .anyMatch(method -> HOOKS.contains(method.getName()))
-          || Arrays.stream(each.getDeclaredFields())
-              .anyMatch(field -> field.getName().equals("serialPersistentFields"))) {
+      if (ExceptionFields.customizesSerialization(each)) {
         throw new InvalidClassException(each.getName(), "custom serialization");
       }
       subclasses.add(ObjectStreamClass.lookup(each));

@@ -10,9 +10,13 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -91,7 +95,8 @@ final class LostState {
   private static boolean isPlainRecord(Class<?> type) {
     return type.isRecord()
         && ValueFields.of(type) != null
-        && BeanFields.of(type).unwritten().isEmpty();
+        && BeanFields.of(type).unwritten().isEmpty()
+        && BeanProperties.of(type).ignored().isEmpty();
   }
 
   private static boolean mayHoldBean(JavaType type, Set<Class<?>> seen) {
@@ -152,8 +157,7 @@ final class LostState {
       return compare(optional.orElse(null), copy, problem);
     }
     if (value == null || copy == null) {
-      // An empty Optional and a null node are also written as null.
-      return text(value).equals(text(copy)) ? null : problem.get();
+      return isNull(value) && isNull(copy) ? null : problem.get();
     }
     if (value == copy || depth > MAX_DEPTH || compared.put(value, copy) == copy) {
       return null;
@@ -260,7 +264,24 @@ final class LostState {
     return null;
   }
 
+  /** Whether a value is one of those that are written as null. */
+  private static boolean isNull(@Nullable Object value) {
+    return switch (value) {
+      case null -> true;
+      case Optional<?> optional -> optional.isEmpty();
+      case OptionalInt optional -> optional.isEmpty();
+      case OptionalLong optional -> optional.isEmpty();
+      case OptionalDouble optional -> optional.isEmpty();
+      case AtomicReference<?> reference -> reference.get() == null;
+      default -> value instanceof JsonNode node && node.isNull();
+    };
+  }
+
   private static String text(@Nullable Object value) {
+    if (value instanceof Iterator || value instanceof AutoCloseable) {
+      // Jackson would consume an iterator or stream, and call the getters of a connection.
+      return "";
+    }
     try {
       return value instanceof BitSet ? value.toString() : Mappers.text(value);
     } catch (JacksonException notData) {

@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.raftoral.workflow.PayloadException;
+import java.lang.reflect.Field;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -16,6 +18,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -188,6 +191,26 @@ class BeanValuesTest {
     private int balance;
   }
 
+  record Guarded(@JsonProperty(access = JsonProperty.Access.READ_ONLY) String id, int n) {}
+
+  @Test
+  void aRecordWithAReadOnlyComponentIsReported() {
+    assertThatThrownBy(() -> copy(Guarded.class, new Guarded("a", 1)))
+        .hasMessageContaining("\"id\"");
+  }
+
+  static class Cursor {
+    public int page;
+    private final Iterator<String> rows = List.of("a").iterator();
+  }
+
+  @Test
+  void theCheckDoesNotConsumeAnUnwrittenIterator() {
+    Cursor cursor = new Cursor();
+    NEW.encode("it", Cursor.class, cursor);
+    assertThat(cursor.rows).hasNext();
+  }
+
   record Holder(Map<String, Object> values) {}
 
   @Test
@@ -231,6 +254,16 @@ class BeanValuesTest {
     final Cart cart = new Cart();
     final Cart sameCart = cart;
     final @Nullable String none = null;
+  }
+
+  @Test
+  void theFieldsOfAnExceptionAreReadWithoutReflectiveAccess() throws Exception {
+    Declined thrown = new Declined();
+    for (Field field : Declined.class.getDeclaredFields()) {
+      if (!field.isSynthetic()) {
+        assertThat(ClosedFields.get(field, thrown)).isEqualTo(field.get(thrown));
+      }
+    }
   }
 
   @Test

@@ -157,9 +157,10 @@ final class ValueTypes {
     return ofBean(model);
   }
 
-  /** Whether a class is a protobuf message, or a Jackson module reads it. javac sees no modules. */
+  /** Whether a class is a protobuf message, or a Jackson module may read it. */
   static boolean hasOwnMapping(ClassIndex index, String name) {
     return index.isSubtype(name, "com/google/protobuf/Message")
+        || index.source().hasUnloadedJacksonModules()
         || ApplicationModules.reads(name.replace('/', '.'));
   }
 
