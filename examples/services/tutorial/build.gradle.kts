@@ -22,5 +22,4 @@ application {
     "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
 }
 
-tasks.compileJava { options.compilerArgs.add("-Araftoral.lint=error") }
 tasks.test { useJUnitPlatform() }

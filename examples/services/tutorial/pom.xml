@@ -23,7 +23,6 @@
         <artifactId>maven-compiler-plugin</artifactId><version>3.16.0</version>
         <configuration>
           <proc>full</proc> <!-- runs the determinism lint -->
-          <compilerArgs><arg>-Araftoral.lint=error</arg></compilerArgs>
         </configuration>
       </plugin>
       <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.6</version></plugin>

@@ -12,7 +12,7 @@ import java.io.IOException;
  * The demo's workflow. Unlike {@link OrderFulfilment}, it fails if the order cannot be paid, so
  * that the console lists the run as failed and offers to restart it.
  */
-@DistributedWorkflow(name = "order", searchable = "customer")
+@DistributedWorkflow(name = "order", searchable = "customer", edition = 2)
 class DemoOrder extends OrderFulfilment {
   DemoOrder(Shop shop) {
     super(shop);

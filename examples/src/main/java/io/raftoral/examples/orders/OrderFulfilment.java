@@ -17,6 +17,7 @@ import java.util.List;
  * a node fails, another resumes from the last checkpoint.
  */
 @DistributedWorkflow(
+    edition = 2,
     name = OrderFulfilment.TYPE,
     searchable = {"customer", "amountCents"})
 public class OrderFulfilment {

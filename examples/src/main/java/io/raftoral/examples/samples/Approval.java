@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Asks each approver in turn for a decision, with a timeout. The request is rejected if nobody
  * responds.
  */
-@DistributedWorkflow(name = "approval")
+@DistributedWorkflow(name = "approval", edition = 2)
 public class Approval {
   /**
    * An approval request.

@@ -14,7 +14,7 @@ import java.time.Duration;
  * Charges a card and ships the order. A declined payment is retried every ten minutes, or as soon
  * as the customer supplies another card.
  */
-@DistributedWorkflow(name = "checkout")
+@DistributedWorkflow(name = "checkout", edition = 2)
 public class Checkout {
   /**
    * The workflow's input.

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.time.ZoneOffset;
 
 /** A nightly cleanup, which may still be running when the next one is due. */
-@DistributedWorkflow(name = "cleanup")
+@DistributedWorkflow(name = "cleanup", edition = 2)
 public class Cleanup {
   private final Outside outside;
 

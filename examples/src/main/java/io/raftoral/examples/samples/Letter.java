@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 
 /** One letter of a {@link Newsletter}. */
-@DistributedWorkflow(name = "letter")
+@DistributedWorkflow(name = "letter", edition = 2)
 public class Letter {
   private final Outside outside;
 

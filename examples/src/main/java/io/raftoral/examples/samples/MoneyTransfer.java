@@ -7,7 +7,7 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 
 /** Moves money from one account to another, or leaves both as they were. */
-@DistributedWorkflow(name = "money-transfer")
+@DistributedWorkflow(name = "money-transfer", edition = 2)
 public class MoneyTransfer {
   /**
    * The workflow's input.

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Starts one child workflow per subscriber, and counts the delivered letters. */
-@DistributedWorkflow(name = "newsletter")
+@DistributedWorkflow(name = "newsletter", edition = 2)
 public class Newsletter {
   /**
    * A newsletter issue. Its recipients are {@code subscriber-0}, {@code subscriber-1} and so on.

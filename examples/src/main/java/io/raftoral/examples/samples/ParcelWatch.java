@@ -8,7 +8,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
 /** Polls a carrier every five minutes until a parcel is delivered. */
-@DistributedWorkflow(name = "parcel-watch")
+@DistributedWorkflow(name = "parcel-watch", edition = 2)
 public class ParcelWatch {
   /**
    * The parcel to track.

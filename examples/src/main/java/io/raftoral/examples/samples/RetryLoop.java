@@ -53,7 +53,12 @@ public final class RetryLoop {
   /** Returns the workflow type, whose side effect calls {@code api}. */
   public static WorkflowType<Request, Answer> type(Api api) {
     return WorkflowType.of(
-        TYPE, 1, Request.class, Answer.class, (workflow, request) -> run(workflow, request, api));
+            TYPE,
+            1,
+            Request.class,
+            Answer.class,
+            (workflow, request) -> run(workflow, request, api))
+        .withEdition(2);
   }
 
   private static Answer run(WorkflowContext workflow, Request request, Api api) {

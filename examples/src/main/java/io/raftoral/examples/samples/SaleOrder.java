@@ -9,7 +9,7 @@ import io.raftoral.workflow.annotation.SideEffect;
  * cluster. If orders are started in a queue that allows one run per key, each customer's orders are
  * paid in sequence.
  */
-@DistributedWorkflow(name = SaleOrder.TYPE)
+@DistributedWorkflow(name = SaleOrder.TYPE, edition = 2)
 public class SaleOrder {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "sale-order";

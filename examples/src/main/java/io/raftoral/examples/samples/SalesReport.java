@@ -11,7 +11,7 @@ import java.util.Comparator;
 import java.util.List;
 
 /** Queries the sales of all regions in parallel, and combines the results (fan-out, fan-in). */
-@DistributedWorkflow(name = "sales-report")
+@DistributedWorkflow(name = "sales-report", edition = 2)
 public class SalesReport {
   /** The sales of one region. */
   public record Region(String name, int sales) {}

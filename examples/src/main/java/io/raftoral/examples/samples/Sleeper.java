@@ -20,7 +20,7 @@ public final class Sleeper {
 
   /** Returns the workflow type. */
   public static WorkflowType<Request, Answer> type() {
-    return WorkflowType.of(TYPE, 1, Request.class, Answer.class, Sleeper::run);
+    return WorkflowType.of(TYPE, 1, Request.class, Answer.class, Sleeper::run).withEdition(2);
   }
 
   private static Answer run(WorkflowContext workflow, Request request) {

@@ -14,7 +14,7 @@ import java.time.Duration;
 /**
  * Charges a customer every thirty days until the subscription is cancelled, for years if need be.
  */
-@DistributedWorkflow(name = "subscription")
+@DistributedWorkflow(name = "subscription", edition = 2)
 public class Subscription {
   /**
    * The workflow's input.

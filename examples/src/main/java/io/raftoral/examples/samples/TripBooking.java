@@ -12,7 +12,7 @@ import java.util.List;
  * A saga that books a hotel, a flight and a car. If one is unavailable, it cancels the earlier
  * bookings in reverse order.
  */
-@DistributedWorkflow(name = "trip-booking")
+@DistributedWorkflow(name = "trip-booking", edition = 2)
 public class TripBooking {
   /**
    * The trip to book.

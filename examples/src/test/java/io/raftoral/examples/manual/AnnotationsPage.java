@@ -52,7 +52,7 @@ interface AnnotationsPage {
     }
   }
 
-  @DistributedWorkflow(version = 2)
+  @DistributedWorkflow(version = 2, edition = 2)
   public class Checkout {
     private final Bank bank;
     @Replicated private int attempts;
@@ -105,7 +105,7 @@ interface AnnotationsPage {
     return List.of(attempts, receipt);
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   class Payment {
     private final Bank bank;
 

@@ -15,7 +15,7 @@ interface CompareApiPage {
     String charge(Order order, String key);
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public class Checkout {
     private final Payments payments;
     @Replicated private String status = "NEW";

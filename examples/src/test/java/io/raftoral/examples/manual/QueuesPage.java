@@ -29,7 +29,7 @@ interface QueuesPage {
     client.with(options).start(Checkout::run, "order-42", order);
   }
 
-  @DistributedWorkflow(name = "QueuedCheckout")
+  @DistributedWorkflow(name = "QueuedCheckout", edition = 2)
   class Checkout {
     private final Bank bank;
 

@@ -23,21 +23,21 @@ abstract class TestingPage {
     List<String> charges();
   }
 
-  @DistributedWorkflow(name = "Shipping")
+  @DistributedWorkflow(name = "Shipping", edition = 2)
   static class CheckoutBefore {
     public String run(String order) {
       return "sent";
     }
   }
 
-  @DistributedWorkflow(name = "Shipping", version = 2)
+  @DistributedWorkflow(name = "Shipping", version = 2, edition = 2)
   static class Checkout {
     public String run(String order) {
       return "sent";
     }
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   static class Loyalty {
     public void run() {
       Workflow.await(() -> false);
@@ -46,12 +46,13 @@ abstract class TestingPage {
 
   static final WorkflowType<String, String> CHECKOUT =
       WorkflowType.of(
-          "checkout",
-          1,
-          String.class,
-          String.class,
-          (context, order) ->
-              context.sideEffect("charge", String.class, effect -> "receipt-1").call());
+              "checkout",
+              1,
+              String.class,
+              String.class,
+              (context, order) ->
+                  context.sideEffect("charge", String.class, effect -> "receipt-1").call())
+          .withEdition(2);
 
   private final String order = "a teapot";
   private final Bank bank;

@@ -26,14 +26,15 @@ interface WorkersPage {
 
   WorkflowType<Order, Pdf> INVOICE =
       WorkflowType.of(
-          "invoice",
-          1,
-          Order.class,
-          Pdf.class,
-          (context, order) -> {
-            Pdf pdf = context.task(RENDER, order).withTimeout(Duration.ofMinutes(2)).call();
-            return pdf;
-          });
+              "invoice",
+              1,
+              Order.class,
+              Pdf.class,
+              (context, order) -> {
+                Pdf pdf = context.task(RENDER, order).withTimeout(Duration.ofMinutes(2)).call();
+                return pdf;
+              })
+          .withEdition(2);
 
   default void startWorker(Renderer renderer) {
     RaftoralClient client =

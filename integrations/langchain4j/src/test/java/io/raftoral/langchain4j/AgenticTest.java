@@ -72,7 +72,7 @@ class AgenticTest {
   }
 
   /** A workflow that combines the researcher and the writer. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Newsroom {
     private final UntypedAgent agents;
 
@@ -123,7 +123,7 @@ class AgenticTest {
   }
 
   /** Uses agentic services without a lint exemption. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Silent {
     private final UntypedAgent agents;
 

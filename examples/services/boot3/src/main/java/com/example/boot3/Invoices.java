@@ -27,11 +27,12 @@ public class Invoices {
 
   static final WorkflowType<String, Invoice> INVOICE =
       WorkflowType.of(
-          "invoice",
-          1,
-          String.class,
-          Invoice.class,
-          (context, orderId) -> context.task(RENDER, orderId).call());
+              "invoice",
+              1,
+              String.class,
+              Invoice.class,
+              (context, orderId) -> context.task(RENDER, orderId).call())
+          .withEdition(2);
 
   public static void main(String[] args) {
     SpringApplication.run(Invoices.class, args).close();

@@ -19,11 +19,12 @@ final class AsyncWorker {
 
   static final WorkflowType<Approval.Wish, String> PURCHASE =
       WorkflowType.of(
-          "purchase",
-          1,
-          Approval.Wish.class,
-          String.class,
-          (context, wish) -> context.task(QUOTE, wish).call());
+              "purchase",
+              1,
+              Approval.Wish.class,
+              String.class,
+              (context, wish) -> context.task(QUOTE, wish).call())
+          .withEdition(2);
 
   private AsyncWorker() {}
 

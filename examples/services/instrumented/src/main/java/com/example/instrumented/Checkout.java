@@ -8,7 +8,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 public class Checkout {
   @Replicated private String status = "NEW";
 

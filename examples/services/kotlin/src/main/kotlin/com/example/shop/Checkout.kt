@@ -29,7 +29,7 @@ fun interface Bank {
 }
 
 /** Charges an order, and waits for another card if one is declined. */
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 class Checkout(private val bank: Bank) {
   @Replicated var card = "the first one"
   private val declined = ReplicatedList<Int>("declined")

@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 public class Checkout {
   @Replicated private String status = "NEW";
 

@@ -53,7 +53,7 @@ public final class Service {
     }
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Payment {
     public String run(String id) {
       try {

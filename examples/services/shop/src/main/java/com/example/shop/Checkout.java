@@ -11,7 +11,7 @@ import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 public class Checkout {
   /** Implemented by {@link Carrier#label}. */
   private static final TaskType<String, String> LABEL =

@@ -6,7 +6,7 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 public class Checkout {
   public String run(String order) {
     String receipt = charge(order);

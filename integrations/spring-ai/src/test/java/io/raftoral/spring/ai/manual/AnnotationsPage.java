@@ -26,7 +26,7 @@ interface AnnotationsPage {
     }
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   class TestsTheRecordedType {
     private final BankClient client;
 
@@ -49,7 +49,7 @@ interface AnnotationsPage {
     }
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   class TranslatesTheException {
     private final BankClient client;
 

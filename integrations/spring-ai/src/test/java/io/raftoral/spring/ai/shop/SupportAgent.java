@@ -11,7 +11,7 @@ import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.tool.annotation.Tool;
 
 /** Answers customers, and pays refunds after human approval. */
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 public class SupportAgent {
   private final ChatClient chat;
   private final Shop shop;
