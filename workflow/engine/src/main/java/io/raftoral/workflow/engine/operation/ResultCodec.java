@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
@@ -57,7 +58,9 @@ final class ResultCodec<T extends @Nullable Object> {
         verifiedResult = result;
       } catch (Throwable unreadable) {
         // Includes errors from the value's own code.
-        return context.toFailure(unreadable);
+        return kind.equals("effect") && failsOnlyOnSetterlessProperty(encoded)
+            ? result
+            : context.toFailure(unreadable);
       }
     }
     return result;
@@ -100,6 +103,22 @@ final class ResultCodec<T extends @Nullable Object> {
                   + name
                   + " was begun, and nobody can tell how it ended; it may run at most once, so it is not repeated");
     };
+  }
+
+  /**
+   * Earlier formats skip such a property. Its effect must not become a failure, so the value is
+   * recorded, and blocks the run until its class is fixed.
+   */
+  private boolean failsOnlyOnSetterlessProperty(Result.Value value) {
+    if (!context.info().rules().hasCorrections()) {
+      return false;
+    }
+    try {
+      var _ = Payloads.of(Format.FIFTH).decodeResult(() -> name, type, value.json());
+      return true;
+    } catch (RuntimeException | Error _) {
+      return false;
+    }
   }
 
   private @Nullable Object read(Result.Value value) {
