@@ -1,6 +1,8 @@
 package io.raftoral.examples.embed;
 
+import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 
@@ -11,15 +13,22 @@ public final class EmbeddingExample {
   // README begin
   record Order(String id, int cents) {}
 
-  static final WorkflowType<Order, String> CHECKOUT = WorkflowType.of("checkout", 1, Order.class, String.class, (ctx, order) -> {
+  static final WorkflowType<Order, String> CHECKOUT =
+      WorkflowType.of("checkout", 1, Order.class, String.class, EmbeddingExample::checkout)
+          .withEdition(2);
+
+  static String checkout(WorkflowContext ctx, Order order) {
     var status = ctx.replicated("status", String.class, "NEW");
-    String receipt = ctx.sideEffect("charge", String.class, call -> Bank.charge(order.cents(), call.idempotencyKey()))
-        .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))   // attempts and back-off survive a failover
-        .call();                                // runs on one node only; the outcome is checkpointed
-    status.set("PAID");                         // a replicated checkpoint; does not wait
-    ctx.sleep(Duration.ofSeconds(2));           // durable: survives the death of every node
+    EffectBody<String> charge = call -> Bank.charge(order.cents(), call.idempotencyKey());
+    String receipt =
+        ctx.sideEffect("charge", String.class, charge)
+            .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1))) // survives a failover
+            .call(); // runs on one node only; the outcome is checkpointed
+    status.set("PAID"); // a replicated checkpoint; does not wait
+    ctx.sleep(Duration.ofSeconds(2)); // durable: survives the death of every node
     return receipt;
-  });
+  }
+
   // README end
 
   /** Stands for a payment service that knows idempotency keys. */
