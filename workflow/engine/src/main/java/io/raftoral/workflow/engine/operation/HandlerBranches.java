@@ -133,12 +133,12 @@ final class HandlerBranches {
     return isRethrown;
   }
 
-  /** Reports a signal that the main code can no longer react to. */
+  /** Reports a message that the main code can no longer react to. */
   void warnIfLate(InboxEntry message) {
-    if (hasMainReturned && !message.update()) {
+    if (hasMainReturned) {
       context.warn(
           RunWarning.LATE_MESSAGE,
-          "signal "
+          (message.update() ? "update " : "signal ")
               + message.name()
               + " was handled after the workflow's code had returned, so the result does not reflect it; await Workflow.handlersFinished() before reading what handlers change");
     }
