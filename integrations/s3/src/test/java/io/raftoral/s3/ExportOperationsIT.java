@@ -14,6 +14,7 @@ import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.ProtocolClient;
@@ -193,5 +194,51 @@ class ExportOperationsIT {
       database.awaitRuns(3);
     }
     assertThat(openTransactions).isNotEmpty().containsOnly("0");
+  }
+
+  @Test
+  void chromiumShowsTheTimelineOfAnExpiredRunWithoutActions() throws Exception {
+    try (RaftoralNode node =
+        node("n1", JdbcExporter.of(source))
+            .retention(Duration.ofSeconds(1))
+            .console("127.0.0.1:0")
+            .start()) {
+      node.client().start(order, "order-42", "");
+      await().atMost(MAX_WAIT).until(() -> node.client().list(RunFilter.ALL).runs().isEmpty());
+      String console = node.client().clusterStatus(false).nodes().getFirst().console();
+      Path page = directory.resolve("page.html");
+      ProcessBuilder chromium =
+          new ProcessBuilder(
+                  "chromium",
+                  "--headless",
+                  "--no-sandbox",
+                  "--disable-gpu",
+                  "--no-first-run",
+                  "--no-proxy-server",
+                  "--disable-background-networking",
+                  "--disable-component-update",
+                  "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                  "--user-data-dir=" + directory.resolve("profile"),
+                  "--virtual-time-budget=60000",
+                  "--timeout=10000",
+                  "--dump-dom",
+                  "--screenshot=" + Path.of("target", "exported-run.png").toAbsolutePath(),
+                  console + "/#/run/order-42")
+              .redirectOutput(page.toFile())
+              .redirectError(ProcessBuilder.Redirect.DISCARD);
+      await()
+          .atMost(MAX_WAIT)
+          .untilAsserted(
+              () -> {
+                Process browser = chromium.start();
+                try {
+                  assertThat(browser.waitFor()).isZero();
+                } finally {
+                  browser.destroy();
+                }
+                assertThat(page).content(UTF_8).contains("read from the export", "charge");
+              });
+      assertThat(page).content(UTF_8).doesNotContain("Restart", "Delete");
+    }
   }
 }

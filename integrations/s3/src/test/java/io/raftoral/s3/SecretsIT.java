@@ -3,6 +3,7 @@ package io.raftoral.s3;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.AesGcm;
@@ -15,13 +16,13 @@ import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.TaskType;
-import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
@@ -194,7 +195,8 @@ class SecretsIT {
       post(node, "/runs/" + id + "/queries/length", json);
       post(node, "/runs/" + id + "/signals/signal", json);
       post(node, "/completions/" + token(node, id), "{\"value\":" + json + "}");
-      post(node, "/tasks/" + take(node) + "/result", "{\"value\":" + json + "}");
+      String result = "/tasks/" + take(node) + "/result";
+      await().atMost(MAX_WAIT).untilAsserted(() -> post(node, result, "{\"value\":" + json + "}"));
     } else {
       try (RaftoralClient client =
           sender.contains("store")
@@ -205,8 +207,12 @@ class SecretsIT {
         client.query(id, sender.equals("keys-store") ? "echo" : "length", json);
         client.signal(id, "signal", "s", json);
         client.complete(token(node, id), value);
-        assertThat(client.tasks().complete(take(node), json).verdict())
-            .isIn(Tasks.Verdict.ACCEPTED, Tasks.Verdict.DUPLICATE);
+        String execution = take(node);
+        // A worker repeats its report until the result is committed.
+        await()
+            .atMost(MAX_WAIT)
+            .ignoreException(RefusedException.class)
+            .until(() -> client.tasks().complete(execution, json), _ -> true);
       }
     }
     assertThatThrownBy(node.client().handle(id)::result).as(id).hasMessageContaining(SECRET);

@@ -19,8 +19,10 @@ import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StillRunningException;
 import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.client.ProtocolClient;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -162,7 +164,12 @@ final class RunRoutes {
   }
 
   private HttpAnswer describe(Call call) {
-    return Json.ok(RunDetail.of(description(client, call), Values.of(call), exported));
+    Values values = Values.of(call);
+    if (client instanceof ProtocolClient cluster) {
+      var run = cluster.described(call.path("id"), call.number("run", 1L, Long.MAX_VALUE, 0));
+      return Json.ok(RunDetail.of(run.description(), run.warnings(), values, exported));
+    }
+    return Json.ok(RunDetail.of(description(client, call), List.of(), values, exported));
   }
 
   /** Describes the requested run, which defaults to the workflow's latest. */
@@ -350,6 +357,7 @@ final class RunRoutes {
       List<Done> actions,
       List<Divergence> divergences,
       @Nullable String owner,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<RunWarning> warnings,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean exported) {
 
     /** A replicated variable. */
@@ -361,7 +369,8 @@ final class RunRoutes {
     /** A divergence of one node's replica. */
     record Divergence(String node, Instant at, String message) {}
 
-    static RunDetail of(RunDescription run, Values values, boolean exported) {
+    static RunDetail of(
+        RunDescription run, List<RunWarning> warnings, Values values, boolean exported) {
       return new RunDetail(
           RunView.of(run),
           values.show(run.input()),
@@ -384,6 +393,7 @@ final class RunRoutes {
               .map(each -> new Divergence(each.node(), each.at(), each.problem().message()))
               .toList(),
           run.owner(),
+          warnings,
           exported);
     }
   }

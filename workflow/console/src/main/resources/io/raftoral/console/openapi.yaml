@@ -1570,6 +1570,13 @@ components:
         - type: object
           required: [input, variables, doing]
           properties:
+            warnings:
+              type: array
+              description: Problems that did not stop the run, such as a signal that it never handled. Absent if there are none
+              items:
+                type: object
+                required: [kind, message, count]
+                properties: {kind: {type: string}, message: {type: string}, count: {type: integer}}
             exported: {type: boolean, description: "Present if the run was read from the export. Such a run is read-only"}
             input: {$ref: "#/components/schemas/Value"}
             result: {$ref: "#/components/schemas/Value", description: "Only of a completed run"}

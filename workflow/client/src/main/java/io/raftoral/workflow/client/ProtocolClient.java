@@ -697,6 +697,15 @@ public final class ProtocolClient implements RaftoralClient {
         : Scheduling.THREADS;
   }
 
+  /** Returns a run's description together with its warnings, in one request. */
+  public Answer.Described described(String id, long run) {
+    Answer.Described found = ask(new Request.Describe(id, run), Answer.Described.class);
+    if (run != Request.Describe.NEWEST && found.description().summary().run() != run) {
+      throw nodeTooOld("describes only the newest run of an id");
+    }
+    return found;
+  }
+
   @Override
   public int edition(String id, long run) {
     return ask(new Request.Describe(id, run), Answer.Described.class).edition();
