@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine;
 
 import io.raftoral.proto.Roster;
 import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
@@ -731,6 +732,11 @@ public final class WorkflowEngine implements StateMachine {
   @Override
   public SnapshotMetadata applied() {
     return applier.applied();
+  }
+
+  @Override
+  public LogChecksum checksum() {
+    return applier.checksum();
   }
 
   @Override
