@@ -82,14 +82,17 @@ interface WorkflowsPage {
   }
 
   WorkflowType<Order, String> CHECKOUT =
-      WorkflowType.of("checkout", 1, Order.class, String.class, (context, order) -> order.id());
+      WorkflowType.of("checkout", 1, Order.class, String.class, (context, order) -> order.id())
+          .withEdition(2);
   WorkflowType<String, String> TYPE =
-      WorkflowType.of("echo", 1, String.class, String.class, (context, input) -> input);
+      WorkflowType.of("echo", 1, String.class, String.class, (context, input) -> input)
+          .withEdition(2);
   WorkflowType<String, String> CART = TYPE;
   WorkflowType<String, String> REPORT = TYPE;
   WorkflowType<String, String> POLL = TYPE;
   WorkflowType<Integer, String> PART =
-      WorkflowType.of("part", 1, Integer.class, String.class, (context, n) -> "part " + n);
+      WorkflowType.of("part", 1, Integer.class, String.class, (context, n) -> "part " + n)
+          .withEdition(2);
 
   long copy(Path source, long from, LongConsumer progress);
 
@@ -184,14 +187,14 @@ interface WorkflowsPage {
     context.cancel("reminder-" + orderId, "the order has shipped");
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   class Shipment {
     public void run(String orderId, Parcel parcel) {
       Workflow.find(Checkout.class, orderId).signal(Checkout::shipped, parcel);
     }
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   class Basket {
     @Replicated private int items;
 
@@ -222,7 +225,7 @@ interface WorkflowsPage {
     client.startJob(welcome, "welcome-" + address, address);
   }
 
-  @DistributedWorkflow(name = "ShippedCheckout")
+  @DistributedWorkflow(name = "ShippedCheckout", edition = 2)
   class Checkout {
     @Replicated private String parcelId = "";
 
@@ -332,7 +335,9 @@ interface WorkflowsPage {
             .where("status", Comparison.NOT_EQUAL, "\"paid\""));
   }
 
-  @DistributedWorkflow(searchable = {"customer", "cents", "tenant"})
+  @DistributedWorkflow(
+      edition = 2,
+      searchable = {"customer", "cents", "tenant"})
   class Purchase {
     @Replicated private String customer = "";
 
