@@ -12,20 +12,25 @@ import java.time.Duration;
 
 /** The same workflow as an annotated class, for the README. */
 // README begin
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 public class Checkout {
   @Replicated private String status = "NEW";
 
   public String run(Order order) {
-    String receipt = charge(order);           // runs on one node only; the outcome is checkpointed
-    status = "PAID";                          // a replicated checkpoint; does not wait
-    Workflow.sleep(Duration.ofSeconds(2));    // durable: survives the death of every node
+    String receipt = charge(order); // runs on one node only; the outcome is checkpointed
+    status = "PAID"; // a replicated checkpoint; does not wait
+    Workflow.sleep(Duration.ofSeconds(2)); // durable: survives the death of every node
     return receipt;
   }
 
   @SideEffect(retry = @Retry(attempts = 3, backoff = "1s"))
-  private String charge(Order order) { return Bank.charge(order.cents(), Workflow.operationKey()); }
+  private String charge(Order order) {
+    return Bank.charge(order.cents(), Workflow.operationKey());
+  }
 
-  @Query public String status() { return status; }
+  @Query
+  public String status() {
+    return status;
+  }
 }
 // README end

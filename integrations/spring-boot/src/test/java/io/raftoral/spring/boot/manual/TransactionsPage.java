@@ -29,7 +29,7 @@ interface TransactionsPage {
 
   void insert(Connection connection, Order order) throws SQLException;
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public class Checkout {
     private final Transactions transactions;
 
@@ -83,7 +83,7 @@ interface TransactionsPage {
     return starts;
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   class Booking {
     private final Transactions transactions;
     private final Payments payments;
