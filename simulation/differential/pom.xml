@@ -20,6 +20,8 @@
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>net.jqwik</groupId><artifactId>jqwik</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.temporal</groupId><artifactId>temporal-testing</artifactId><version>1.38.0</version><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-nop</artifactId><version>${version.slf4j}</version><scope>test</scope></dependency>
   </dependencies>

@@ -31,6 +31,17 @@
   <build>
     <plugins>
       <plugin>
+        <!-- The differential tests use the program generator. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals><goal>test-jar</goal></goals>
+            <configuration><includes><include>io/raftoral/simulation/laws/*</include><include>META-INF/LICENSE</include></includes></configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>

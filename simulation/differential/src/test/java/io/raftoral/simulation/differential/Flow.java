@@ -1,6 +1,7 @@
 package io.raftoral.simulation.differential;
 
 import io.raftoral.workflow.ParentClosePolicy;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -42,7 +43,11 @@ interface Flow {
     return call(name, 1);
   }
 
-  void sleep(int hours);
+  void sleep(Duration duration);
+
+  default void sleep(int hours) {
+    sleep(Duration.ofHours(hours));
+  }
 
   default String after(int hours, String result) {
     sleep(hours);

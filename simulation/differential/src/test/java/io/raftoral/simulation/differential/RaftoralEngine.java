@@ -15,11 +15,7 @@ final class RaftoralEngine implements Engine {
   private final Scenario scenario;
   private final ExternalService service;
 
-  // Static analysis normally selects the scheduler, but it cannot see the scenarios' code behind
-  // the Flow interface.
-  private final WorkflowType<String, String> type =
-      WorkflowType.of("scenario", 1, String.class, String.class, this::run)
-          .withScheduling(Scheduling.COOPERATIVE);
+  private final WorkflowType<String, String> type;
 
   private final WorkflowType<String, String> mainType;
   private final VirtualCluster cluster;
@@ -29,6 +25,15 @@ final class RaftoralEngine implements Engine {
   RaftoralEngine(Scenario scenario, ExternalService service) {
     this.scenario = scenario;
     this.service = service;
+    WorkflowType<String, String> plain =
+        WorkflowType.of("scenario", 1, String.class, String.class, this::run);
+    // In edition 1, static analysis selects the scheduler, but it cannot see the scenarios' code
+    // behind
+    // the Flow interface.
+    type =
+        scenario.isGenerated()
+            ? plain.withEdition(2)
+            : plain.withScheduling(Scheduling.COOPERATIVE);
     SimulatedCluster.Builder builder = SimulatedCluster.of(3).register(type);
     Class<?> annotated = scenario.annotated();
     if (annotated == null) {

@@ -61,8 +61,8 @@ final class RaftoralFlow implements Flow {
   }
 
   @Override
-  public void sleep(int hours) {
-    context.sleep(Duration.ofHours(hours));
+  public void sleep(Duration duration) {
+    context.sleep(duration);
   }
 
   @Override
@@ -120,7 +120,7 @@ final class RaftoralFlow implements Flow {
 
   @Override
   public void cleanUp(Runnable code) {
-    code.run();
+    context.shielded(code::run);
   }
 
   @Override

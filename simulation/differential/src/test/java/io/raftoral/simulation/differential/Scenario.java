@@ -32,6 +32,7 @@ final class Scenario {
 
   private @Nullable Class<?> annotated;
   private @Nullable Difference difference;
+  private boolean generated;
 
   private Scenario(String name, Flow.Program main) {
     this.name = name;
@@ -63,6 +64,19 @@ final class Scenario {
   Scenario differs(String topic, String temporal, String raftoral) {
     difference = new Difference(topic, temporal, raftoral);
     return this;
+  }
+
+  /**
+   * Runs the code in edition 2, and ignores the order of calls, since branches clean up in
+   * parallel.
+   */
+  Scenario generated() {
+    generated = true;
+    return this;
+  }
+
+  boolean isGenerated() {
+    return generated;
   }
 
   Scenario start(String id) {
@@ -143,7 +157,8 @@ final class Scenario {
           programs.keySet().stream()
               .map(id -> id + "=" + responseOf(engine, _ -> engine.result(id)))
               .toList();
-      return responses + " " + service.calls() + " " + outcomes;
+      List<String> calls = generated ? service.calls().stream().sorted().toList() : service.calls();
+      return responses + " " + calls + " " + outcomes;
     }
   }
 

@@ -2,6 +2,7 @@ package io.raftoral.simulation.differential;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.simulation.laws.Programs;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
@@ -30,7 +31,8 @@ class TemporalDifferentialTest {
             ControlFlowScenarios.cancellation(),
             ChildScenarios.results(),
             ChildScenarios.cancellation(),
-            ChildScenarios.messages())
+            ChildScenarios.messages(),
+            Programs.seeds("1..25").stream().flatMap(GeneratedScenarios::of).toList())
         .flatMap(List::stream)
         .filter(scenario -> scenario.toString().matches(selected));
   }

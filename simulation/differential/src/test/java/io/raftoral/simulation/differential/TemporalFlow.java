@@ -111,8 +111,8 @@ final class TemporalFlow implements Flow, TemporalEngine.ScenarioWorkflow {
   }
 
   @Override
-  public void sleep(int hours) {
-    Workflow.sleep(Duration.ofHours(hours));
+  public void sleep(Duration duration) {
+    Workflow.sleep(duration);
   }
 
   @Override
@@ -160,6 +160,8 @@ final class TemporalFlow implements Flow, TemporalEngine.ScenarioWorkflow {
   /** Structured concurrency: after the join, cancels the remaining branches and waits for them. */
   private static <T> T fork(
       List<Supplier<String>> branches, Function<List<Promise<String>>, T> join) {
+    // As in Raftoral, cancelled code starts no branches.
+    CancellationScope.throwCanceled();
     List<Promise<String>> promises = new ArrayList<>();
     CancellationScope scope =
         Workflow.newCancellationScope(

@@ -1,0 +1,127 @@
+package io.raftoral.simulation.junit;
+
+import io.raftoral.raft.driver.StateMachine;
+import io.raftoral.workflow.Backup;
+import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.BackupFile;
+import io.raftoral.workflow.wire.Request;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+
+/** Gives tests in other packages the injection points that {@link EveryStep} uses. */
+public final class ClusterStepper {
+  /** An instant of one simulation. */
+  public static final class Position {
+    private final InjectionPoints.Point point;
+
+    private Position(InjectionPoints.Point point) {
+      this.point = point;
+    }
+
+    public boolean isCommit() {
+      return point.phase() == InjectionPoints.Phase.COMMITTED;
+    }
+
+    public boolean isBeforeProposal() {
+      return point.phase() == InjectionPoints.Phase.RESUMING;
+    }
+
+    public long wallMs() {
+      return point.wallMs();
+    }
+
+    @Override
+    public String toString() {
+      return "step " + point.step() + " " + point.phase();
+    }
+  }
+
+  private final VirtualCluster cluster;
+  private final Session session;
+
+  public ClusterStepper(VirtualCluster cluster) {
+    this.cluster = cluster;
+    session = cluster.session();
+  }
+
+  /** Advances to a position that an identical simulation has passed. */
+  public void advanceTo(Position position) {
+    session.await(position.toString(), () -> position.point.isReached(session));
+  }
+
+  /**
+   * Advances until the condition holds, and returns the positions on the way. The condition is
+   * evaluated when the cluster becomes idle after a commit.
+   */
+  public List<Position> advanceUntil(BooleanSupplier done) {
+    InjectionPoints points = new InjectionPoints(session);
+    long[] checkedIndex = {-1};
+    session.await(
+        "the end of all runs",
+        () -> {
+          points.observe();
+          long committed = session.control().committed();
+          if (committed == checkedIndex[0] || !session.control().isIdle()) {
+            return false;
+          }
+          if (done.getAsBoolean()) {
+            return true;
+          }
+          checkedIndex[0] = committed;
+          return false;
+        });
+    return points.points().stream().map(Position::new).toList();
+  }
+
+  /** Advances without skipping idle time, so that waiting runs fall asleep. */
+  public void advanceSlowly(Duration duration) {
+    session.runFor(duration, () -> false);
+  }
+
+  /** Sends one request. Unlike a client, it can send an update without awaiting the result. */
+  public Answer send(Request request) {
+    return new SimulatedRequester(cluster).ask(request, Deadline.after(Duration.ofMinutes(1)));
+  }
+
+  /** Writes a backup file, also after the cluster has been closed. */
+  public void backUp(Path file) {
+    StateMachine.SnapshotView view =
+        Objects.requireNonNull(session.control().engine(session.control().active())).backupView();
+    long term = view.metadata().term();
+    byte[] header =
+        BackupFile.header(
+            new Backup(
+                "backup",
+                "simulated",
+                "simulated",
+                "n1",
+                Instant.ofEpochMilli(session.nowMs()),
+                view.metadata().index(),
+                term,
+                term,
+                0));
+    BackupFile.fetch(
+        file,
+        false,
+        request -> {
+          var part = view.read(request.cursor(), 1 << 20);
+          return new Answer.BackupPart(
+              "view", header, part.data(), part.last() ? new byte[0] : part.next());
+        });
+    view.close();
+  }
+
+  /** Crashes a workflow's owner, and restarts it when another node, if any, has taken over. */
+  public void failOver(String id) {
+    String owner = cluster.killOwner(id);
+    if (session.size() > 1) {
+      cluster.owner(id);
+    }
+    cluster.restart(owner);
+  }
+}

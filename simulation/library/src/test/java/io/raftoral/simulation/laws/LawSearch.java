@@ -1,0 +1,94 @@
+package io.raftoral.simulation.laws;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
+import io.raftoral.simulation.laws.Explorer.Violation;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Gatherers;
+
+/**
+ * Explores the programs of many seeds, and shrinks the first counterexample of each rule.
+ *
+ * @param percent the share of each program's injections to execute
+ * @param progress lists the programs that have passed, which a repeated search skips
+ */
+record LawSearch(int edition, int percent, Path classes, Path progress) {
+  static final int BATCH_SIZE = 25;
+
+  /** Bounds the time for shrinking one counterexample. */
+  private static final int SHRINK_EXECUTIONS = 3_000;
+
+  /** Returns a description of each violation. */
+  List<String> run(List<Long> seeds) throws IOException {
+    Set<String> passed =
+        Files.exists(progress) ? Set.copyOf(Files.readAllLines(progress)) : Set.of();
+    List<Long> remaining = seeds.stream().filter(seed -> !passed.contains(label(seed))).toList();
+    List<String> failures = new ArrayList<>();
+    Set<Rule> shrunk = EnumSet.noneOf(Rule.class);
+    long executions = 0;
+    for (List<Long> batch : remaining.stream().gather(Gatherers.windowFixed(BATCH_SIZE)).toList()) {
+      List<Builds> builds =
+          Builds.compile(batch.stream().map(Programs::of).toList(), edition, classes);
+      for (int i = 0; i < batch.size(); i++) {
+        String label = label(batch.get(i));
+        Explorer explorer = new Explorer(builds.get(i)).explore(percent);
+        executions += explorer.executions;
+        if (explorer.failures().isEmpty()) {
+          Files.writeString(progress, label + "\n", CREATE, APPEND);
+        }
+        for (Violation violation : explorer.failures()) {
+          failures.add(
+              label
+                  + ": "
+                  + (shrunk.add(violation.rule())
+                      ? shrink(builds.get(i).program(), violation, SHRINK_EXECUTIONS)
+                      : violation.rule()));
+          System.out.println(failures.getLast());
+        }
+      }
+      System.out.printf(
+          "%s: %d executions, %d violations%n",
+          label(batch.getLast()), executions, failures.size());
+    }
+    return failures;
+  }
+
+  private String label(long seed) {
+    return "edition " + edition + ", " + percent + "%, seed " + seed;
+  }
+
+  /**
+   * Removes or unwraps statements while the rule stays violated. Unlike jqwik's shrinking, this can
+   * compile all candidates of a round together.
+   */
+  private String shrink(Program program, Violation violation, int budget) {
+    List<Program> candidates = program.shrink().toList();
+    int remaining = budget;
+    for (Builds candidate :
+        candidates.isEmpty() ? List.<Builds>of() : Builds.compile(candidates, edition, classes)) {
+      if (remaining <= 0) {
+        break;
+      }
+      Explorer explorer = new Explorer(candidate);
+      Violation again =
+          (violation.events().size() <= 2
+                  ? explorer.explore(violation.events())
+                  : explorer.explore(100))
+              .violations.get(violation.rule());
+      remaining -= explorer.executions;
+      if (again != null) {
+        return shrink(candidate.program(), again, remaining);
+      }
+    }
+    return "%s | %s\n%s\n%s"
+        .formatted(
+            program, violation.events(), violation, ProgramSource.render(program, edition, null));
+  }
+}

@@ -1,0 +1,399 @@
+package io.raftoral.simulation.laws;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.raftoral.simulation.laws.Execution.Event;
+import io.raftoral.simulation.laws.Execution.Note;
+import io.raftoral.simulation.laws.Execution.Run;
+import io.raftoral.simulation.laws.Ledger.Call;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.wire.Answer;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Checks one execution against every {@link Rule}. */
+final class Laws {
+  /** A call that was dispatched before a cancellation committed may start this much later. */
+  private static final long DISPATCH_MS = 2;
+
+  private static final Set<Event> INVISIBLE_EVENTS =
+      Set.of(Event.FAILOVER, Event.COLD_RESTART, Event.SLEEP, Event.DEPLOY, Event.QUERY);
+
+  private final Program program;
+  private final Execution execution;
+  private final List<Run> mainRuns;
+  private final Map<Rule, String> violations = new EnumMap<>(Rule.class);
+
+  private Laws(Program program, Execution execution) {
+    this.program = program;
+    this.execution = execution;
+    mainRuns = execution.runs.stream().filter(run -> run.id().equals(Execution.MAIN)).toList();
+  }
+
+  /** Returns the first violation of each rule. {@code baseline} is the execution without events. */
+  static Map<Rule, String> check(Program program, Execution execution, Execution baseline) {
+    Laws laws = new Laws(program, execution);
+    laws.checkAll(baseline);
+    return laws.violations;
+  }
+
+  private void checkAll(Execution baseline) {
+    checkRepeatedCalls();
+    checkPastHandlers();
+    if (execution.error != null) {
+      String error = execution.error.toString();
+      boolean blocked =
+          isIncompatiblyDeployed()
+              && (error.contains("different code than is deployed")
+                  || error.contains("is not deterministic"));
+      require(blocked, unlessEffectsWrite(Rule.RUN_ENDS_WITHOUT_DIVERGING), error);
+      return;
+    }
+    checkMessages();
+    checkUpdates();
+    checkCancellationRequest();
+    checkChildStarts();
+    checkOutcome(baseline);
+    for (Run run : execution.runs) {
+      checkHandlers(run);
+      checkSagas(run);
+      checkFailures(run);
+    }
+  }
+
+  private void require(boolean holds, Rule rule, Object detail) {
+    if (!holds) {
+      violations.putIfAbsent(rule, detail.toString());
+    }
+  }
+
+  // Law 1
+
+  private void checkMessages() {
+    List<String> handled = notes("handling").map(Note::tag).toList();
+    for (String id : handled) {
+      boolean refused =
+          execution.refused.contains(id)
+              || notes("refused").anyMatch(note -> note.tag().equals(id));
+      require(
+          !refused && handled.indexOf(id) == handled.lastIndexOf(id),
+          Rule.MESSAGE_IS_HANDLED_AT_MOST_ONCE,
+          id);
+      require(!id.startsWith("invalid"), Rule.VALIDATOR_GUARDS_UPDATE, id);
+    }
+    // The client of an update sees its outcome.
+    List<String> missing = new ArrayList<>(execution.acknowledged);
+    missing.removeIf(
+        id -> handled.contains(id) || id.startsWith("invalid") || id.startsWith("update"));
+    long reported =
+        mainRuns.stream().mapToLong(run -> run.reports().count(RunWarning.UNHANDLED_MESSAGE)).sum();
+    require(missing.size() <= reported, Rule.MESSAGE_IS_HANDLED_OR_REPORTED, missing);
+    if (mainRuns.stream().allMatch(run -> run.description().failureType() == null)
+        && !isCancelled()) {
+      require(
+          missing.stream().noneMatch(id -> id.startsWith("message")),
+          Rule.COMPLETED_RUN_HANDLED_ITS_MESSAGES,
+          missing);
+    }
+    if (missing.addAll(notes("sent").map(Note::tag).filter(id -> !handled.contains(id)).toList())) {
+      long undelivered =
+          execution.runs.stream()
+              .mapToLong(run -> run.reports().count(RunWarning.UNDELIVERED_MESSAGE))
+              .sum();
+      require(
+          missing.size() <= reported + undelivered,
+          Rule.SENT_MESSAGE_IS_HANDLED_OR_REPORTED,
+          missing);
+    }
+  }
+
+  private void checkHandlers(Run run) {
+    for (Note note : run.notes("handling")) {
+      String id = note.tag();
+      if (id.startsWith("letter") || wasTerminated(run)) {
+        continue;
+      }
+      if (id.startsWith("message") && !run.noted("handled", id)) {
+        require(
+            run.reports()
+                    .count(
+                        failedByItself(run, id)
+                            ? RunWarning.HANDLER_FAILED
+                            : RunWarning.UNHANDLED_MESSAGE)
+                > 0,
+            Rule.UNFINISHED_HANDLER_IS_REPORTED,
+            id);
+      }
+      // The incompatible build has a further step after the ending.
+      if (run.status() != RunStatus.COMPLETED || isCancelled() || isIncompatiblyDeployed()) {
+        continue;
+      }
+      switch (program.ending()) {
+        case RETURN -> {}
+        case AWAIT_HANDLERS ->
+            require(
+                run.noted("handled", id) || failedByItself(run, id),
+                Rule.AWAITED_HANDLERS_FINISH,
+                id);
+        case DRAIN, DRAIN_UNTIL_IDLE ->
+            require(
+                calls(run).anyMatch(tag -> tag.endsWith("/process/" + id)),
+                Rule.DRAINING_LOOP_PROCESSES_EVERY_MESSAGE,
+                id);
+      }
+    }
+  }
+
+  // Law 2
+
+  private void checkSagas(Run run) {
+    for (Note registered : run.notes("registered")) {
+      String saga = registered.tag();
+      String undo = saga + "/1undo";
+      if (run.noted("succeeded", saga)) {
+        require(
+            calls(run).noneMatch(tag -> isWithin(tag, undo)),
+            Rule.SUCCESSFUL_SAGA_IS_NOT_COMPENSATED,
+            saga);
+      } else if (run.status() != RunStatus.TERMINATED
+          && run.notes("continuing").stream().noneMatch(note -> isWithin(note.tag(), saga))) {
+        boolean finished =
+            calls(run).anyMatch((undo + "/refund")::equals) && !run.noted("caught", undo);
+        require(finished || failedByItself(run, undo), Rule.COMPENSATION_FINISHES, saga);
+      }
+    }
+  }
+
+  // Law 3
+
+  private void checkFailures(Run run) {
+    run.notes("wrong").forEach(note -> require(false, Rule.CALL_HAS_ITS_OWN_OUTCOME, note));
+    run.notes("unmatched").forEach(note -> require(false, Rule.CATCH_CAN_MATCH, note));
+    for (Note note : run.notes("threw", "caught")) {
+      if (note.detail().equals(Failures.CANCELLED)) {
+        checkCancelledCode(run, note);
+      } else if (!isOwnFailure(run, note)) {
+        boolean mayInterrupt = note.kind().equals("caught") || note.detail().endsWith("throw");
+        boolean interrupted = mayInterrupt && isHandlerFailure(run, note.detail());
+        require(
+            false,
+            interrupted ? Rule.HANDLER_FAILURE_STAYS_IN_HANDLER : Rule.CALL_HAS_ITS_OWN_OUTCOME,
+            note);
+      }
+    }
+    if (run.status() == RunStatus.FAILED) {
+      String type = String.valueOf(run.description().failureType());
+      String message = String.valueOf(run.description().failureMessage());
+      require(!message.startsWith("message"), Rule.HANDLER_FAILURE_STAYS_IN_HANDLER, message);
+      require(
+          type.matches(".*(Declined|(WorkflowFailed|OutcomeUnknown|Refused)Exception)"),
+          Rule.CALL_HAS_ITS_OWN_OUTCOME,
+          type + ": " + message);
+    }
+  }
+
+  private static boolean isHandlerFailure(Run run, String origin) {
+    return origin.startsWith("message")
+        || run.notes("caught").stream()
+            .anyMatch(note -> note.tag().startsWith("message") && note.detail().equals(origin));
+  }
+
+  private boolean failedByItself(Run run, String block) {
+    return run.notes("caught").stream()
+        .anyMatch(note -> note.tag().equals(block) && isOwnFailure(run, note));
+  }
+
+  /** Whether a statement or child of the block that noted an exception has caused it. */
+  private boolean isOwnFailure(Run run, Note note) {
+    if (note.detail().equals(Failures.UNKNOWN_OUTCOME)) {
+      return run.notes("threw").stream()
+          .anyMatch(
+              call -> call.tag().endsWith("at_most_once") && isWithin(call.tag(), note.tag()));
+    }
+    return isWithin(note.detail(), note.tag())
+        || run.notes("starting").stream()
+            .anyMatch(
+                child ->
+                    isWithin(child.tag(), note.tag()) && note.detail().contains(child.detail()));
+  }
+
+  private void checkUpdates() {
+    for (String id : execution.acknowledged) {
+      if (id.contains("update")
+          && !isIncompatiblyDeployed()
+          && mainRuns.stream().noneMatch(Laws::wasTerminated)) {
+        Answer result = execution.updateResults.get(id);
+        boolean handled = notes("handled").anyMatch(note -> note.tag().equals(id));
+        boolean correct =
+            result instanceof Answer.Answered answered
+                ? handled && new String(answered.json(), UTF_8).equals('"' + id + '"')
+                : !handled && !(result instanceof Answer.StillRunning);
+        // A reused ID does not know the previous run's updates.
+        require(
+            correct || execution.events.contains(Event.SIGNAL_WITH_START),
+            Rule.UPDATE_HAS_ITS_OWN_OUTCOME,
+            id + ": " + result);
+      }
+    }
+  }
+
+  // Law 4
+
+  private void checkCancelledCode(Run run, Note note) {
+    String tag = note.tag();
+    int fork = tag.lastIndexOf("branch/");
+    String branch = fork < 0 ? tag.split("/", 2)[0] : tag.substring(0, fork + "branch".length());
+    String path = tag.substring(branch.length());
+    require(!path.contains("undo"), Rule.COMPENSATION_FINISHES, note);
+    require(!path.contains("cleanup"), Rule.SHIELDED_CLEANUP_IS_NOT_CANCELLED, note);
+    require(
+        fork >= 0 || !tag.startsWith("run") || isCancelled(), Rule.CALL_HAS_ITS_OWN_OUTCOME, note);
+    Stream.concat(calls(run), run.notes("started").stream().map(Note::tag))
+        .filter(step -> isWithin(step, branch) && !isCleanup(step.substring(branch.length())))
+        .filter(
+            step -> isWithin(step, tag) ? isWithin(step, tag + "/1catch") : step.compareTo(tag) > 0)
+        .filter(step -> !step.endsWith("/added0"))
+        .forEach(
+            step -> require(false, Rule.CANCELLED_CODE_STAYS_CANCELLED, step + " after " + note));
+  }
+
+  private void checkCancellationRequest() {
+    if (execution.events.contains(Event.SIGNAL_WITH_START)) {
+      return;
+    }
+    Rule rule =
+        program.has(Construct.CATCH_ALL, Construct.FINALLY)
+            ? Rule.CANCELLED_CODE_STAYS_CANCELLED
+            : Rule.CANCELLATION_STOPS_RUN;
+    Set<String> attempts = new HashSet<>();
+    for (Call call : execution.calls) {
+      if (call.run() != 0
+          && attempts.add(call.key() + "#" + call.attempt())
+          && call.tag().startsWith("run")
+          && !isCleanup(call.tag())) {
+        require(call.startMs() - DISPATCH_MS <= execution.cancelledAtMs, rule, call.tag());
+      }
+    }
+  }
+
+  // Law 5
+
+  private void checkChildStarts() {
+    boolean reported =
+        execution.runs.stream()
+            .anyMatch(run -> run.reports().count(RunWarning.CHILD_NOT_STARTED) > 0);
+    for (String id : notes("started").map(Note::detail).distinct().toList()) {
+      long starts = notes("started").filter(note -> note.detail().equals(id)).count();
+      long runs = execution.runs.stream().filter(run -> run.id().equals(id)).count();
+      String detail = starts + " starts of " + id + " created " + runs + " runs";
+      require(starts <= runs, Rule.CHILD_STARTS_OR_THROWS, detail);
+      require(starts <= runs || reported, Rule.CHILD_STARTS_OR_IS_REPORTED, detail);
+    }
+  }
+
+  // Law 6
+
+  private void checkRepeatedCalls() {
+    Map<String, Call> byTag = new HashMap<>();
+    Map<String, Call> byKey = new HashMap<>();
+    for (Call call : execution.calls) {
+      if (call.run() == 0) {
+        require(false, Rule.SERVICE_CALL_IS_A_SIDE_EFFECT, call.tag());
+        continue;
+      }
+      Call sameTag = byTag.putIfAbsent(call.run() + " " + call.tag(), call);
+      if (sameTag != null) {
+        require(!call.tag().endsWith("at_most_once"), Rule.AT_MOST_ONCE_CALL_IS_NOT_REPEATED, call);
+        require(
+            sameTag.key().equals(call.key()) && sameTag.argument().equals(call.argument()),
+            unlessEffectsWrite(Rule.CALL_KEEPS_ITS_KEY_AND_ARGUMENTS),
+            List.of(sameTag, call));
+      }
+      Call sameKey = byKey.computeIfAbsent(call.key(), _ -> call);
+      require(
+          sameKey.tag().equals(call.tag()) || isIncompatiblyDeployed(),
+          Rule.CALL_KEEPS_ITS_KEY_AND_ARGUMENTS,
+          List.of(sameKey, call));
+    }
+  }
+
+  private void checkPastHandlers() {
+    for (Run run : execution.runsBeforeDeployment) {
+      for (Note handled : run.notes("handled")) {
+        require(
+            calls(run).noneMatch(tag -> tag.startsWith(handled.tag() + "/added")),
+            Rule.DEPLOYMENT_KEEPS_THE_PAST,
+            handled);
+      }
+    }
+  }
+
+  private void checkOutcome(Execution baseline) {
+    String query = execution.finalQuery;
+    if (query.startsWith(Execution.REFUSED)) {
+      require(isIncompatiblyDeployed(), Rule.QUERY_SEES_FINAL_STATE, query);
+    } else if (mainRuns.getLast().status() == RunStatus.COMPLETED) {
+      require(query.startsWith("\"done"), Rule.QUERY_SEES_FINAL_STATE, query);
+    }
+    if (baseline.error == null
+        && INVISIBLE_EVENTS.containsAll(execution.events)
+        && !program.isTimingDependent()
+        && !isIncompatiblyDeployed()
+        && notes("threw").noneMatch(note -> note.detail().equals(Failures.UNKNOWN_OUTCOME))) {
+      String expected = baseline.outcome();
+      String actual = execution.outcome();
+      require(
+          actual.equals(expected),
+          unlessEffectsWrite(Rule.FAULT_KEEPS_OUTCOME),
+          actual + " instead of " + expected);
+    }
+  }
+
+  private Rule unlessEffectsWrite(Rule rule) {
+    return program.has(Construct.EFFECT_WRITES_FIELD, Construct.EFFECT_WRITES_ARGUMENT)
+        ? Rule.EFFECT_WRITES_ARE_NOT_LOST
+        : rule;
+  }
+
+  private boolean isIncompatiblyDeployed() {
+    return program.change() == Program.Change.UNGUARDED && execution.events.contains(Event.DEPLOY);
+  }
+
+  private boolean isCancelled() {
+    return execution.events.contains(Event.CANCEL) || execution.events.contains(Event.TIMEOUT);
+  }
+
+  /** Whether the run was stopped without executing more code, as by a timeout outside a saga. */
+  private static boolean wasTerminated(Run run) {
+    return run.status() == RunStatus.TERMINATED
+        || (run.status() == RunStatus.TIMED_OUT && run.notes("registered").stream().allMatch(saga -> hasFinished(run, saga.tag())));
+  }
+
+  private static boolean hasFinished(Run run, String saga) {
+ return run.noted("succeeded", saga) || run.noted("caught", saga + "/1undo")
+   || run.journal().stream().anyMatch(entry -> entry.value().contains(saga + "/1undo/refund"));
+}
+
+private Stream<Note> notes(String kind) {
+    return execution.runs.stream().flatMap(run -> run.notes(kind).stream());
+  }
+
+  private Stream<String> calls(Run run) {
+    return execution.calls.stream().filter(call -> call.run() == run.number()).map(Call::tag);
+  }
+
+  private static boolean isWithin(String tag, String block) {
+    return tag.equals(block) || tag.startsWith(block + "/");
+  }
+
+  private static boolean isCleanup(String tag) {
+    return tag.contains("undo") || tag.contains("cleanup");
+  }
+}

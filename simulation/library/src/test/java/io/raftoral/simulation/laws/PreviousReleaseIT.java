@@ -1,0 +1,191 @@
+package io.raftoral.simulation.laws;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.simulation.laws.Execution.Event;
+import io.raftoral.workflow.ReplayReport;
+import io.raftoral.workflow.Replayer;
+import io.raftoral.workflow.WorkflowType;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs generated edition 1 programs on the previous release's jars, in another JVM. This build must
+ * replay every journal, and have the same outcome unless that release violated a corrected rule.
+ */
+class PreviousReleaseIT {
+  private static final String RELEASE = "0.5.0";
+
+  /** The number of simulator seeds in which to find the outcome of a program that has races. */
+  private static final int SCHEDULES = 40;
+
+  /** An event during the first or second call, during a short or a long wait, or after one. */
+  private record Case(Event event, int afterMs) {
+    static final List<Case> ALL =
+        Stream.of(Event.THREE_SIGNALS, Event.UPDATE, Event.CANCEL)
+            .flatMap(
+                event -> Stream.of(4, 16, 3_000, 50_000, 102_000).map(ms -> new Case(event, ms)))
+            .toList();
+
+    Execution run(Execution fresh) {
+      return fresh.run(event, Duration.ofMillis(afterMs));
+    }
+
+    Path file(Path directory, int program, String extension) {
+      return directory.resolve(program + "-" + event + "-" + afterMs + extension);
+    }
+  }
+
+  @Test
+  @Timeout(value = 2, unit = TimeUnit.HOURS)
+  void programsKeepTheirOutcomesAndReplayTheirJournals(@TempDir Path directory) throws Exception {
+    String seeds = System.getProperty("laws.seeds", "1..25");
+    execute(
+        directory,
+        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        "--add-opens=java.base/java.lang=ALL-UNNAMED",
+        "-Djdk.trackAllThreads=false",
+        "-XX:TieredStopAtLevel=1",
+        "-cp",
+        jars(directory) + "/*" + File.pathSeparator + System.getProperty("java.class.path"),
+        Recorder.class.getName(),
+        seeds,
+        directory.toString());
+    List<Builds> programs = compile(seeds, directory);
+    List<String> differences = new ArrayList<>();
+    int compared = 0;
+    for (int i = 0; i < programs.size(); i++) {
+      Builds builds = programs.get(i);
+      LongFunction<Execution> clusters = Explorer.register(builds);
+      Ledger ledger = new Ledger();
+      WorkflowType<?, ?> type = WorkflowType.of(builds.first(), ledger, new Ledger.Service(ledger));
+      for (Case each : Case.ALL) {
+        String name = builds.program() + ", " + each + "\n";
+        Path backup = each.file(directory, i, ".backup");
+        if (Files.exists(backup)) {
+          ReplayReport replay =
+              Replayer.ofBackup(backup).register(type).only(Execution.MAIN).replay();
+          if (replay.replayedRuns() != 1 || replay.failedRuns() > 0) {
+            differences.add(name + replay);
+          }
+        }
+        Path outcome = each.file(directory, i, ".txt");
+        if (Files.exists(outcome)) {
+          compared++;
+          String expected = Files.readString(outcome);
+          boolean races =
+              builds.program().isTimingDependent() || !builds.program().handler().isEmpty();
+          if (LongStream.rangeClosed(1, races ? SCHEDULES : 1)
+              .noneMatch(seed -> outcome(each.run(clusters.apply(seed))).equals(expected))) {
+            differences.add(
+                name + "was " + expected + "\nnow " + outcome(each.run(clusters.apply(1))) + "\n");
+          }
+        }
+      }
+    }
+    System.out.println(compared + " outcomes compared with " + RELEASE);
+    differences.forEach(System.out::println);
+    assertThat(differences).isEmpty();
+    assertThat(compared).isGreaterThan(programs.size());
+  }
+
+  /** Runs on the previous release. */
+  static final class Recorder {
+    private Recorder() {}
+
+    public static void main(String[] args) throws IOException {
+      assertThat(WorkflowType.class.getProtectionDomain().getCodeSource().getLocation().getPath())
+          .endsWith(RELEASE + ".jar");
+      Path directory = Path.of(args[1]);
+      List<Builds> programs = compile(args[0], directory);
+      for (int i = 0; i < programs.size(); i++) {
+        LongFunction<Execution> clusters = Explorer.register(programs.get(i));
+        Set<Event> tooLate = EnumSet.noneOf(Event.class);
+        for (Case each : Case.ALL) {
+          if (tooLate.contains(each.event)) {
+            continue;
+          }
+          Execution execution = each.run(clusters.apply(1));
+          if (!execution.refused.isEmpty()) {
+            tooLate.add(each.event);
+          }
+          if (execution.error == null) {
+            execution.backUp(each.file(directory, i, ".backup"));
+          }
+          boolean handledAll =
+              execution.acknowledged.stream()
+                  .allMatch(
+                      id -> execution.runs.stream().anyMatch(run -> run.noted("handling", id)));
+          if (handledAll
+              && Laws.check(programs.get(i).program(), execution, execution).keySet().stream()
+                  .noneMatch(Recorder::isCorrected)) {
+            Files.writeString(each.file(directory, i, ".txt"), outcome(execution));
+          }
+        }
+      }
+    }
+
+    /** Whether following the rule changes an outcome in edition 1. A report does not. */
+    private static boolean isCorrected(Rule rule) {
+      return rule.sinceEdition == 1 && rule != Rule.CHILD_STARTS_OR_IS_REPORTED;
+    }
+  }
+
+  private static List<Builds> compile(String seeds, Path directory) {
+    // On one node, the times of the cases do not depend on an election.
+    List<Program> programs =
+        Programs.seeds(seeds).stream()
+            .map(Programs::of)
+            .map(
+                each ->
+                    new Program(
+                        Program.Topology.ONE_NODE,
+                        each.start(),
+                        Program.Change.MARKER,
+                        each.ending(),
+                        each.main(),
+                        each.handler()))
+            .toList();
+    return Builds.compile(programs, 1, directory);
+  }
+
+  private static String outcome(Execution execution) {
+    return execution.outcome().replaceAll("-[0-9a-f-]{36}", "-UUID") + " " + execution.refused;
+  }
+
+  private static Path jars(Path directory) throws IOException, InterruptedException {
+    Path root = Path.of("../..").toAbsolutePath();
+    String provided = System.getProperty("raftoral.releases", System.getenv("RAFTORAL_RELEASES"));
+    if (provided != null && Files.isDirectory(Path.of(provided, RELEASE))) {
+      return Path.of(provided, RELEASE);
+    }
+    execute(directory, "bash", root.resolve(".ci/build-release").toString(), RELEASE);
+    return root.resolve("target/releases").resolve(RELEASE);
+  }
+
+  private static void execute(Path directory, String... command)
+      throws IOException, InterruptedException {
+    Path log = directory.resolve("process.log");
+    Process process =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    try {
+      assertThat(process.waitFor()).as("%s", Files.readString(log)).isZero();
+    } finally {
+      process.destroyForcibly();
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package io.raftoral.simulation.laws;
+
+import io.raftoral.simulation.laws.Program.Statement;
+import io.raftoral.simulation.laws.Program.Topology;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import net.jqwik.api.Arbitraries;
+import net.jqwik.api.Arbitrary;
+import net.jqwik.api.Combinators;
+import net.jqwik.api.Tuple;
+import net.jqwik.api.sessions.JqwikSession;
+
+/** Generates programs of up to 12 statements, in which any construct nests in any other. */
+public final class Programs {
+  private Programs() {}
+
+  /**
+   * Returns the seeds in the property {@code laws.seeds}: a range such as {@code 1..100}, or one
+   * seed.
+   */
+  public static List<Long> seeds(String defaultRange) {
+    String[] ends = System.getProperty("laws.seeds", defaultRange).split("\\.\\.", 2);
+    return LongStream.rangeClosed(Long.parseLong(ends[0]), Long.parseLong(ends[ends.length - 1]))
+        .boxed()
+        .toList();
+  }
+
+  /** Returns the program of a seed. One seed in eight may contain mistakes. */
+  static Program of(long seed) {
+    Set<Construct> grammar = EnumSet.allOf(Construct.class);
+    grammar.removeIf(construct -> construct.isMistake() && seed % 8 != 0);
+    return of(seed, grammar, grammar);
+  }
+
+  /** Returns the program of a seed, with the given constructs in its main code and its handler. */
+  public static synchronized Program of(long seed, Set<Construct> main, Set<Construct> handler) {
+    // Consecutive seeds of Random start with similar values.
+    Random random = new Random(new SplittableRandom(seed).nextLong());
+    List<Program> result = new ArrayList<>();
+    JqwikSession.run(() -> result.add(programs(main, handler).generator(1).next(random).value()));
+    return result.getFirst();
+  }
+
+  private static Arbitrary<Program> programs(Set<Construct> main, Set<Construct> handler) {
+    // A handler that signals its own run would never stop.
+    Set<Construct> inHandler = without(without(handler, Construct.CONTINUE), Construct.SIGNAL_MAIN);
+    return Combinators.combine(
+            Arbitraries.frequency(
+                Tuple.of(27, Topology.ONE_NODE),
+                Tuple.of(2, Topology.THREE_NODES),
+                Tuple.of(1, Topology.THREE_OWNERS)),
+            Arbitraries.frequency(
+                Tuple.of(3, Program.Start.PLAIN), Tuple.of(1, Program.Start.WITH_SIGNAL)),
+            Arbitraries.of(Program.Change.class),
+            Arbitraries.of(Program.Ending.class),
+            between(2, 9).flatMap(size -> blocks(size, main)),
+            between(0, 3).flatMap(size -> blocks(size, inHandler)))
+        .as(Program::new);
+  }
+
+  /** Generates blocks of {@code size} statements, including nested ones. */
+  private static Arbitrary<List<Statement>> blocks(int size, Set<Construct> grammar) {
+    if (size == 0) {
+      return Arbitraries.just(List.of());
+    }
+    return between(1, size)
+        .flatMap(
+            first ->
+                Combinators.combine(statements(first, grammar), blocks(size - first, grammar))
+                    .as((head, tail) -> Stream.concat(Stream.of(head), tail.stream()).toList()));
+  }
+
+  private static Arbitrary<Statement> statements(int size, Set<Construct> grammar) {
+    return Arbitraries.frequency(
+            grammar.stream()
+                .sorted()
+                .filter(construct -> construct.roles.isEmpty() == (size == 1))
+                .map(construct -> Tuple.of(construct.weight, construct))
+                .toList())
+        .flatMap(
+            construct ->
+                nestedBlocks(construct, size - 1, grammar)
+                    .map(blocks -> new Statement(construct, blocks)));
+  }
+
+  private static Arbitrary<List<List<Statement>>> nestedBlocks(
+      Construct construct, int size, Set<Construct> grammar) {
+    // Only the main branch can continue as new.
+    Set<Construct> nested = construct.forks() ? without(grammar, Construct.CONTINUE) : grammar;
+    return switch (construct.roles.size()) {
+      case 0 -> Arbitraries.just(List.of());
+      case 1 -> blocks(size, nested).map(List::of);
+      default ->
+          between(1, size)
+              .flatMap(
+                  first ->
+                      Combinators.combine(blocks(first, nested), blocks(size - first, nested))
+                          .as(List::of));
+    };
+  }
+
+  private static Arbitrary<Integer> between(int min, int max) {
+    return Arbitraries.of(Stream.iterate(min, i -> i <= max, i -> i + 1).toList());
+  }
+
+  private static Set<Construct> without(Set<Construct> grammar, Construct excluded) {
+    Set<Construct> rest = EnumSet.copyOf(grammar);
+    rest.remove(excluded);
+    return rest;
+  }
+}
