@@ -14,14 +14,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ReminderTest {
   static final WorkflowType<String, String> REMINDER =
       WorkflowType.of(
-          "reminder",
-          1,
-          String.class,
-          String.class,
-          (context, text) -> {
-            context.sleep(Duration.ofDays(30));
-            return "remember: " + text;
-          });
+              "reminder",
+              1,
+              String.class,
+              String.class,
+              (context, text) -> {
+                context.sleep(Duration.ofDays(30));
+                return "remember: " + text;
+              })
+          .withEdition(2);
 
   @RegisterExtension
   final SimulatedCluster cluster = SimulatedCluster.of(3).register(REMINDER).build();
