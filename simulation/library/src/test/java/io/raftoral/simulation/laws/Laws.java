@@ -144,11 +144,29 @@ final class Laws {
                 id);
         case DRAIN, DRAIN_UNTIL_IDLE ->
             require(
-                calls(run).anyMatch(tag -> tag.endsWith("/process/" + id)),
+                calls(run).anyMatch(tag -> tag.endsWith("/process/" + id))
+                    || isLateBehindHandler(run, note),
                 Rule.DRAINING_LOOP_PROCESSES_EVERY_MESSAGE,
                 id);
       }
     }
+  }
+
+  /**
+   * A documented limit: a run whose main code has returned accepts messages while it waits for a
+   * handler, and reports them as late.
+   */
+  private static boolean isLateBehindHandler(Run run, Note handling) {
+    List<Note> earlier = run.notes().subList(0, run.notes().indexOf(handling));
+    // A handler has one note with the message's ID when it starts, and another when it ends.
+    return run.reports().count(RunWarning.LATE_MESSAGE) > 0
+        && earlier.stream()
+            .filter(note -> note.kind().equals("handling") && !note.tag().startsWith("letter"))
+            .anyMatch(
+                start ->
+                    earlier.subList(earlier.indexOf(start) + 1, earlier.size()).stream()
+                        .noneMatch(
+                            end -> end.tag().equals(start.tag()) && !end.kind().equals("sent")));
   }
 
   // Law 2
@@ -373,15 +391,17 @@ final class Laws {
   /** Whether the run was stopped without executing more code, as by a timeout outside a saga. */
   private static boolean wasTerminated(Run run) {
     return run.status() == RunStatus.TERMINATED
-        || (run.status() == RunStatus.TIMED_OUT && run.notes("registered").stream().allMatch(saga -> hasFinished(run, saga.tag())));
+        || (run.status() == RunStatus.TIMED_OUT
+            && run.notes("registered").stream().allMatch(saga -> hasFinished(run, saga.tag())));
   }
 
   private static boolean hasFinished(Run run, String saga) {
- return run.noted("succeeded", saga) || run.noted("caught", saga + "/1undo")
-   || run.journal().stream().anyMatch(entry -> entry.value().contains(saga + "/1undo/refund"));
-}
+    return run.noted("succeeded", saga)
+        || run.noted("caught", saga + "/1undo")
+        || run.journal().stream().anyMatch(entry -> entry.value().contains(saga + "/1undo/refund"));
+  }
 
-private Stream<Note> notes(String kind) {
+  private Stream<Note> notes(String kind) {
     return execution.runs.stream().flatMap(run -> run.notes(kind).stream());
   }
 
