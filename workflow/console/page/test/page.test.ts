@@ -76,6 +76,15 @@ task('A run that only the export has is found by its ID, and is read-only', asyn
   await page.unroute(exported);
 });
 
+task('The warnings of a run are shown, as text', async page => {
+  const detail = /runs\/order-41\?/;
+  const warnings = [{ kind: 'handler-failed', message: '<b>refund</b> failed', count: 2 }];
+  await page.route(detail, async route => route.fulfill({ json: { ...((await (await route.fetch()).json()) as object), warnings } }));
+  await page.goto(double.url + '#/run/order-41');
+  await page.getByRole('region', { name: 'Warnings' }).getByText('<b>refund</b> failed (2 times)').waitFor();
+  await page.unroute(detail);
+});
+
 task('The labels of each node are shown, as text', async page => {
   const nodes = page.getByRole('region', { name: 'Nodes' });
   await nodes.getByRole('columnheader', { name: 'Labels' }).waitFor();

@@ -33,10 +33,11 @@ export function ActionLine({ action }: { action: NonNullable<RunDetail['actions'
   );
 }
 
-/** Shows a run's divergences, operator actions and unreceived signals. */
+/** Shows a run's divergences, warnings, operator actions and unreceived signals. */
 export function RunNotes({ run, blockage }: { run: RunDetail; blockage: Blockage | null }): JSX.Element {
   // The notice above shows the error of the nodes that are still blocked.
   const divergences = (run.divergences ?? []).filter(one => !blockage?.nodes.includes(one.node) && one.message !== blockage?.message);
+  const warnings = run.warnings ?? [];
   const unreceived = run.unreceived ?? [];
   const actions = run.actions ?? [];
   return (
@@ -50,6 +51,18 @@ export function RunNotes({ run, blockage }: { run: RunDetail; blockage: Blockage
                   <Text value={one.node} max={80} />
                 </strong>{' '}
                 <Time at={one.at} /> <Text value={one.message} max={1_000} />
+              </li>
+            ))}
+          </ul>
+        </section>
+      )}
+      {warnings.length > 0 && (
+        <section class="notice" aria-label="Warnings">
+          <ul class="plain">
+            {warnings.slice(0, MOST).map((one, i) => (
+              <li key={i}>
+                <strong>Warning:</strong> <Text value={one.message} max={1_000} />
+                {one.count > 1 && ' (' + one.count + ' times)'}
               </li>
             ))}
           </ul>
