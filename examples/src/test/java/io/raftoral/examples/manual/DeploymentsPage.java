@@ -43,7 +43,9 @@ abstract class DeploymentsPage {
         .assertCompatible();
   }
 
-  @DistributedWorkflow(suspendOn = {NullPointerException.class, ClassCastException.class})
+  @DistributedWorkflow(
+      edition = 2,
+      suspendOn = {NullPointerException.class, ClassCastException.class})
   static class Screening {
     public void run() {
       if (!Workflow.nextEffectIs("charge")) {

@@ -13,7 +13,7 @@ import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.tool.annotation.Tool;
 
 /** Answers a customer. A refund needs a person's approval within three days. */
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 public class SupportAgent {
   private static final String TASK =
       "You answer customers of a shop. Look at their orders before you promise anything. To give money back, call the tool refund, which"

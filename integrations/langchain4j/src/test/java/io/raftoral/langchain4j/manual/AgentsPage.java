@@ -24,7 +24,7 @@ interface AgentsPage {
 
   interface Writer {}
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   class SupportAgent {
     private final Shop shop;
     private final Assistant assistant;
@@ -53,7 +53,7 @@ interface AgentsPage {
     }
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   class Newsroom {
     private final UntypedAgent agents;
 

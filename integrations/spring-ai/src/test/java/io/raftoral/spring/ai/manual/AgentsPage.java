@@ -35,7 +35,7 @@ interface AgentsPage {
     String refund(String order, int cents, String key);
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public class SupportAgent {
     private final ChatClient chat;
     private final Shop shop;
@@ -79,7 +79,7 @@ interface AgentsPage {
     return answer;
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public class Talk {
     private static final String ID = "talk";
     private final ChatClient chat;
@@ -102,7 +102,7 @@ interface AgentsPage {
     }
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   class Painter {
     public String run(String photo) {
       return photo;
