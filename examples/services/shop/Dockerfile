@@ -1,4 +1,5 @@
 # Build target/shop.jar first, as README.md describes. Then: docker build -t shop:1 .
+# With -Plinux64, the default on Linux, the jar omits 57 MiB of RocksDB's libraries for other systems.
 FROM eclipse-temurin:25-jre AS layers
 WORKDIR /build
 COPY target/shop.jar shop.jar

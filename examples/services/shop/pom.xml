@@ -17,14 +17,23 @@
   <properties>
     <java.version>25</java.version>
     <version.raftoral>0.6.0-SNAPSHOT</version.raftoral>
+    <!-- The classifier of RocksDB's jar. Without one, it has the native libraries of all platforms. -->
+    <rocksdb.platform></rocksdb.platform>
   </properties>
 
   <dependencies>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-webmvc</artifactId></dependency>
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-starter-actuator</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId><scope>runtime</scope></dependency>
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId><version>${version.raftoral}</version></dependency>
-    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId><version>${version.raftoral}</version><scope>test</scope></dependency>
+    <dependency>
+      <groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId><version>${version.raftoral}</version>
+      <exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions>
+    </dependency>
+    <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>11.8.1</version><classifier>${rocksdb.platform}</classifier></dependency>
+    <dependency>
+      <groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId><version>${version.raftoral}</version><scope>test</scope>
+      <exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions>
+    </dependency>
   </dependencies>
 
   <build>
@@ -40,4 +49,16 @@
       <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId></plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- 64-bit Linux with glibc, as in the image. On other systems, build the image's jar with -Plinux64. -->
+      <id>linux64</id>
+      <activation>
+        <os><name>linux</name></os>
+        <file><missing>/etc/alpine-release</missing></file>
+      </activation>
+      <properties><rocksdb.platform>linux64</rocksdb.platform></properties>
+    </profile>
+  </profiles>
 </project>

@@ -5,7 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.net.http.HttpClient;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -16,6 +20,18 @@ class PackagedIT {
   static final Path JAR = Path.of("target/shop.jar").toAbsolutePath();
 
   @TempDir private Path directory;
+
+  @Test
+  @EnabledOnOs(OS.LINUX)
+  void theJarHasRocksDbOnlyForLinux() throws Exception {
+    try (JarFile jar = new JarFile(JAR.toFile())) {
+      assertThat(jar.stream().map(JarEntry::getName))
+          .filteredOn(name -> name.contains("rocksdbjni"))
+          .singleElement()
+          .asString()
+          .endsWith("-linux64.jar");
+    }
+  }
 
   @Test
   void theExtractedLayoutRuns() throws Exception {

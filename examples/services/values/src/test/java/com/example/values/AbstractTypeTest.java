@@ -1,0 +1,42 @@
+package com.example.values;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.raftoral.simulation.junit.SimulatedCluster;
+import io.raftoral.workflow.JacksonModules;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JacksonModule;
+import tools.jackson.databind.module.SimpleModule;
+
+/** Without its module, javac and registration would both reject the interface. */
+class AbstractTypeTest {
+  interface Sku {
+    String code();
+  }
+
+  record PlainSku(String code) implements Sku {}
+
+  public static class Modules implements JacksonModules {
+    @Override
+    public List<JacksonModule> modules() {
+      return List.of(new SimpleModule("skus").addAbstractTypeMapping(Sku.class, PlainSku.class));
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public static class Lookup {
+    public String run(List<Sku> skus, Sku last) {
+      return skus.getFirst().code() + last.code();
+    }
+  }
+
+  @Test
+  void theLintAcceptsAnInterfaceThatAModuleReads() {
+    try (SimulatedCluster cluster = SimulatedCluster.of(1).register(Lookup.class).build().open()) {
+      Sku sku = new PlainSku("a");
+      assertEquals("aa", cluster.start(Lookup::run, "a", List.of(sku), sku).result());
+    }
+  }
+}

@@ -1,0 +1,203 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonValue;
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.NodeBuilder;
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.TypeRef;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.lint.LintPolicy;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** What each edition does with state that JSON omits, and that side effects run at most once. */
+class LostStateTest {
+  static class Account {
+    public final List<Integer> prices = new ArrayList<>();
+    int balance;
+
+    static Account sample() {
+      Account account = new Account();
+      account.prices.add(70);
+      account.balance = 5;
+      return account;
+    }
+  }
+
+  private final AtomicInteger calls = new AtomicInteger();
+
+  private WorkflowType<String, String> charging(Class<? super Account> declared, int edition) {
+    return WorkflowType.of(
+            "charge", 1, String.class, String.class, new Charge(TypeRef.of(declared), calls))
+        .withEdition(edition);
+  }
+
+  private record Charge(TypeRef<Object> declared, AtomicInteger calls)
+      implements WorkflowCode<String, String> {
+    @Override
+    public String run(WorkflowContext context, String input) {
+      Object result =
+          context
+              .sideEffect(
+                  "charge",
+                  declared,
+                  effect -> {
+                    calls.incrementAndGet();
+                    return Account.sample();
+                  })
+              .call();
+      context.sleep(Duration.ofMinutes(1));
+      return result instanceof Account account ? account.prices + " " + account.balance : "";
+    }
+  }
+
+  @Test
+  void edition1ContinuesWithWhatTheJsonHasAlsoAfterAFailover() {
+    WorkflowType<String, String> type = charging(Account.class, 1);
+    try (SimulatedCluster cluster = SimulatedCluster.of(3).register(type).build().open()) {
+      SimulatedRun<String> run = cluster.start(type, "a", "");
+      cluster.advance(Duration.ofSeconds(5));
+      cluster.killOwner("a");
+      assertThat(run.result()).isEqualTo("[70] 0");
+      assertThat(calls).hasValue(1);
+    }
+  }
+
+  @Test
+  void edition2DoesNotRunAnEffectWhoseDeclaredResultLosesState() {
+    WorkflowType<String, String> type = charging(Account.class, 2);
+    try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type).build().open()) {
+      assertThatThrownBy(cluster.start(type, "a", "")::result)
+          .hasMessageContainingAll("was not run", "\"balance\"");
+      assertThat(calls).hasValue(0);
+    }
+  }
+
+  @Test
+  void edition2RecordsAnActualResultThatLosesStateAndBlocks() {
+    WorkflowType<String, String> type = charging(Object.class, 2);
+    assertThatThrownBy(
+            () -> {
+              try (SimulatedCluster cluster =
+                  SimulatedCluster.of(1).register(type).build().open()) {
+                cluster.start(type, "a", "").result();
+              }
+            })
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContainingAll("\"balance\"", "The outcome is recorded");
+    assertThat(calls).hasValue(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"child", "signal", "continuation", "computation", "task"})
+  void edition2RejectsEveryValueThatWorkflowCodeSends(String use) {
+    WorkflowType<Account, String> child =
+        WorkflowType.of("child", 1, Account.class, String.class, (context, input) -> "");
+    TaskType<Account, String> task =
+        TaskType.of("task", Account.class, String.class).withRetry(RetryPolicy.NONE);
+    WorkflowType<Account, String> type =
+        WorkflowType.of(
+                "send",
+                1,
+                Account.class,
+                String.class,
+                (context, input) -> {
+                  switch (use) {
+                    case "child" -> context.startChild(child, "b", Account.sample());
+                    case "signal" -> context.signal("b", "account", Account.sample());
+                    case "computation" ->
+                        context.compute("account", Account.class, Account::sample);
+                    case "task" -> context.task(task, Account.sample()).call();
+                    default -> context.continueAsNew(Account.sample());
+                  }
+                  return "";
+                })
+            .withEdition(2);
+    try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type, child).build().open()) {
+      assertThatThrownBy(cluster.start(type, "a", new Account())::result)
+          .isInstanceOf(WorkflowFailedException.class)
+          .hasMessageContaining("\"balance\"");
+      assertThatThrownBy(() -> cluster.start(type, "c", Account.sample()))
+          .isInstanceOf(PayloadException.class);
+    }
+  }
+
+  /** Written as a string, from which it cannot be created. */
+  record Coupon(String code, int percent) {
+    @JsonValue
+    String text() {
+      return code;
+    }
+  }
+
+  static class Wallet {
+    public final List<Coupon> coupons = new ArrayList<>();
+  }
+
+  @Test
+  void aFinalPropertyThatCannotBeReadBlocksTheRunInsteadOfFailingItsEffect() {
+    WorkflowType<String, Wallet> type =
+        WorkflowType.of(
+            "issue",
+            1,
+            String.class,
+            Wallet.class,
+            (context, input) ->
+                context
+                    .sideEffect(
+                        "issue",
+                        Wallet.class,
+                        effect -> {
+                          calls.incrementAndGet();
+                          Wallet wallet = new Wallet();
+                          wallet.coupons.add(new Coupon("c", 5));
+                          return wallet;
+                        })
+                    .call());
+    assertThatThrownBy(
+            () -> {
+              try (SimulatedCluster cluster =
+                  SimulatedCluster.of(1).register(type).build().open()) {
+                cluster.start(type, "a", "").result();
+              }
+            })
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining("the result of effect issue");
+    assertThat(calls).hasValue(1);
+  }
+
+  static class Savings extends Account {}
+
+  @DistributedWorkflow
+  static class Lenient {
+    public void run(List<Savings> accounts) {}
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class Strict {
+    public void run(List<Savings> accounts) {}
+  }
+
+  @Test
+  void onlyEdition2RefusesToRegisterAClassWithAnInheritedUnwrittenField() {
+    NodeBuilder node = Raftoral.node("n1").lint(LintPolicy.parse("error")).register(Lenient.class);
+    assertThatThrownBy(() -> node.register(Strict.class))
+        .isInstanceOf(ConfigurationException.class)
+        .hasMessageContainingAll("\"balance\"", "transient");
+  }
+}
