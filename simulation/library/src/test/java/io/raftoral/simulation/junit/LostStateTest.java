@@ -99,7 +99,7 @@ class LostStateTest {
               }
             })
         .isInstanceOf(AssertionError.class)
-        .hasMessageContainingAll("\"balance\"", "The outcome is recorded");
+        .hasMessageContainingAll("\"balance\"", "its recorded outcome");
     assertThat(calls).hasValue(1);
   }
 

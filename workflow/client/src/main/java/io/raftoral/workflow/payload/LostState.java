@@ -2,6 +2,7 @@ package io.raftoral.workflow.payload;
 
 import com.google.protobuf.Message;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -68,7 +69,21 @@ final class LostState {
 
   /** Returns the first lost field and the remedy, or null. The description contains no values. */
   static @Nullable String find(Payloads payloads, Type type, @Nullable Object value, byte[] json) {
-    return holdsBean(value) ? new LostState(payloads).readBack(type, value, json) : null;
+    return holdsBean(value) || isOpenInterface(type)
+        ? new LostState(payloads).readBack(type, value, json)
+        : null;
+  }
+
+  /**
+   * A root value is written with only the properties of its declared type, even if it is a record.
+   */
+  private static boolean isOpenInterface(Type type) {
+    return switch (type) {
+      case Class<?> plain -> plain.isInterface() && !isBuiltIn(plain) && !plain.isSealed();
+      case ParameterizedType generic -> isOpenInterface(generic.getRawType());
+      case Payloads.Parts parts -> parts.types().stream().anyMatch(LostState::isOpenInterface);
+      default -> false;
+    };
   }
 
   private @Nullable String readBack(Type type, @Nullable Object value, byte[] json) {

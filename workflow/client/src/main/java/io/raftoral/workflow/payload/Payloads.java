@@ -231,6 +231,13 @@ public final class Payloads {
 
   private ObjectWriter typedWriter(ObjectWriter plain, Type type) {
     JavaType valueType = mapper.constructType(type);
+    // A module maps this type to a class, whose properties the declared type may lack.
+    if (isLossless()
+        && valueType.isAbstract()
+        && !valueType.isContainerType()
+        && !mapper.deserializationConfig().mapAbstractType(valueType).equals(valueType)) {
+      return plain;
+    }
     return plain.forType(valueType).withAttribute(RoundTripCheck.ROOT, valueType);
   }
 

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.annotation.JsonDeserialize;
 
 /** Beans whose properties have no setter, or whose fields have no property. */
 @SuppressWarnings({"unused", "EffectivelyPrivate"}) // Jackson uses the members
@@ -209,6 +210,16 @@ class BeanValuesTest {
     Cursor cursor = new Cursor();
     NEW.encode("it", Cursor.class, cursor);
     assertThat(cursor.rows).hasNext();
+  }
+
+  @JsonDeserialize(as = PlainSku.class)
+  interface Sku {}
+
+  record PlainSku(String code) implements Sku {}
+
+  @Test
+  void aRecordThatIsWrittenAsItsInterfaceIsReported() {
+    assertThatThrownBy(() -> copy(Sku.class, new PlainSku("a"))).hasMessageContaining("\"code\"");
   }
 
   record Holder(Map<String, Object> values) {}

@@ -115,8 +115,12 @@ public final class Scan {
     this.calls = calls;
     // Cached, because every call needs it and it may have to search jars.
     Map<String, Boolean> cache = new HashMap<>();
+    // Generated protobuf classes are values, whose lazy caches would look like shared state.
+    Predicate<String> isScanned =
+        isApplication.and(
+            name -> !index.isSubtype(name, "com/google/protobuf/MessageLiteOrBuilder"));
     this.isApplication =
-        name -> !ClassIndex.isPlatform(name) && cache.computeIfAbsent(name, isApplication::test);
+        name -> !ClassIndex.isPlatform(name) && cache.computeIfAbsent(name, isScanned::test);
     services = new Services(index, calls);
     identities = new Identities(index);
     fields = new Fields(this, index);
