@@ -9,11 +9,24 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 @SpringBootApplication
 public class Service {
 
-  @DistributedWorkflow public static class Checkout {
-    private final Bank bank;                                   // a Spring bean, which may itself use RaftoralClient
+  @DistributedWorkflow(edition = 2)
+  public static class Checkout {
+    private final Bank bank; // a Spring bean, which may itself use RaftoralClient
     @Replicated private String status = "NEW";
-    public Checkout(Bank bank) { this.bank = bank; }
-    public String run(String order) { String receipt = charge(order); status = "PAID"; return receipt + " " + status; }
-    @SideEffect private String charge(String order) { return bank.charge(order); }
+
+    public Checkout(Bank bank) {
+      this.bank = bank;
+    }
+
+    public String run(String order) {
+      String receipt = charge(order);
+      status = "PAID";
+      return receipt + " " + status;
+    }
+
+    @SideEffect
+    private String charge(String order) {
+      return bank.charge(order);
+    }
   }
 }
