@@ -181,6 +181,18 @@ class LostStateTest {
     assertThat(calls).hasValue(1);
   }
 
+  @DistributedWorkflow(edition = 2)
+  static class TakesProtobuf {
+    public void run(com.google.protobuf.Api api) {}
+  }
+
+  @Test
+  void withoutItsOptionalDependencyAProtobufMessageNamesIt() {
+    assertThatThrownBy(() -> Raftoral.node("n1").register(TakesProtobuf.class))
+        .isInstanceOf(ConfigurationException.class)
+        .hasMessageContaining("protobuf-java-util");
+  }
+
   static class Savings extends Account {}
 
   @DistributedWorkflow

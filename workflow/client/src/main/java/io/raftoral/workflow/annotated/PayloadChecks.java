@@ -110,7 +110,7 @@ final class PayloadChecks {
               + (type instanceof Class<?> plain ? plain.getSimpleName() : type)
               + ": "
               + problem;
-      if (OLDEST_FORMAT.roundTrip(type).isEmpty()) {
+      if (edition < 2 && OLDEST_FORMAT.roundTrip(type).isEmpty()) {
         // Only a warning, so that a working service still starts after an upgrade.
         LintWarnings.warn(LOG, message);
       } else {
