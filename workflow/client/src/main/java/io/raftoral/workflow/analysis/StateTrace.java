@@ -100,7 +100,7 @@ public final class StateTrace {
   final Set<StateEvent> eventsUnderLock = new HashSet<>();
 
   /** The methods that the engine calls. */
-  final Set<String> entryMethods = new HashSet<>();
+  public final Set<String> entryMethods = new HashSet<>();
 
   boolean hasHandlers;
 

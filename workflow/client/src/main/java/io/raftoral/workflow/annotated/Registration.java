@@ -8,6 +8,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
@@ -28,6 +29,7 @@ import io.raftoral.workflow.weave.WovenClass;
 import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
+import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -47,7 +49,11 @@ public final class Registration {
 
   private Registration(WorkflowClass workflow, Class<?> woven, Object[] dependencies) {
     this.workflow = workflow;
-    objects = new WorkflowObject(workflow.type(), woven, dependencies);
+    Class<?> type = workflow.type();
+    boolean isEditionTwo = type.getAnnotation(DistributedWorkflow.class).edition() == 2;
+    objects =
+        new WorkflowObject(
+            type, woven, dependencies, isEditionTwo ? RegistrationLint.ownedState(type) : Set.of());
     entry = objects.method(workflow.entry());
   }
 
@@ -78,12 +84,39 @@ public final class Registration {
     Registration registration = new Registration(workflow, woven, dependencies);
     WorkflowType<Object, Object> plain = workflow.plain(registration.new Code());
     if (plain.edition() == 2) {
-      ServiceCalls.check(type).forEach(Registration::checkResult);
+      for (Method effect : ServiceCalls.check(type)) {
+        checkResult(effect);
+        Arrays.stream(dependencies)
+            .filter(effect.getDeclaringClass()::isInstance)
+            .forEach(service -> checkOverrides(effect, service));
+      }
     }
     for (TypedHandler each : workflow.handlers()) {
       plain = registration.withQuery(plain, each);
     }
     return plain;
+  }
+
+  /** Rejects options on an implementation, because those of the declared type apply. */
+  private static void checkOverrides(Method effect, Object service) {
+    for (Class<?> each = service.getClass();
+        each != null && effect.getDeclaringClass().isAssignableFrom(each);
+        each = each.getSuperclass()) {
+      for (Method method : each.getDeclaredMethods()) {
+        SideEffect options = method.getAnnotation(SideEffect.class);
+        if (options != null
+            && method.getName().equals(effect.getName())
+            && Arrays.equals(method.getParameterTypes(), effect.getParameterTypes())
+            && !options.equals(effect.getAnnotation(SideEffect.class))) {
+          throw new ConfigurationException(
+              "the options of @SideEffect %s.%s would be ignored, because the workflow calls it through %s: move them there"
+                  .formatted(
+                      each.getSimpleName(),
+                      effect.getName(),
+                      effect.getDeclaringClass().getSimpleName()));
+        }
+      }
+    }
   }
 
   private static void checkResult(Method effect) {
@@ -197,7 +230,7 @@ public final class Registration {
   private Object run(WorkflowContext context, @Nullable Object input) throws Exception {
     @Nullable Object[] arguments = workflow.arguments().decode(input);
     Object object = objects.create();
-    ((Woven) object).raftoral$run(new Run());
+    ((Woven) object).raftoral$run(new Run(objects, object));
     objects.declare(context, object);
     if (context instanceof RunOfFormat run) {
       run.setWorkflowObject(object);
@@ -255,14 +288,26 @@ public final class Registration {
     WorkflowContext view = QueryView.of(run, handler.name());
     Object object = ScopedValue.where(Current.CONTEXT, view).call(objects::create);
     objects.fill(object, run);
-    ((Woven) object).raftoral$run(new Run());
+    ((Woven) object).raftoral$run(new Run(objects, object));
     return ScopedValue.where(Current.CONTEXT, view)
         .call(() -> call(object, handler, handler.method(), argument));
   }
 
   /** Records each assignment in the context of the calling thread. */
   private static final class Run implements Journaled {
+    private final WorkflowObject objects;
+    private final Object object;
     private volatile boolean hadEffects;
+
+    Run(WorkflowObject objects, Object object) {
+      this.objects = objects;
+      this.object = object;
+    }
+
+    @Override
+    public Map<String, Long> hashFields() {
+      return objects.hashFields(object);
+    }
 
     @Override
     public void effectBegins() {

@@ -4,6 +4,7 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Application;
 import io.raftoral.workflow.analysis.PlainCode;
+import io.raftoral.workflow.analysis.StateTrace;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.lint.LintPolicy;
@@ -27,6 +28,7 @@ import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -138,6 +140,18 @@ final class RegistrationLint {
     if (!errors.isEmpty()) {
       throw new ConfigurationException(workflow + " uses its state unsafely:" + errors);
     }
+  }
+
+  /** Returns the fields of an edition 2 class that hold mutable objects of one run. */
+  static synchronized Set<String> ownedState(Class<?> type) {
+    String name = type.getName().replace('.', '/');
+    ClassIndex index = shared(type.getClassLoader()).index;
+    ClassModel model = Objects.requireNonNull(index.find(name));
+    return StateTrace.ofClass(index, model, Application.loadedWith(type, name), true)
+        .mutableFields
+        .stream()
+        .map(each -> each.name())
+        .collect(Collectors.toSet());
   }
 
   /** Returns the findings for a workflow class. */

@@ -9,6 +9,7 @@ import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.payload.Generics;
+import io.raftoral.workflow.weave.MutableState;
 import io.raftoral.workflow.weave.Twin;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,8 @@ final class WorkflowObject {
   private final List<Variable> variables = new ArrayList<>();
   private final List<Field> collections = new ArrayList<>();
 
+  private final List<Field> monitored = new ArrayList<>();
+
   /** A field with {@code @Replicated}. */
   private record Variable(String name, Type type, Field field) {}
 
@@ -42,9 +46,10 @@ final class WorkflowObject {
    * Finds the matching constructor and the replicated fields.
    *
    * @param type the original class, before weaving
+   * @param ownedState the fields and variables whose objects side effects must not change
    * @throws ConfigurationException if no constructor takes the dependencies
    */
-  WorkflowObject(Class<?> type, Class<?> woven, Object[] dependencies) {
+  WorkflowObject(Class<?> type, Class<?> woven, Object[] dependencies, Set<String> ownedState) {
     this.type = type;
     this.woven = woven;
     this.dependencies = dependencies.clone();
@@ -53,6 +58,13 @@ final class WorkflowObject {
     for (Class<?> each = woven; each != null && each != Object.class; each = each.getSuperclass()) {
       for (Field field : each.getDeclaredFields()) {
         Replicated annotation = field.getAnnotation(Replicated.class);
+        if (ownedState.contains(
+            annotation == null || annotation.name().isEmpty()
+                ? field.getName()
+                : annotation.name())) {
+          field.setAccessible(true);
+          monitored.add(field);
+        }
         if (annotation != null) {
           field.setAccessible(true);
           String name = annotation.name().isEmpty() ? field.getName() : annotation.name();
@@ -89,6 +101,16 @@ final class WorkflowObject {
     collections.forEach(field -> types.put(field.getName(), type(field)));
     variables.forEach(variable -> types.put(variable.name, variable.type));
     return types;
+  }
+
+  Map<String, Long> hashFields(Object object) {
+    Map<String, Long> hashes = new TreeMap<>();
+    for (Field field : monitored) {
+      hashes.put(
+          field.getName(),
+          MutableState.hash(Invocation.callQuietly(() -> field.get(object)), dependencies));
+    }
+    return hashes;
   }
 
   Object create() throws Exception {

@@ -375,7 +375,7 @@ final class EffectSite {
       }
       WriteMonitor monitor = new WriteMonitor(method.getParameters(), arguments);
       writes = monitor;
-      return monitor.observe(run, () -> runAttempt(arguments));
+      return monitor.observe(run, runOf(arguments), () -> runAttempt(arguments));
     }
 
     @Override

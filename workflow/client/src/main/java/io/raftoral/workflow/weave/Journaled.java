@@ -1,5 +1,6 @@
 package io.raftoral.workflow.weave;
 
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Records the field assignments of a {@link Woven} workflow object in its run's journal. */
@@ -20,5 +21,10 @@ public interface Journaled {
   /** Whether a side effect has executed here. Threads that it started may still be running. */
   default boolean hadEffects() {
     return true;
+  }
+
+  /** Hashes the mutable objects in the workflow's own fields, by field name. */
+  default Map<String, Long> hashFields() {
+    return Map.of();
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * compare them with themselves later. Services and thread-safe collections are opaque, because
  * other runs may change them. Large values are hashed only in part.
  */
-final class MutableState {
+public final class MutableState {
   private static final int MAX_VALUES = 1_000;
   private static final int MAX_DEPTH = 16;
 
@@ -44,13 +44,17 @@ final class MutableState {
         }
       };
 
+  private final Object[] shared;
   private int remaining = MAX_VALUES;
   private long hash;
 
-  private MutableState() {}
+  private MutableState(Object[] shared) {
+    this.shared = shared;
+  }
 
-  static long hash(@Nullable Object value) {
-    MutableState state = new MutableState();
+  /** Hashes a value, except for the given objects that all runs share. */
+  public static long hash(@Nullable Object value, Object... shared) {
+    MutableState state = new MutableState(shared);
     try {
       state.add(value, 0);
       return state.hash;
@@ -60,10 +64,16 @@ final class MutableState {
     }
   }
 
+  @SuppressWarnings("ReferenceEquality") // an equal object may belong to the run
   private void add(@Nullable Object value, int depth) throws IllegalAccessException {
     mix(value == null ? 1 : 2);
     if (--remaining < 0 || value == null || depth > MAX_DEPTH) {
       return;
+    }
+    for (Object each : shared) {
+      if (each == value) {
+        return;
+      }
     }
     switch (value) {
       case Object scalar when isScalar(scalar) -> mix(value.hashCode());

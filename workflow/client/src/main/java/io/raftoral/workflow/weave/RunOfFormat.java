@@ -53,4 +53,10 @@ public interface RunOfFormat extends WorkflowContext {
    * executing. A side effect's body calls this to learn whether it ran alone.
    */
   long turnCount();
+
+  /**
+   * Whether the run cannot record this side effect here, because earlier code has continued without
+   * it, or because its scheduler allows no step in a handler.
+   */
+  boolean hasSkipped(String effect, boolean atMostOnce);
 }

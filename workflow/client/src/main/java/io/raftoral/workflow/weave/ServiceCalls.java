@@ -33,6 +33,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
@@ -40,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rewrites one class's calls of the side effects of services. The application creates a service,
  * which may be a proxy, so its class cannot be replaced by a {@link Twin}. Instead, each call
- * becomes {@code ServiceHook.isStep() ? durable call : original call}. The run's edition decides,
- * because the same code also executes the open runs of edition 1.
+ * becomes {@code ServiceHook.isStep() ? durable call : original call}. The run decides, because the
+ * same code also executes the open runs of edition 1.
  */
 public final class ServiceCalls {
   private static final ClassDesc HOOK = ClassDesc.of(ServiceHook.class.getName());
@@ -115,7 +116,7 @@ public final class ServiceCalls {
   }
 
   /** Returns the side effects of services that the class calls. */
-  private List<Declared> effects() {
+  List<Declared> effects() {
     return caller.methods().stream()
         .flatMap(method -> method.code().stream())
         .flatMap(code -> code.elementStream())
@@ -170,7 +171,16 @@ public final class ServiceCalls {
     } else {
       String owner = ClassIndex.name(effect.owner());
       String name = call.name().stringValue();
-      code.invokestatic(HOOK, "isStep", MethodTypeDesc.of(ConstantDescs.CD_boolean))
+      var annotation = Objects.requireNonNull(Annotated.find(effect.method(), "SideEffect"));
+      String declaredName = Annotated.string(annotation, "name", "");
+      code.ldc(declaredName.isEmpty() ? name : declaredName)
+          .loadConstant(
+              Annotated.constant(annotation, "delivery", "").equals("AT_MOST_ONCE") ? 1 : 0)
+          .invokestatic(
+              HOOK,
+              "isStep",
+              MethodTypeDesc.of(
+                  ConstantDescs.CD_boolean, ConstantDescs.CD_String, ConstantDescs.CD_boolean))
           .ifThenElse(
               durable ->
                   durable.invokedynamic(

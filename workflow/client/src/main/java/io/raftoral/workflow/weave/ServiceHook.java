@@ -1,6 +1,7 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import org.jspecify.annotations.Nullable;
 
 /** Called by the code that {@link ServiceCalls} inserts. Not for use by applications. */
@@ -8,9 +9,17 @@ public final class ServiceHook {
   private ServiceHook() {}
 
   /** Whether a call of a service's side effect is a durable step on this thread. */
-  public static boolean isStep() {
+  public static boolean isStep(String effect, boolean atMostOnce) {
     RunOfFormat run = currentRun();
-    return run != null && run.edition() == 2;
+    return run != null
+        && (run.edition() == 2 || hasEditionTwoCode(run) && !run.hasSkipped(effect, atMostOnce));
+  }
+
+  private static boolean hasEditionTwoCode(RunOfFormat run) {
+    Object workflow = run.workflowObject();
+    DistributedWorkflow declared =
+        workflow == null ? null : workflow.getClass().getAnnotation(DistributedWorkflow.class);
+    return declared != null && declared.edition() == 2;
   }
 
   /** Reports a call that every replica executes, if workflow code makes it. */

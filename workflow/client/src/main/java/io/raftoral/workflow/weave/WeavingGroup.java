@@ -50,6 +50,12 @@ public final class WeavingGroup {
         top = i;
       }
     }
+    // An annotated superclass may already have a twin, whose own superclass cannot change.
+    if (top == 0 && ShapeReader.declaredEdition(lineage.getFirst()) == 2) {
+      for (int i = 1; i < lineage.size(); i++) {
+        top = new ServiceCalls(index, lineage.get(i)).effects().isEmpty() ? top : i;
+      }
+    }
     List<String> newMembers = new ArrayList<>();
     for (ClassModel each : lineage.subList(0, top + 1)) {
       newMembers.add(ClassIndex.name(each));

@@ -7,6 +7,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
@@ -50,19 +51,34 @@ final class WriteMonitor {
     }
   }
 
-  @Nullable Object observe(RunOfFormat run, Callable<@Nullable Object> body) throws Exception {
+  @Nullable Object observe(
+      RunOfFormat run, @Nullable Journaled receiver, Callable<@Nullable Object> body)
+      throws Exception {
     // An interceptor may have moved the body to a thread that cannot use the context.
     long turns = Workflow.isRunning() ? run.turnCount() : -1;
     long[] before = hashArguments();
+    Map<String, Long> fieldsBefore =
+        receiver == null || turns < 0 ? Map.of() : receiver.hashFields();
     try {
       return ScopedValue.where(CURRENT, this).call(body::call);
     } finally {
       int index = Arrays.mismatch(before, hashArguments());
+      String found =
+          index < 0
+              ? null
+              : "its argument "
+                  + (parameters[index].isNamePresent() ? parameters[index].getName() : index + 1);
+      if (found == null && receiver != null && !fieldsBefore.isEmpty()) {
+        for (var field : receiver.hashFields().entrySet()) {
+          found =
+              field.getValue().equals(fieldsBefore.get(field.getKey()))
+                  ? found
+                  : "field " + field.getKey();
+        }
+      }
       // If other code of the run has executed meanwhile, it may have made the change.
-      if (index >= 0 && turns >= 0 && turns == run.turnCount()) {
-        changed =
-            "its argument "
-                + (parameters[index].isNamePresent() ? parameters[index].getName() : index + 1);
+      if (found != null && turns >= 0 && turns == run.turnCount()) {
+        changed = found;
       }
     }
   }

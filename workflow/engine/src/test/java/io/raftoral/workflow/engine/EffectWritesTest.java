@@ -10,12 +10,16 @@ import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the run-time check for side effects that change the run's objects. The lint is off. */
 class EffectWritesTest {
+  @SuppressWarnings("UnnecessaryLambda") // hides the write from the lint, as a library does
+  private static final Consumer<Order> REPOSITORY = order -> order.paymentId = "p1";
+
   private final List<String> ledger = new CopyOnWriteArrayList<>();
 
   static class Order {
@@ -34,6 +38,9 @@ class EffectWritesTest {
 
     public String run(String how) {
       authorize(how, order);
+      if (how.equals("service")) {
+        save();
+      }
       count();
       capture(order);
       return "paid";
@@ -53,6 +60,11 @@ class EffectWritesTest {
     @SideEffect
     void count() {
       id += ".";
+    }
+
+    @SideEffect
+    void save() {
+      REPOSITORY.accept(order);
     }
 
     @SideEffect
@@ -82,7 +94,11 @@ class EffectWritesTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"field, changed field id", "argument, changed its argument"})
+  @CsvSource({
+    "field, changed field id",
+    "argument, changed its argument",
+    "service, changed field order"
+  })
   void aWriteBlocksAnEditionTwoRunAlsoAfterAFailover(String how, String message) {
     DeployedCluster cluster = start(Second.class, how);
     cluster.deploy(DeployedCluster.build(Second.class, ledger));

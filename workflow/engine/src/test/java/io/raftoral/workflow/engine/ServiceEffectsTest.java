@@ -3,6 +3,8 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
@@ -46,7 +48,7 @@ class ServiceEffectsTest {
       this.ledger = ledger;
     }
 
-    @SideEffect
+    @SideEffect(delivery = Delivery.AT_MOST_ONCE, totalTimeout = "1h")
     long withdraw(long cents, String... notes) {
       ledger.add("withdraw " + cents);
       return cents + notes.length;
@@ -233,6 +235,150 @@ class ServiceEffectsTest {
         .filteredOn("mail old"::equals)
         .hasSizeGreaterThan(1);
     cluster.assertNeverBlocked();
+  }
+
+  /** Has no side effect, so only its call of a service makes it part of the woven code. */
+  abstract static class Mailing {
+    final Account account;
+
+    Mailing(Account account) {
+      this.account = account;
+    }
+
+    void send(String to) {
+      account.mail(to);
+    }
+
+    /** With a handler, the THREADS scheduler forks for an at-most-once effect. */
+    @Signal
+    void ping() {}
+
+    public String run(String id) {
+      send(id + 1);
+      Workflow.sleep(Duration.ofMinutes(1));
+      send(id + 2);
+      account.withdraw(3);
+      return Workflow.receive("go", String.class);
+    }
+  }
+
+  @DistributedWorkflow(name = "mailing")
+  static class OwnEffect extends Mailing {
+    OwnEffect(Account account) {
+      super(account);
+    }
+
+    @Override
+    @SideEffect(name = "mail")
+    void send(String to) {
+      account.mail(to);
+    }
+  }
+
+  @DistributedWorkflow(name = "mailing")
+  static class PlainCall extends Mailing {
+    PlainCall(Account account) {
+      super(account);
+    }
+  }
+
+  @DistributedWorkflow(name = "mailing", edition = 2)
+  static class ServiceEffect extends Mailing {
+    ServiceEffect(Account account) {
+      super(account);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(classes = {OwnEffect.class, PlainCall.class})
+  void editionTwoCodeRecordsTheNewCallsOfAnEditionOneRun(Class<?> before) {
+    Account account = new Account(ledger);
+    for (Scheduling scheduling : List.of(Scheduling.COOPERATIVE, Scheduling.THREADS)) {
+      ledger.clear();
+      DeployedCluster cluster =
+          new DeployedCluster(
+              OwnersMode.EVERY_NODE, WorkflowType.of(before, account).withScheduling(scheduling));
+      var after = WorkflowType.of(ServiceEffect.class, account);
+      cluster.start("a", "'a'");
+      cluster.deploy(after);
+      cluster.three.advance(70_000);
+      cluster.deploy(after);
+      cluster.signal("a", "go", "'done'");
+
+      assertThat(cluster.describe("a").result()).isEqualTo("\"done\"");
+      assertThat(ledger).containsOnlyOnce("mail a2", "withdraw 3");
+      if (before == OwnEffect.class) {
+        assertThat(ledger).containsOnlyOnce("mail a1");
+      }
+      cluster.assertNeverBlocked();
+    }
+  }
+
+  @Test
+  void optionsOnAnImplementationAreRejected() {
+    Account retrying =
+        new Account(ledger) {
+          @Override
+          @SideEffect(retry = @Retry(attempts = 3))
+          void mail(String to) {}
+        };
+    assertThatThrownBy(() -> WorkflowType.of(ServiceEffect.class, retrying))
+        .hasMessageContaining("would be ignored");
+  }
+
+  @Test
+  void aHandlerDuringARecordedCallDoesNotMakeItLookSkipped() {
+    DeployedCluster cluster =
+        new DeployedCluster(
+            OwnersMode.EVERY_NODE,
+            WorkflowType.of(Notified.class, new Account(ledger)).withEdition(1));
+    cluster.start("a", "'a'");
+    var after =
+        WorkflowType.of(
+            Notified.class,
+            new Account(ledger) {
+              @Override
+              void mail(String to) {
+                super.mail(to);
+                cluster.three.world.blockAtFirst();
+                try {
+                  cluster.three.world.call(Workflow.effect());
+                } catch (InterruptedException e) {
+                  throw new IllegalStateException(e);
+                }
+              }
+            });
+    cluster.deploy(after);
+    cluster.signal("a", "go", "'go'");
+    cluster.signal("a", "note", "'during'");
+    cluster.three.world.unblock();
+    cluster.three.advance(1_000);
+    cluster.deploy(after);
+    cluster.signal("a", "go", "'!'");
+
+    assertThat(cluster.describe("a").result()).isEqualTo("\"during!\"");
+    assertThat(ledger).containsExactly("mail ago");
+    cluster.assertNeverBlocked();
+  }
+
+  @DistributedWorkflow(edition = 2)
+  static class Notified {
+    private final Account account;
+    @Replicated private String note = "";
+
+    Notified(Account account) {
+      this.account = account;
+    }
+
+    public String run(String id) {
+      account.mail(id + Workflow.receive("go", String.class));
+      return note + Workflow.receive("go", String.class);
+    }
+
+    @Signal
+    void note(String text) {
+      note = text;
+    }
   }
 
   interface Invalid {

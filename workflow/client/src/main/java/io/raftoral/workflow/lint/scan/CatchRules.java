@@ -92,9 +92,7 @@ final class CatchRules {
                             Rule.WAIT,
                             flow.line(call),
                             "unshielded cleanup calls " + step.name(),
-                            "cancelled code cannot start steps, so this "
-                                + (isFinally ? "finally" : "catch")
-                                + " block skips it after a cancellation;"
+                            "cancelled code cannot start steps, so it is skipped after a cancellation;"
                                 + " wrap it in Workflow.shielded(() -> …)"
                                 + (isCleanup
                                     ? ""

@@ -86,11 +86,13 @@ final class SinkChecks {
         found != null
             && scan.isApplication(ClassIndex.name(found.owner()))
             && scan.services().isConcrete(call.owner());
+    var declaredType = scan.index().find(call.owner());
     boolean isAllowed =
         found != null
             && (Suppressions.allows(found.method(), Rule.IO)
                 || scan.isEffect(found) && scan.effectVisibility().weavesCalls()
-                || Suppressions.allows(found.owner(), Rule.IO));
+                || Suppressions.allows(found.owner(), Rule.IO)
+                || declaredType != null && Suppressions.allows(declaredType, Rule.IO));
     if (!isScannable && !isAllowed) {
       Rule rule =
           call.owner().matches("java/time/(Clock|InstantSource)")

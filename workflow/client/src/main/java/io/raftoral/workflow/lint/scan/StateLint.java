@@ -133,6 +133,10 @@ public final class StateLint {
     checkCollectionsOfSideEffects();
     checkEffectWrites();
     checkCatches();
+    if (edition == 2) {
+      checkQueries();
+      checkEarlyDrain();
+    }
     if (cooperative) {
       checkContinueAsNew();
     } else {
@@ -199,6 +203,34 @@ public final class StateLint {
                     + " or change a copy. Declare a field transient if it is only a cache");
           }
         });
+  }
+
+  private void checkQueries() {
+    report(
+        Rule.IO,
+        Enforcement.BY_DEFAULT,
+        trace.events.stream().filter(each -> each.is(Kind.EFFECT, Role.QUERY)),
+        each -> "a query calls " + each.what(),
+        "queries cannot run side effects; use an @Update");
+  }
+
+  private void checkEarlyDrain() {
+    Set<Target> filled = rules.targets(each -> each.context().isHandler() && each.changes());
+    filled.removeAll(rules.targets(each -> each.is(Kind.READ, Role.CONSTRUCTOR)));
+    // Only the first use of each collection is known to find it empty.
+    report(
+        Rule.WAIT,
+        Enforcement.BY_DEFAULT,
+        rules
+            .select(each -> each.context().role() == Role.MAIN)
+            .takeWhile(each -> !each.yields())
+            .filter(
+                each ->
+                    filled.remove(each.target())
+                        && each.kind() == Kind.READ
+                        && EarlyDrain.isAt(exactTrace, each)),
+        each -> each.target().name() + " is drained before any handler has run",
+        "it is still empty, even if a message was sent with the start; first call Workflow.await(Workflow::handlersFinished)");
   }
 
   private void checkCatches() {

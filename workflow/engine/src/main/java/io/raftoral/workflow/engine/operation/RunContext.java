@@ -601,6 +601,14 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
   }
 
   @Override
+  public boolean hasSkipped(String effect, boolean atMostOnce) {
+    Branch branch = branch();
+    branch.scope().checkNotNested();
+    return branch.scope().runningHandler != null && !scheduler.allowsStepsInHandlers()
+        || EffectLookahead.hasSkipped(branch, effect, atMostOnce);
+  }
+
+  @Override
   public long turnCount() {
     return branch().turnCount();
   }

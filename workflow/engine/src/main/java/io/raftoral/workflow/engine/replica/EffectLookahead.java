@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -31,6 +32,9 @@ public final class EffectLookahead {
   private BranchHead head;
   private boolean owned;
 
+  /** Null unless the search is for {@link #hasSkipped}. */
+  private @Nullable SkipSearch skipSearch;
+
   private EffectLookahead(Branch branch, String name) {
     this.branch = branch;
     this.name = name;
@@ -50,6 +54,47 @@ public final class EffectLookahead {
     return !branch.journal().hasBeenActive() && new EffectLookahead(branch, name).search();
   }
 
+  /** Implements {@code RunOfFormat.hasSkipped}. A shadow waits until the journal decides it. */
+  public static boolean hasSkipped(Branch branch, String name, boolean atMostOnce) {
+    branch.incarnation().checkAlive();
+    if (branch.journal().isPastHandlerEnd()) {
+      return true;
+    }
+    if (branch.journal().hasBeenActive()) {
+      return false;
+    }
+    EffectLookahead lookahead = new EffectLookahead(branch, name);
+    lookahead.skipSearch = lookahead.new SkipSearch(atMostOnce);
+    return !lookahead.search();
+  }
+
+  /** Assumes that the effect is next, unless an entry cannot have been recorded during it. */
+  private final class SkipSearch {
+
+    private final boolean atMostOnce;
+    private boolean mayBeInHandler;
+
+    SkipSearch(boolean atMostOnce) {
+      this.atMostOnce = atMostOnce;
+    }
+
+    @Nullable Boolean mayBeNext(Outcome outcome) {
+      mayBeInHandler |= outcome instanceof Outcome.Received;
+      return switch (outcome) {
+        case Outcome.EffectDone effect when effect.name().equals(name) -> true;
+        case Outcome.EffectIntent intent when intent.name().equals(name) -> true;
+        case Outcome.Cancelled _, Outcome.LimitReached _ -> true;
+        case Outcome.Ended ended -> ended.status() != RunStatus.COMPLETED;
+        case Outcome.Forked fork when atMostOnce && fork.children() == 1 -> true;
+        // A cooperative handler may record a timer under this branch, too.
+        case Outcome.TimerSet _ when !host.info().cooperative() -> false;
+        // A total timeout reads the time first.
+        case Outcome.TimeRead _, Outcome.Received _ -> null;
+        default -> mayBeInHandler ? null : Boolean.FALSE;
+      };
+    }
+  }
+
   private boolean search() {
     while (true) {
       branch.parkUntil(this::hasEntriesOrIsOwned, RunHead.NEVER, true);
@@ -59,7 +104,7 @@ public final class EffectLookahead {
         return recorded;
       }
       if (owned) {
-        return answerAtEndOfJournal();
+        return answerAtEndOfJournal() || skipSearch != null;
       }
     }
   }
@@ -111,6 +156,9 @@ public final class EffectLookahead {
   }
 
   private @Nullable Boolean answerFor(Outcome outcome) {
+    if (skipSearch != null) {
+      return skipSearch.mayBeNext(outcome);
+    }
     return switch (outcome) {
       case Outcome.EffectDone effect -> effect.name().equals(name);
       case Outcome.EffectIntent intent -> intent.name().equals(name);
