@@ -81,13 +81,13 @@ public final class EffectLookahead {
     @Nullable Boolean mayBeNext(Outcome outcome) {
       mayBeInHandler |= outcome instanceof Outcome.Received;
       return switch (outcome) {
-        case Outcome.EffectDone effect when effect.name().equals(name) -> true;
-        case Outcome.EffectIntent intent when intent.name().equals(name) -> true;
+        case Outcome.EffectDone effect -> effect.name().equals(name);
+        case Outcome.EffectIntent intent -> intent.name().equals(name);
         case Outcome.Cancelled _, Outcome.LimitReached _ -> true;
         case Outcome.Ended ended -> ended.status() != RunStatus.COMPLETED;
-        case Outcome.Forked fork when atMostOnce && fork.children() == 1 -> true;
-        // A cooperative handler may record a timer under this branch, too.
-        case Outcome.TimerSet _ when !host.info().cooperative() -> false;
+        case Outcome.Forked fork -> atMostOnce && fork.children() == 1;
+        // Timers, effects and forks of a handler are recorded under its own branch.
+        case Outcome.TimerSet _ -> false;
         // A total timeout reads the time first.
         case Outcome.TimeRead _, Outcome.Received _ -> null;
         default -> mayBeInHandler ? null : Boolean.FALSE;
