@@ -55,7 +55,7 @@ final class BranchReplay {
         case 'g' -> cursor.see(Program.firstRandom(UUID.fromString(cursor.take("uuid").value())));
         case 'j' -> {
           cursor.now();
-          cursor.see(cursor.length());
+          cursor.see(cursor.lengthSeenByCode());
         }
         case 'c' -> cursor.see(cursor.take("compute").value());
         case 'n' -> cursor.see(cursor.now().value());
@@ -121,7 +121,7 @@ final class BranchReplay {
       }
       if (cursor.next().kind().equals("effect")) {
         cursor.nothingToHandle();
-        return cursor.take("effect").value();
+        return cursor.takeEvent("effect").value();
       }
       cursor.handled();
     }
@@ -141,7 +141,7 @@ final class BranchReplay {
     if (cursor.next().kind().equals("cancel")) {
       cursor.cancellable();
     }
-    return cursor.take("effect").value();
+    return cursor.takeEvent("effect").value();
   }
 
   private String replayWithRetries(long inputHash, boolean once) {

@@ -45,6 +45,9 @@ final class JournalCursor {
   private long latestMs;
   private long updates;
 
+  /** The entries that record the end of a handler, which {@code journalLength()} omits. */
+  private long handlerEnds;
+
   // The numbers of the last received messages. An earlier run may have received the first ones.
   private long lastSignal;
   private long lastNote;
@@ -198,7 +201,7 @@ final class JournalCursor {
         if (awaited.contains("signal")) {
           noSignal();
         }
-        return take(kind);
+        return takeEvent(kind);
       }
       handled();
     }
@@ -208,13 +211,63 @@ final class JournalCursor {
   /** Replays a wait that defers cancellation. */
   HistoryEntry awaitUncancellable(String end) {
     while (!next().kind().equals(end)) {
-      handled();
+      if (!isShared() || !handleOvertakingMessages()) {
+        handled();
+      }
     }
     if (!isShared()) {
       commits();
       nothingToHandle();
     }
-    return take(end);
+    return takeEvent(end);
+  }
+
+  /** Reads an event after which the code resumes. */
+  HistoryEntry takeEvent(String kind) {
+    HistoryEntry event = take(kind);
+    var _ = handleOvertakingMessages();
+    return event;
+  }
+
+  /**
+   * Replays the messages that have overtaken the run's end, if they are next. They are followed by
+   * a timer that was never set.
+   */
+  private boolean handleOvertakingMessages() {
+    boolean overtaken =
+        handles()
+            && journals.remaining(label).stream()
+                .dropWhile(
+                    each ->
+                        List.of("signal", "update", "assign", "answer", "branch-end")
+                                .contains(each.kind())
+                            && !isReceived(each))
+                .limit(1)
+                .anyMatch(each -> each.kind().equals("timer-fired"));
+    if (overtaken) {
+      handleInbox();
+    }
+    return overtaken;
+  }
+
+  /** Replays the handlers that run after the program has returned. */
+  void handleRemainingMessages() {
+    while (next().name().equals("handle remaining messages")) {
+      take("compute");
+      handleInbox();
+    }
+  }
+
+  private void handleInbox() {
+    while (!next().kind().equals("timer-fired")) {
+      handled();
+    }
+    take("timer-fired");
+  }
+
+  /** Returns what {@code journalLength()} returns here. */
+  long lengthSeenByCode() {
+    return length() - handlerEnds;
   }
 
   /** Replays a poll, and returns the signal or null. */
@@ -247,6 +300,11 @@ final class JournalCursor {
       assigned(take("assign"));
     } else {
       replayUpdate();
+    }
+    HistoryEntry following = journals.peek(label);
+    if (isShared() && following != null && following.kind().equals("branch-end")) {
+      take("branch-end");
+      handlerEnds++;
     }
   }
 

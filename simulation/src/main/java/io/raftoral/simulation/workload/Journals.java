@@ -63,6 +63,12 @@ final class Journals {
     return at < journal.size() ? journal.get(at) : null;
   }
 
+  /** Returns the entries of a branch that have not been read. */
+  List<HistoryEntry> remaining(String branch) {
+    List<HistoryEntry> journal = entries.getOrDefault(branch, List.of());
+    return journal.subList(cursors.getOrDefault(branch, 0), journal.size());
+  }
+
   /** Whether the run was terminated or timed out at this position. */
   boolean isStopAt(EffectLedger.Place place) {
     List<HistoryEntry> journal = entries.getOrDefault(place.branch(), List.of());

@@ -154,6 +154,7 @@ final class ProgramCheck {
   private String end(JournalCursor main) {
     try {
       long result = new BranchReplay(main).run(run.input());
+      main.handleRemainingMessages();
       HistoryEntry end = main.end("completed");
       require(
           end.value().equals("" + result),
