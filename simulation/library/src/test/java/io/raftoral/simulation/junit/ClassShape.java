@@ -27,7 +27,20 @@ record ClassShape(
     SET("Set<String>", "new TreeSet<>()", "Set.of(\"a\")"),
     MAP("Map<Long, Part>", "new HashMap<>()", "Map.of(5L, Part.of(6))"),
     OPTIONAL("Optional<Part>", "Optional.empty()", "Optional.of(Part.of(8))"),
-    BEAN("Part", "new Part()", "Part.of(9)");
+    BEAN("Part", "new Part()", "Part.of(9)"),
+    // JSON cannot represent the remaining values.
+    COMPARATOR(
+        "SortedSet<String>", "new TreeSet<>()", "new TreeSet<>(Set.of(\"a\", \"b\")).reversed()"),
+    INSERTION_ORDER(
+        "LinkedHashSet<String>",
+        "new LinkedHashSet<>()",
+        "new LinkedHashSet<>(List.of(\"z\", \"a\"))"),
+    NANOSECONDS(
+        "java.sql.Timestamp",
+        "null",
+        "java.sql.Timestamp.from(java.time.Instant.ofEpochSecond(1, 5))"),
+    GENERAL_NUMBER("List<Number>", "new ArrayList<>()", "List.of(5L)"),
+    SUBCLASS("Part", "null", "new Part() { public String toString() { return \"\"; } }");
 
     final String type;
     final String initial;
@@ -99,6 +112,9 @@ record ClassShape(
 
   /** Whether rejecting the value would be wrong: the JSON has the field, or it is exempt. */
   boolean mustRoundTrip() {
+    if (content.compareTo(Content.COMPARATOR) >= 0) {
+      return mark == Mark.IGNORE || mark == Mark.TRANSIENT;
+    }
     return switch (mark) {
       case PROPERTY, IGNORE, TRANSIENT -> true;
       case NONE, ALIAS ->

@@ -150,7 +150,7 @@ class ClassShapesTest {
                       softly
                           .assertThat(outcome)
                           .as("%s of %s", use, sample.shape)
-                          .contains("field \"data\"", "transient");
+                          .containsPattern("field \"data\" .*; (add|give|use|make|declare) ");
                     }
                   });
         }

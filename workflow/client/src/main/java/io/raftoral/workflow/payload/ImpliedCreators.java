@@ -18,6 +18,7 @@ import tools.jackson.databind.annotation.JsonPOJOBuilder;
 import tools.jackson.databind.cfg.MapperConfig;
 import tools.jackson.databind.deser.bean.BeanDeserializer;
 import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedWithParams;
 import tools.jackson.databind.introspect.NopAnnotationIntrospector;
 import tools.jackson.databind.introspect.PotentialCreator;
 import tools.jackson.databind.module.SimpleModule;
@@ -120,6 +121,18 @@ final class ImpliedCreators extends NopAnnotationIntrospector {
                         && each.getReturnType() == type);
   }
 
+  /**
+   * Jackson mistakes the constructor of a {@code @SuperBuilder} for a creator, given a field "b".
+   */
+  private static boolean takesAbstractBuilder(@Nullable AnnotatedWithParams creator) {
+    Class<?> parameter =
+        creator != null && creator.getParameterCount() == 1
+            ? creator.getRawParameterType(0)
+            : Object.class;
+    return Modifier.isAbstract(parameter.getModifiers())
+        && parameter.getSimpleName().endsWith("Builder");
+  }
+
   private static boolean lacksCreator(Class<?> type) {
     if (type.isRecord()
         || RoundTripCheck.isPlatform(type)
@@ -131,7 +144,8 @@ final class ImpliedCreators extends NopAnnotationIntrospector {
     ValueDeserializer<?> reader = Mappers.deserializer(Mappers.SECOND, type);
     return reader instanceof BeanDeserializer bean
         && !bean.getValueInstantiator().canCreateUsingDefault()
-        && !bean.getValueInstantiator().canCreateFromObjectWith()
+        && (!bean.getValueInstantiator().canCreateFromObjectWith()
+            || takesAbstractBuilder(bean.getValueInstantiator().getWithArgsCreator()))
         && !bean.getValueInstantiator().canCreateUsingDelegate();
   }
 }

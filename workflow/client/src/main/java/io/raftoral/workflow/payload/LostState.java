@@ -1,24 +1,36 @@
 package io.raftoral.workflow.payload;
 
 import com.google.protobuf.Message;
+import java.io.Serializable;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
+import java.time.temporal.ChronoField;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.Date;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.PriorityQueue;
+import java.util.SequencedMap;
+import java.util.SequencedSet;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -37,13 +49,26 @@ final class LostState {
   private static final int MAX_DEPTH = 200;
 
   private static final String CHANGED =
-      " changes when it is read back from JSON; give it a setter or @JsonCreator parameter that restores it, open its package if it is in a module, or mark it transient or @JsonIgnore if it may be lost";
+      " changes when it is read back from JSON; give it a setter or @JsonCreator parameter that restores it, remove any @JsonInclude, @JsonFormat or access setting that alters it, open its package if it is in a module, or mark it transient or @JsonIgnore if it may be lost";
+
+  /** The declared types that promise an insertion order, which JSON replaces by a sorted one. */
+  private static final Set<Class<?>> ORDERED =
+      Set.of(LinkedHashSet.class, LinkedHashMap.class, SequencedSet.class, SequencedMap.class);
+
+  /** The declared types other than {@code Object} whose class is guessed from the JSON. */
+  private static final Set<Class<?>> GENERAL = Set.of(Number.class, Serializable.class);
+
+  /** Whether a root type needs the comparison for any value. Bounded by the declared types. */
+  private static final Map<Type, Boolean> ALWAYS_COMPARED = new ConcurrentHashMap<>();
 
   /** The components that may hold a bean; absent if the class itself needs the comparison. */
   private static final ClassValue<Optional<List<AnnotatedField>>> COMPONENTS =
       new ClassValue<>() {
         @Override
         protected Optional<List<AnnotatedField>> computeValue(Class<?> type) {
+          if (isTimestamp(type)) {
+            return Optional.empty();
+          }
           if (isBuiltIn(type)) {
             return Optional.of(List.of());
           }
@@ -63,13 +88,19 @@ final class LostState {
   private final IdentityHashMap<Object, Object> compared = new IdentityHashMap<>();
   private int depth;
 
+  /** The declared type of the field or root value that is being compared. */
+  private @Nullable Type declared;
+
   private LostState(Payloads payloads) {
     this.payloads = payloads;
   }
 
   /** Returns the first lost field and the remedy, or null. The description contains no values. */
   static @Nullable String find(Payloads payloads, Type type, @Nullable Object value, byte[] json) {
-    return holdsBean(value) || isOpenInterface(type)
+    return holdsBean(value)
+            || ALWAYS_COMPARED.computeIfAbsent(
+                type,
+                root -> isOpenInterface(root) || mentions(root, ORDERED) || mentions(root, GENERAL))
         ? new LostState(payloads).readBack(type, value, json)
         : null;
   }
@@ -94,7 +125,17 @@ final class LostState {
       // The reader may use another class. If it does not, it fails with this exception.
       return null;
     }
-    return compare(value, copy, () -> "a " + type.getTypeName() + CHANGED);
+    if (type instanceof Payloads.Parts parts
+        && value instanceof Object[] values
+        && copy instanceof Object[] copies) {
+      String found = null;
+      for (int i = 0; found == null && i < values.length; i++) {
+        String name = "argument " + (i + 1) + " of " + type.getTypeName();
+        found = compareAs(parts.types().get(i), values[i], copies[i], () -> name + CHANGED);
+      }
+      return found;
+    }
+    return compareAs(type, value, copy, () -> "a " + type.getTypeName() + CHANGED);
   }
 
   private static boolean isBuiltIn(Class<?> type) {
@@ -111,15 +152,19 @@ final class LostState {
     return type.isRecord()
         && ValueFields.of(type) != null
         && BeanFields.of(type).unwritten().isEmpty()
-        && BeanProperties.of(type).ignored().isEmpty();
+        && BeanProperties.of(type).ignored().isEmpty()
+        && BeanFields.of(type).state().stream()
+            .noneMatch(
+                field -> mentions(field.getType(), ORDERED) || mentions(field.getType(), GENERAL));
   }
 
   private static boolean mayHoldBean(JavaType type, Set<Class<?>> seen) {
     Class<?> raw = type.getRawClass();
     if (isBuiltIn(raw)) {
       return type.hasContentType()
-          ? mayHoldBean(type.getContentType(), seen)
-          : type.isJavaLangObject() || type.isInterface();
+          ? raw != List.class && type.isContainerType() && !type.isArrayType()
+              || mayHoldBean(type.getContentType(), seen)
+          : Date.class.isAssignableFrom(raw) || type.isJavaLangObject() || type.isInterface();
     }
     return !isPlainRecord(raw)
         || seen.add(raw)
@@ -142,6 +187,9 @@ final class LostState {
     }
     Collection<?> elements = value instanceof Record ? null : elements(value);
     if (elements != null) {
+      if (comparator(value) != null) {
+        return true;
+      }
       for (Object element : elements) {
         if (holdsBean(element)) {
           return true;
@@ -149,6 +197,44 @@ final class LostState {
       }
     }
     return false;
+  }
+
+  /** Compares by name, because the {@code java.sql} module may be absent. */
+  private static boolean isTimestamp(Class<?> type) {
+    return type.getName().equals("java.sql.Timestamp");
+  }
+
+  /** Whether a type is, or has elements of, one of some classes. */
+  private static boolean mentions(@Nullable Type type, Set<Class<?>> classes) {
+    return switch (type) {
+      case Class<?> plain ->
+          classes.contains(plain) || plain.isArray() && mentions(plain.getComponentType(), classes);
+      case JavaType resolved ->
+          classes.contains(resolved.getRawClass()) || mentions(resolved.getContentType(), classes);
+      case ParameterizedType generic ->
+          mentions(generic.getRawType(), classes)
+              || Stream.of(generic.getActualTypeArguments())
+                  .anyMatch(each -> mentions(each, classes));
+      case Payloads.Parts parts -> parts.types().stream().anyMatch(each -> mentions(each, classes));
+      case null, default -> false;
+    };
+  }
+
+  private static List<String> keys(@Nullable Object container) {
+    return (container instanceof Map<?, ?> map ? map.keySet() : container) instanceof Set<?> keys
+        ? keys.stream().map(LostState::text).toList()
+        : List.of();
+  }
+
+  private static @Nullable Comparator<?> comparator(Object container) {
+    Comparator<?> order =
+        switch (container) {
+          case SortedSet<?> set -> set.comparator();
+          case SortedMap<?, ?> map -> map.comparator();
+          case PriorityQueue<?> queue -> queue.comparator();
+          default -> null;
+        };
+    return Comparator.naturalOrder().equals(order) ? null : order;
   }
 
   private static @Nullable Collection<?> elements(Object value) {
@@ -161,6 +247,15 @@ final class LostState {
       case Map.Entry<?, ?> entry -> Collections.singletonList(entry.getValue());
       default -> null;
     };
+  }
+
+  private @Nullable String compareAs(
+      Type type, @Nullable Object value, @Nullable Object copy, Supplier<String> problem) {
+    Type enclosing = declared;
+    declared = type;
+    String found = compare(value, copy, problem);
+    declared = enclosing;
+    return found;
   }
 
   /** Returns a nested field's problem, or {@code problem} if the values themselves differ. */
@@ -183,6 +278,22 @@ final class LostState {
       Collection<?> copies = elements(copy);
       if (elements == null || copies == null) {
         return compareObjects(value, copy, problem);
+      }
+      if ((value instanceof SequencedSet || value instanceof SequencedMap)
+          && mentions(declared, ORDERED)
+          && !keys(value).equals(keys(copy))) {
+        return problem
+            .get()
+            .replace(
+                CHANGED,
+                " loses its insertion order, because JSON is written sorted; use a List, or declare it as a Set or Map");
+      }
+      if (comparator(value) != null && comparator(copy) == null) {
+        return problem
+            .get()
+            .replace(
+                CHANGED,
+                " loses its comparator in JSON; use a final field without a setter, copy it into a sorted collection in the setter or constructor, or use a List");
       }
       String found =
           compareElements(ordered(value, value, elements), ordered(value, copy, copies), problem);
@@ -233,6 +344,22 @@ final class LostState {
 
   private @Nullable String compareObjects(Object value, Object copy, Supplier<String> problem) {
     Class<?> type = value.getClass();
+    if (type != copy.getClass() && mentions(declared, GENERAL)) {
+      return problem
+          .get()
+          .replace(
+              CHANGED,
+              " holds a "
+                  + type.getName()
+                  + ", which is read back as a "
+                  + copy.getClass().getName()
+                  + "; declare its actual class");
+    }
+    if (isTimestamp(type)
+        && !value.equals(copy)
+        && ((Date) value).toInstant().get(ChronoField.NANO_OF_SECOND) % 1_000_000 != 0) {
+      return problem.get().replace(CHANGED, " keeps only milliseconds in JSON; use Instant");
+    }
     if (isBuiltIn(type)) {
       return value.equals(copy) || text(value).equals(text(copy)) ? null : problem.get();
     }
@@ -254,6 +381,18 @@ final class LostState {
     if (!copy.getClass().isInstance(value)) {
       return text(value).equals(text(copy)) ? null : problem.get();
     }
+    // Proxies and mocks have a dollar sign in their simple names.
+    if (type != copy.getClass()
+        && type.getSimpleName().indexOf('$') < 0
+        && Stream.of(type.getDeclaredMethods()).anyMatch(method -> !method.isSynthetic())) {
+      return problem
+          .get()
+          .replace(
+              CHANGED,
+              " holds a "
+                  + type.getName()
+                  + ", which is read back as its superclass; make that sealed, or annotate it with @JsonTypeInfo");
+    }
     return compareFields(value, copy, problem);
   }
 
@@ -264,7 +403,8 @@ final class LostState {
         return text(value).equals(text(copy)) ? null : problem.get();
       }
       String found =
-          compare(
+          compareAs(
+              field.getType(),
               field.getValue(value),
               field.getValue(copy),
               () -> UnwrittenFields.name(field) + CHANGED);

@@ -502,7 +502,12 @@ public final class Payloads {
               + "; make it a record, or add the accessors or annotations that Jackson needs"
           : Arrays.equals(written, again)
               ? ""
-              : text(written) + " is read back as " + text(again) + "; make it a record";
+              : text(written)
+                  + " is read back as "
+                  + text(again)
+                  + (sample instanceof Record
+                      ? "; remove the annotation or code that changes it"
+                      : "; make it a record");
     } catch (InvalidDefinitionException unusable) {
       return unusable.getOriginalMessage() + advice(unusable);
     } catch (JacksonException unclear) {

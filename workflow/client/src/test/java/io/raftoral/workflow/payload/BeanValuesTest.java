@@ -19,11 +19,13 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -220,6 +222,72 @@ class BeanValuesTest {
   @Test
   void aRecordThatIsWrittenAsItsInterfaceIsReported() {
     assertThatThrownBy(() -> copy(Sku.class, new PlainSku("a"))).hasMessageContaining("\"code\"");
+  }
+
+  record Sorted(Map<String, Integer> data) {}
+
+  record Linked(LinkedHashSet<String> data) {}
+
+  record Stamped(java.sql.Timestamp data) {}
+
+  record Carts(List<Cart> data) {}
+
+  static class EmptyCart extends Cart {
+    @Override
+    public int getCount() {
+      return 0;
+    }
+  }
+
+  @Test
+  void lostComparatorsOrdersNanosecondsAndOverridesAreReported() {
+    Map.of(
+            "comparator", new Sorted(new TreeMap<>(String.CASE_INSENSITIVE_ORDER)),
+            "insertion order", new Linked(new LinkedHashSet<>(List.of("z", "a"))),
+            "Instant", new Stamped(java.sql.Timestamp.from(Instant.ofEpochSecond(1, 5))),
+            "superclass", new Carts(List.of(new EmptyCart())))
+        .forEach(
+            (cause, value) ->
+                assertThatThrownBy(() -> STRICT.encode("it", value.getClass(), value))
+                    .hasMessageContainingAll("\"data\"", cause));
+    for (Object intact :
+        List.of(
+            new Sorted(new TreeMap<>()),
+            new Linked(new LinkedHashSet<>(List.of("a", "z"))),
+            new Stamped(new java.sql.Timestamp(5)))) {
+      assertThat(
+              NEW.decode("it", intact.getClass(), STRICT.encode("it", intact.getClass(), intact)))
+          .isEqualTo(intact);
+    }
+  }
+
+  /** The shape that Lombok's {@code @SuperBuilder} generates. */
+  public static class Point {
+    public final int b;
+
+    protected Point(PointBuilder b) {
+      this.b = b.value;
+    }
+
+    public abstract static class PointBuilder {
+      private int value;
+
+      public PointBuilder b(int b) {
+        value = b;
+        return this;
+      }
+    }
+
+    private static final class PointBuilderImpl extends PointBuilder {
+      public Point build() {
+        return new Point(this);
+      }
+    }
+  }
+
+  @Test
+  void aConstructorThatTakesTheBuilderIsNotACreator() {
+    assertThat(read(NEW, Point.class, "{\"b\":4}").b).isEqualTo(4);
   }
 
   record Holder(Map<String, Object> values) {}
