@@ -145,28 +145,18 @@ final class Laws {
         case DRAIN, DRAIN_UNTIL_IDLE ->
             require(
                 calls(run).anyMatch(tag -> tag.endsWith("/process/" + id))
-                    || isLateBehindHandler(run, note),
+                    || isLateAfterCommit(run),
                 Rule.DRAINING_LOOP_PROCESSES_EVERY_MESSAGE,
                 id);
       }
     }
   }
 
-  /**
-   * A documented limit: a run whose main code has returned accepts messages while it waits for a
-   * handler, and reports them as late.
-   */
-  private static boolean isLateBehindHandler(Run run, Note handling) {
-    List<Note> earlier = run.notes().subList(0, run.notes().indexOf(handling));
-    // A handler has one note with the message's ID when it starts, and another when it ends.
-    return run.reports().count(RunWarning.LATE_MESSAGE) > 0
-        && earlier.stream()
-            .filter(note -> note.kind().equals("handling") && !note.tag().startsWith("letter"))
-            .anyMatch(
-                start ->
-                    earlier.subList(earlier.indexOf(start) + 1, earlier.size()).stream()
-                        .noneMatch(
-                            end -> end.tag().equals(start.tag()) && !end.kind().equals("sent")));
+  /** A documented limit: after a commit or a sent message, the decision to return is final. */
+  private boolean isLateAfterCommit(Run run) {
+    return program.ending() == Program.Ending.DRAIN
+        && program.has(Construct.COMMIT, Construct.SIGNAL_MAIN, Construct.CANCELLED_CHILD)
+        && run.reports().count(RunWarning.LATE_MESSAGE) > 0;
   }
 
   // Law 2

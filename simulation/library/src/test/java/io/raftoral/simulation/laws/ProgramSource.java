@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Renders a program as an annotated class. Edition 1 uses only the API of release 0.5.0. */
@@ -95,6 +96,9 @@ final class ProgramSource {
                   @SideEffect void readOrder(String tag, Order order) { ledger.call(tag, order.paymentId, 0); }
                   """));
 
+  private static final Pattern WAIT =
+      Pattern.compile("Duration|Workflow\\.(all|any|race|startChild|task)");
+
   private final StringBuilder dispatch = new StringBuilder();
   private final StringBuilder members = new StringBuilder();
   private int statements;
@@ -132,7 +136,7 @@ final class ProgramSource {
             .replace("$DISPATCH", dispatch)
             .replace("$MAIN", main)
             .replace("$HANDLER", handler)
-            .replace("$ENDING", ending(program.ending()).indent(2))
+            .replace("$ENDING", ending(program.ending(), WAIT.matcher(handler).find()).indent(2))
             .replace(
                 "$UNGUARDED",
                 change == Change.UNGUARDED ? "  added(root + \"/added\", \"\");\n" : "")
@@ -164,15 +168,22 @@ final class ProgramSource {
         : "";
   }
 
-  private static String ending(Program.Ending ending) {
+  private static String ending(Program.Ending ending, boolean handlerWaits) {
     String process = " call(root + \"/process/\" + work.remove(), state());";
-    return switch (ending) {
-      case RETURN -> "";
-      case AWAIT_HANDLERS -> "Workflow.await(Workflow::handlersFinished);";
-      case DRAIN -> "while (!work.isEmpty())" + process;
-      case DRAIN_UNTIL_IDLE ->
-          "while (Workflow.await(() -> !work.isEmpty(), Duration.ofSeconds(7)))" + process;
-    };
+    String source =
+        switch (ending) {
+          case RETURN -> "";
+          case AWAIT_HANDLERS -> "Workflow.await(Workflow::handlersFinished);";
+          case DRAIN -> "while (!work.isEmpty())" + process;
+          case DRAIN_UNTIL_IDLE ->
+              "while (Workflow.await(() -> !work.isEmpty(), Duration.ofSeconds(7)))" + process;
+        };
+    // As the manual advises: while a run waits for its handlers, it still accepts messages.
+    return handlerWaits && source.contains(process)
+        ? "do {\n  "
+            + source
+            + "\n  Workflow.await(() -> !work.isEmpty() || Workflow.handlersFinished());\n} while (!work.isEmpty());"
+        : source;
   }
 
   /** {@code prefix} is the expression of the block's tag, without its closing quote. */
