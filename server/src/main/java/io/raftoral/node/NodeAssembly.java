@@ -137,7 +137,7 @@ public final class NodeAssembly {
             "driver",
             new DriverThread(self.node(), driverConfig, 1, onFailure),
             DriverThread::close);
-    host.onWarning(warning -> log.error("Node {}: {}", self.node(), warning));
+    host.reportTo(warning -> log.error("Node {}: {}", self.node(), warning), members::nameOf);
     RaftDriver driver = new RaftDriver(driverConfig, storage.log(), transport, host);
     GroupConfig defaults = groupConfig(self, RandomGenerator.of("L64X128MixRandom"));
     GroupConfig config =

@@ -164,7 +164,7 @@ public final class ClientQueue {
       @Nullable Throwable failure) {
     lastReason = Reason.UNAVAILABLE;
     if (failure != null) {
-      attemptFailed(sent, PeerClient.unwrap(failure));
+      attemptFailed(address, sent, PeerClient.unwrap(failure));
     } else if (response.getCode() == PeerResponse.Code.CODE_NO_LEADER
         || response.getCode() == PeerResponse.Code.CODE_INVALID) {
       sent.forEach(request -> request.possiblyApplied--);
@@ -192,15 +192,19 @@ public final class ClientQueue {
     host.schedule(backoffMs, this::send);
   }
 
-  private void attemptFailed(List<QueuedRequest> sent, Throwable failure) {
+  private void attemptFailed(String address, List<QueuedRequest> sent, Throwable failure) {
     lastProblem = String.valueOf(failure.getMessage());
     if (!PeerClient.maybeExecuted(failure)) {
       sent.forEach(request -> request.possiblyApplied--);
     }
     if (failure instanceof RequestFailedException failed
         && failed.reason() == RequestFailedException.Reason.TIMED_OUT) {
+      lastProblem = address + " did not respond in time; it may be paused, or lack a quorum";
       attemptMs = Math.max(ATTEMPT_MS, Math.min(2 * attemptMs, limits.timeout().toMillis()));
       batchLimit = Math.max(1, sent.size() / 2);
+    } else if (failure instanceof RequestFailedException failed
+        && failed.reason() == RequestFailedException.Reason.REFUSED) {
+      lastProblem = "this client was " + lastProblem + "; check its cluster(...) and tls(...)";
     }
   }
 

@@ -11,6 +11,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.raftoral.server.internal.SnapshotStore;
+import io.raftoral.storage.DataDirectory;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -131,6 +134,31 @@ class FaultySnapshotTest {
         onDisk.snapshot().join();
       }
       assertThatThrownBy(() -> servers.start("n1")).hasMessageContaining("had flushed its state");
+    }
+  }
+
+  /** Release 0.5.0 wrote such a checkpoint when a server moved from memory to disk. */
+  @Test
+  void checkpointWithoutASequenceNumberIsRefusedForAStateInMemory() throws IOException {
+    try (TestServers servers = new TestServers(root, 1)) {
+      try (RaftServer server = servers.start("n1")) {
+        server.submit(bytes("a")).join();
+        server.snapshot().join();
+      }
+      Path directory = root.resolve("n1");
+      try (DataDirectory data =
+              DataDirectory.open(directory, DataDirectory.readIdentity(directory));
+          SnapshotStore.Blob full = new ReadOnlyBlob(directory.resolve("server/snapshot"));
+          SnapshotStore.Blob checkpoint = new ServerFiles(data).create()) {
+        SnapshotFormat.write(
+            checkpoint,
+            SnapshotFormat.open(full, () -> {}).contents().asCheckpoint(0),
+            out -> {},
+            () -> {});
+        checkpoint.commit();
+      }
+      assertThatThrownBy(() -> servers.start("n1"))
+          .hasMessageContaining("keeps its state in memory");
     }
   }
 }

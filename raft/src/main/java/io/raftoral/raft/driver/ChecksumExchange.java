@@ -194,7 +194,9 @@ final class ChecksumExchange {
       throw new DriverException(
           describeConflict(node, response.sender())
               + " That node leads a quorum, which lacks writes that this node has. To save them, start this node isolated from the others and take a backup."
-              + " To rejoin the cluster, start it with an empty data directory");
+              + " To rejoin the cluster, start "
+              + driver.host.nodeName(driver.node)
+              + " with an empty data directory");
     }
     update(node, peer, response.sender(), conflict);
     peer.comparedIndex =
@@ -233,8 +235,8 @@ final class ChecksumExchange {
   private String describeConflict(long node, Summary reported) {
     return "the committed log of this node (applied index "
         + summary().index()
-        + ") has diverged from that of node "
-        + node
+        + ") has diverged from that of "
+        + driver.host.nodeName(node)
         + " (applied index "
         + reported.index()
         + "). A member's disk has lost acknowledged writes, or was restored from an old copy such as a volume snapshot.";

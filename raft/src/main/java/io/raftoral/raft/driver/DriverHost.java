@@ -59,4 +59,9 @@ public interface DriverHost {
    * Reports a condition that needs an operator, but does not stop the driver. It must not block.
    */
   default void warn(String message) {}
+
+  /** Returns the name by which operators know a member. */
+  default String nodeName(long node) {
+    return "node " + node;
+  }
 }

@@ -3,6 +3,7 @@ package io.raftoral.raft.driver;
 import io.raftoral.raft.RawNode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -12,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +53,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   private final long tickNanos;
   private final Consumer<Throwable> onFailure;
   private volatile Consumer<String> onWarning = message -> {};
+  private volatile LongFunction<@Nullable String> names = node -> null;
 
   /** The apply and background threads, which must not wait for themselves. */
   private final Set<Thread> workers = ConcurrentHashMap.newKeySet();
@@ -213,9 +216,18 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     return System.currentTimeMillis();
   }
 
-  /** Sets the receiver of {@linkplain #warn warnings}. */
-  public void onWarning(Consumer<String> receiver) {
+  /**
+   * Sets the receiver of {@linkplain #warn warnings}, and the source of the members' names in
+   * messages.
+   */
+  public void reportTo(Consumer<String> receiver, LongFunction<@Nullable String> memberNames) {
     onWarning = receiver;
+    names = memberNames;
+  }
+
+  @Override
+  public String nodeName(long node) {
+    return Objects.requireNonNullElse(names.apply(node), DriverHost.super.nodeName(node));
   }
 
   @Override

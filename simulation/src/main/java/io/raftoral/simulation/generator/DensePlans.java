@@ -44,8 +44,11 @@ final class DensePlans {
   /** Returns the plan of a seed; null if the seed has another kind of plan in this profile. */
   static @Nullable SimPlan generate(long seed, Profile profile, int nodes) {
     SimRandom random = SimRandom.named(seed, "plan.dense." + profile);
-    if (profile == Profile.MEMBERSHIP && seed % 4 == 2 || profile == Profile.SWARM && seed % 20 == 14) { return membershipPlan(seed, random, profile, nodes); }
-return switch (profile) {
+    if (profile == Profile.MEMBERSHIP && seed % 4 == 2
+        || profile == Profile.SWARM && seed % 20 == 14) {
+      return membershipPlan(seed, random, profile, nodes);
+    }
+    return switch (profile) {
       case OPERATIONS -> workflowPlan(seed, random, profile, nodes);
       case WORKFLOW ->
           seed % 3 == 2
@@ -100,34 +103,57 @@ return switch (profile) {
     return plan.build(seed, profile, workload, calmMs);
   }
 
-  /** A cluster of an unusual size whose leader changes during each of a series of membership changes. */
-private static SimPlan membershipPlan(long seed, SimRandom random, Profile profile, int nodes) {
-  int voters = nodes > 0 ? nodes : random.pick(1, 1, 2, 2, 4, 4, 6, 7);
-  int spares = Math.min(2, SimPlan.MAX_NODES - voters);
-  Knobs drawn = PlanGenerator.quick(PlanGenerator.knobs(random, Set.of(), false));
-  Knobs knobs = drawn.with(drawn.tickMs(), random.pick(8, 1_000));
-  DensePlans plan = new DensePlans(random, knobs, voters, spares, false);
-  for (long atMs = 3 * plan.timeoutMs; atMs < plan.toMs; atMs += 1 + plan.randomElectionTimeoutsMs(1, 4)) { plan.addInterruptedChange(atMs); }
-  return plan.build(seed, profile, new Workload(2, 2_000, plan.timeoutMs / 2, 2, 40, 0, 0, 0).withQuestions(1), 0);
-}
-
-private void addInterruptedChange(long atMs) {
-  Fault change = PlanGenerator.fault(random, PlanGenerator.Kind.MEMBERSHIP, atMs, voters, spares, knobs);
-  faults.add(change);
-  if (change instanceof Fault.Membership joint && joint.passage() == Fault.Passage.JOINT_EXPLICIT) {
-    faults.add(new Fault.Membership(atMs + randomElectionTimeoutsMs(0, 3), List.of(), Fault.Passage.AUTO));
+  /**
+   * A cluster of an unusual size whose leader changes during each of a series of membership
+   * changes.
+   */
+  private static SimPlan membershipPlan(long seed, SimRandom random, Profile profile, int nodes) {
+    int voters = nodes > 0 ? nodes : random.pick(1, 1, 2, 2, 4, 4, 6, 7);
+    int spares = Math.min(2, SimPlan.MAX_NODES - voters);
+    Knobs drawn = PlanGenerator.quick(PlanGenerator.knobs(random, Set.of(), false));
+    Knobs knobs = drawn.with(drawn.tickMs(), random.pick(8, 1_000));
+    DensePlans plan = new DensePlans(random, knobs, voters, spares, false);
+    for (long atMs = 3 * plan.timeoutMs;
+        atMs < plan.toMs;
+        atMs += 1 + plan.randomElectionTimeoutsMs(1, 4)) {
+      plan.addInterruptedChange(atMs);
+    }
+    return plan.build(
+        seed,
+        profile,
+        new Workload(2, 2_000, plan.timeoutMs / 2, 2, 40, 0, 0, 0).withQuestions(1),
+        0);
   }
-  // The change is then appended, replicated, committed or applied.
-  long interruptMs = atMs + random.between(0, 2 + 4 * (knobs.latencyMicros() + knobs.syncMicros()) / 1_000);
-  long durationMs = randomElectionTimeoutsMs(1, 2);
-  faults.add(switch (random.nextInt(3)) {
-    case 0 -> new Fault.Crash(interruptMs, Target.LEADER, durationMs, true);
-    case 1 -> new Fault.Partition(interruptMs, durationMs, random.pick(Fault.Cut.ISOLATE, Fault.Cut.HALVES), Target.LEADER, 0);
-    default -> new Fault.Transfer(interruptMs, anyNode());
-  });
-}
 
-private static SimPlan workflowPlan(long seed, SimRandom random, Profile profile, int nodes) {
+  private void addInterruptedChange(long atMs) {
+    Fault change =
+        PlanGenerator.fault(random, PlanGenerator.Kind.MEMBERSHIP, atMs, voters, spares, knobs);
+    faults.add(change);
+    if (change instanceof Fault.Membership joint
+        && joint.passage() == Fault.Passage.JOINT_EXPLICIT) {
+      faults.add(
+          new Fault.Membership(
+              atMs + randomElectionTimeoutsMs(0, 3), List.of(), Fault.Passage.AUTO));
+    }
+    // The change is then appended, replicated, committed or applied.
+    long interruptMs =
+        atMs + random.between(0, 2 + 4 * (knobs.latencyMicros() + knobs.syncMicros()) / 1_000);
+    long durationMs = randomElectionTimeoutsMs(1, 2);
+    faults.add(
+        switch (random.nextInt(3)) {
+          case 0 -> new Fault.Crash(interruptMs, Target.LEADER, durationMs, true);
+          case 1 ->
+              new Fault.Partition(
+                  interruptMs,
+                  durationMs,
+                  random.pick(Fault.Cut.ISOLATE, Fault.Cut.HALVES),
+                  Target.LEADER,
+                  0);
+          default -> new Fault.Transfer(interruptMs, anyNode());
+        });
+  }
+
+  private static SimPlan workflowPlan(long seed, SimRandom random, Profile profile, int nodes) {
     Knobs randomKnobs = withFastRoundTrips(PlanGenerator.goodNetwork(random));
     Knobs knobs = randomKnobs.with(randomKnobs.tickMs(), random.pick(12, 12, 40, 200));
     DensePlans plan = new DensePlans(random, knobs, nodes > 0 ? nodes : 3, 0, true);

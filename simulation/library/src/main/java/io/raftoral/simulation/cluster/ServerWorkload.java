@@ -176,11 +176,17 @@ final class ServerWorkload {
       }
     }
     if (server != null && random.chance(0.3)) {
-// A second operator acts concurrently. The simulated network routes by port.
-int other = 1 + random.nextInt((int) spare);
-result = CompletableFuture.allOf(result, server.administer(random.pick(Kind.KIND_TRANSFER_LEADERSHIP, Kind.KIND_MOVE), name(other), "moved:" + other));
-}
-awaitChange(result, server);
+      // A second operator acts concurrently. The simulated network routes by port.
+      int other = 1 + random.nextInt((int) spare);
+      result =
+          CompletableFuture.allOf(
+              result,
+              server.administer(
+                  random.pick(Kind.KIND_TRANSFER_LEADERSHIP, Kind.KIND_MOVE),
+                  name(other),
+                  "moved:" + other));
+    }
+    awaitChange(result, server);
   }
 
   private void awaitChange(CompletableFuture<?> result, @Nullable SimServerReplica server) {

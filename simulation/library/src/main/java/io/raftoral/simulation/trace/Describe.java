@@ -179,8 +179,8 @@ public final class Describe {
               + m.snapshot().metadata().term();
       case Message.TimeoutNow m -> "timeout-now t" + m.term();
       // The driver sends checksums as requests for a snapshot at a reserved index.
-case Message.SnapshotRequest m when m.index() == (1L << 56) - 1 -> "checksums";
-case Message.SnapshotRequest m -> "snapshot " + m.index() + " part?";
+      case Message.SnapshotRequest m when m.index() == (1L << 56) - 1 -> "checksums";
+      case Message.SnapshotRequest m -> "snapshot " + m.index() + " part?";
       case Message.SnapshotPart m ->
           "snapshot " + m.index() + " part" + (m.next().length == 0 ? ", last" : "");
       case Message.ForwardedProposal m -> "forwarded proposal";
