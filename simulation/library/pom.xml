@@ -36,6 +36,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
+            <phase>${tests.package.phase}</phase>
             <goals><goal>test-jar</goal></goals>
             <configuration><includes><include>io/raftoral/simulation/laws/*</include><include>META-INF/LICENSE</include></includes></configuration>
           </execution>
