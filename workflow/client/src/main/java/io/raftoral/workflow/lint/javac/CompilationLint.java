@@ -245,7 +245,11 @@ final class CompilationLint implements TaskListener {
     for (StateLint.Advisory each : state.advisories()) {
       Severity severity = each.severity(policy);
       if (severity != Severity.OFF && reported.add(each.message())) {
-        diagnostics.report(severity, each.owner(), each.line(), "", each.message());
+        if (each.enforcement() == StateLint.Enforcement.NEVER) {
+          diagnostics.note(each.owner(), each.line(), each.message());
+        } else {
+          diagnostics.report(severity, each.owner(), each.line(), "", each.message());
+        }
       }
       hasError |= severity == Severity.ERROR;
     }

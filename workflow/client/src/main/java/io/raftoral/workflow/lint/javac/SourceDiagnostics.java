@@ -56,6 +56,15 @@ final class SourceDiagnostics {
   void report(Severity severity, String owner, int line, String member, String message) {
     Diagnostic.Kind kind =
         severity == Severity.ERROR ? Diagnostic.Kind.ERROR : Diagnostic.Kind.WARNING;
+    print(kind, owner, line, member, message);
+  }
+
+  /** Reports a finding that must not fail the build, not even with {@code -Werror}. */
+  void note(String owner, int line, String message) {
+    print(Diagnostic.Kind.NOTE, owner, line, "", message);
+  }
+
+  private void print(Diagnostic.Kind kind, String owner, int line, String member, String message) {
     JavaFileObject source = classes.source(owner);
     Parsed file =
         source == null

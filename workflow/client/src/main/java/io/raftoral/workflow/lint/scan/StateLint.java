@@ -40,7 +40,10 @@ public final class StateLint {
 
   /** When a finding is an error, both at compile time and at registration. */
   public enum Enforcement {
-    /** The finding is at most a warning, because released programs must still start. */
+    /**
+     * The finding is a note in javac and a warning at registration, because released programs must
+     * still compile and start.
+     */
     NEVER,
     /** The finding is an error only if its rule was explicitly set to that severity. */
     ON_REQUEST,

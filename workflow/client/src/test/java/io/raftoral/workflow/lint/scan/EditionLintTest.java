@@ -49,11 +49,12 @@ class EditionLintTest {
   }
 
   @Test
-  void newFindingsOnlyWarnInEditionOneUnderTheStrictestPolicy() throws IOException {
+  void newFindingsAreOnlyNotesInEditionOneUnderTheStrictestPolicy() throws IOException {
     var diagnostics =
         compile(programs(1).stream().filter(each -> each.rules().equals("new")).toList(), "error");
     assertThat(messages(diagnostics, Kind.ERROR)).isEmpty();
-    assertThat(String.join("\n", messages(diagnostics, Kind.WARNING)))
+    assertThat(messages(diagnostics, Kind.WARNING)).as("errors with -Werror").isEmpty();
+    assertThat(String.join("\n", messages(diagnostics, Kind.NOTE)))
         .contains(
             "(Payroll.java",
             "(LoneWrapperCatch.java",
