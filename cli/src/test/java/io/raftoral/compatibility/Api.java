@@ -53,9 +53,12 @@ final class Api {
   /** Internal classes that users' woven class files, command lines and build files refer to. */
   private static final List<String> USED_BY_BUILDS =
       List.of(
+          "io/raftoral/workflow/weave/AssignmentHook",
           "io/raftoral/workflow/weave/Bootstraps",
           "io/raftoral/workflow/weave/EffectMethod",
+          "io/raftoral/workflow/weave/FinallyHook",
           "io/raftoral/workflow/weave/Journaled",
+          "io/raftoral/workflow/weave/ServiceHook",
           "io/raftoral/workflow/weave/WeaveMain",
           "io/raftoral/workflow/weave/Woven",
           "io/raftoral/workflow/weave/WovenClass",
