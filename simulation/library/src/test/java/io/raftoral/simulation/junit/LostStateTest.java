@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonValue;
+import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.Raftoral;
@@ -191,6 +193,39 @@ class LostStateTest {
     assertThatThrownBy(() -> Raftoral.node("n1").register(TakesProtobuf.class))
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("protobuf-java-util");
+  }
+
+  @Test
+  void anEncryptedBeanKeepsItsFinalListAcrossARestart() {
+    WorkflowType<Account, Account> type =
+        WorkflowType.of(
+                "merge",
+                1,
+                Account.class,
+                Account.class,
+                (context, input) -> {
+                  input.prices.addAll(context.receive("more", Account.class).prices);
+                  context.sleep(Duration.ofMinutes(1));
+                  return input;
+                })
+            .withEdition(2);
+    Account account = new Account();
+    account.prices.add(70);
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3)
+            .valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32])))
+            .register(type)
+            .build()
+            .open()) {
+      SimulatedRun<Account> run = cluster.start(type, "a", account);
+      run.signal("more", account);
+      cluster.advance(Duration.ofSeconds(5));
+      for (String node : cluster.nodes()) {
+        cluster.kill(node);
+      }
+      cluster.restartAll();
+      assertThat(run.result().prices).containsExactly(70, 70);
+    }
   }
 
   static class Savings extends Account {}

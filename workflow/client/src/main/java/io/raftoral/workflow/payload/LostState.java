@@ -181,7 +181,9 @@ final class LostState {
       return true;
     }
     for (int i = 0; i < components.size(); i++) {
-      if (holdsBean(components.get(i).getValue(value))) {
+      Object component = components.get(i).getValue(value);
+      UntypedValues.check(components.get(i), component);
+      if (holdsBean(component)) {
         return true;
       }
     }
@@ -237,7 +239,8 @@ final class LostState {
     return Comparator.naturalOrder().equals(order) ? null : order;
   }
 
-  private static @Nullable Collection<?> elements(Object value) {
+  /** Returns the contents of a container; null for any other value. */
+  static @Nullable Collection<?> elements(Object value) {
     return switch (value) {
       case Collection<?> collection -> collection;
       case Map<?, ?> map -> map.values();
@@ -401,6 +404,9 @@ final class LostState {
     for (AnnotatedField field : fields.state()) {
       if (!field.getAnnotated().trySetAccessible()) {
         return text(value).equals(text(copy)) ? null : problem.get();
+      }
+      if (!fields.unwritten().contains(field)) {
+        UntypedValues.check(field, field.getValue(value));
       }
       String found =
           compareAs(

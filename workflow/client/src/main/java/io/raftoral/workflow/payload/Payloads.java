@@ -157,6 +157,10 @@ public final class Payloads {
 
   /** Returns the JSON of a value, after reporting any state that it lacks. */
   byte[] checked(String what, Type type, @Nullable Object value, byte[] json) {
+    // An effect's recorded input is only shown to operators, and never read back.
+    if (isLossless() && !(type == Object.class && what.startsWith("the input of effect "))) {
+      UntypedValues.check(what, type, value);
+    }
     String loss = findLoss(type, value, json);
     if (loss != null) {
       String message = what + " does not survive a JSON round trip: " + loss;
