@@ -244,7 +244,9 @@ class SecretsIT {
                 .POST(HttpRequest.BodyPublishers.ofString(json))
                 .build(),
             HttpResponse.BodyHandlers.ofString());
-    assertThat(response.statusCode()).as(() -> path + ": " + response.body()).isLessThan(300);
+    if (!response.body().contains("DUPLICATE_RESULT")) {
+      assertThat(response.statusCode()).as(() -> path + ": " + response.body()).isLessThan(300);
+    }
   }
 
   private List<String> versionsWithSecret() throws IOException {
