@@ -173,7 +173,10 @@ final class DescribeCommand implements Callable<Integer> {
     String shownId = runDescription.summary().workflowId();
     if (!runDescription.journal().isEmpty()) {
       screen.line(
-          "Full history: raftoral workflow history " + shownId + (run == 0 ? "" : " --run " + run),
+          "Full history: raftoral workflow history "
+              + shownId
+              + (run == 0 ? "" : " --run " + run)
+              + source.arguments(),
           Tone.FAINT);
     }
     if (runDescription.previous() != 0 || runDescription.summary().successor() != 0) {

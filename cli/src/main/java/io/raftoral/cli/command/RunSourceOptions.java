@@ -26,6 +26,11 @@ final class RunSourceOptions {
           "Read the run from an exported history or a JSON Lines export, without a cluster.")
   private @Nullable Path file;
 
+  /** Returns these options for a suggested command, with a leading space. */
+  String arguments() {
+    return file != null ? " --file " + file : exported ? " --exported" : "";
+  }
+
   /**
    * Runs a command with a client for the selected source.
    *

@@ -79,7 +79,10 @@ class ExportedRunsTest {
             command -> {
               CommandResult result = workflow(command, source);
               assertThat(result.exitCode()).as(result.err()).isZero();
-              return result.out().replace("x".repeat(100_000), "X");
+              return result
+                  .out()
+                  .replace(("history o " + String.join(" ", source)).strip(), "history o")
+                  .replace("x".repeat(100_000), "X");
             })
         .toList();
   }

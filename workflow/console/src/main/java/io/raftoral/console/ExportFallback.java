@@ -50,10 +50,14 @@ final class ExportFallback {
     try {
       return route.action().answer(call);
     } catch (RefusedException refused) {
-      if (!includesExport
-          || refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW
+      if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW
           || !(client instanceof ProtocolClient cluster)) {
         throw refused;
+      }
+      if (!includesExport) {
+        throw new RefusedException(
+            refused.code(),
+            refused.getMessage() + ". Add " + PARAMETER + "=true to find exported runs");
       }
       RaftoralClient export =
           cluster.exported(call.path("id"), call.number("run", 1L, Long.MAX_VALUE, 0));

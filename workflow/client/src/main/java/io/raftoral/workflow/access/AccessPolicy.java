@@ -41,6 +41,7 @@ public final class AccessPolicy {
   /** Parses a file whose last line grants nothing if {@code isIncomplete} says so. */
   AccessPolicy(String text, boolean tokensOnly, Predicate<AccessLine> isIncomplete) {
     Set<String> ambiguous = new HashSet<>();
+    Map<String, Integer> firstLines = new HashMap<>();
     Set<String> normalized = new TreeSet<>();
     List<String> lines = text.lines().map(String::strip).toList();
     for (int i = 0; i < lines.size(); i++) {
@@ -52,13 +53,16 @@ public final class AccessPolicy {
       try {
         AccessLine valid = AccessLine.parse(line, tokensOnly);
         Grant grant = valid.grant();
+        int firstLine = firstLines.merge(grant.key(), i + 1, Math::min);
         Grant earlier = grants.put(grant.key(), grant);
         if (earlier != null && !(tokensOnly && mayReplace(earlier.caller(), grant.caller()))) {
           ambiguous.add(grant.key());
           throw new ConfigurationException(
               "an earlier line has the same "
                   + grant.caller().credential()
-                  + "; list all its roles on one line, such as starter,reader");
+                  + "; list all its roles on one line, such as starter,reader. Until then, line "
+                  + firstLine
+                  + " grants nothing either");
         }
         parsed.put(
             i + 1,

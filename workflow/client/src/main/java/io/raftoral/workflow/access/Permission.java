@@ -65,7 +65,7 @@ public enum Permission {
 
       case Request.PrepareUpload ignored -> UPLOAD;
       case Request.Upload upload -> upload.forState() ? MEMBER : UPLOAD;
-      case Request.Download ignored -> READ;
+      case Request.Download part -> part.isTemporary() ? READ_TASKS : READ;
       case Request.ReadExport ignored -> READ;
       case Request.AskQueues ignored -> READ;
       case Request.AskSchedules ignored -> READ;

@@ -27,7 +27,7 @@ public class ProtocolRelay implements ValueRelay {
   private static final int PART_BYTES = 2 << 20;
 
   private final Function<Request, Answer> nodes;
-  private final boolean replacesStore;
+  private volatile boolean replacesStore;
 
   /** Takes a function that sends a request and throws if it is refused. */
   public ProtocolRelay(Function<Request, Answer> nodes, boolean replacesStore) {
@@ -42,11 +42,6 @@ public class ProtocolRelay implements ValueRelay {
   @Override
   public boolean replacesStore() {
     return replacesStore;
-  }
-
-  /** Whether this process proposes the references of its uploads itself. */
-  protected boolean isMember() {
-    return false;
   }
 
   @Override
@@ -108,6 +103,8 @@ public class ProtocolRelay implements ValueRelay {
     } catch (RefusedException refused) {
       throw LargeValues.downloadNotRelayed(what + " (object " + reference.name() + ")", refused);
     }
+    // The cluster's store has an object that this process could not find in its own.
+    replacesStore = true;
     return content.toByteArray();
   }
 

@@ -38,8 +38,18 @@ public final class WatchedChannel implements RequestChannel {
 
   private static final long NEVER = 0;
 
+  /** A probe queues behind large messages, so it gets the time that they take at this rate. */
+  private static final int MIN_BYTES_PER_MS = 1_000;
+
+  private static final long MAX_TRANSFER_MS = 4_000;
+
   private final RequestChannel channel;
   private final ProbeTiming timing;
+  private final AtomicLong bytesInFlight = new AtomicLong();
+
+  /** Predicts the size of the next response, such as the one to a retry. */
+  private volatile int lastResponseBytes;
+
   private final AtomicLong requestCounter = new AtomicLong();
 
   /** The pending requests, by number. */
@@ -74,14 +84,19 @@ public final class WatchedChannel implements RequestChannel {
     CompletableFuture<byte[]> result = new CompletableFuture<>();
     long number = requestCounter.incrementAndGet();
     pending.put(number, result);
+    int bytes = body.length;
+    bytesInFlight.addAndGet(bytes);
     Futures.whenDone(
         channel.request(body, timeout),
         answer -> {
           lastResponseNanos = System.nanoTime();
+          lastResponseBytes = answer.length;
+          bytesInFlight.addAndGet(-bytes);
           pending.remove(number);
           result.complete(answer);
         },
         failure -> {
+          bytesInFlight.addAndGet(-bytes);
           pending.remove(number);
           result.completeExceptionally(failure);
         });
@@ -116,8 +131,10 @@ public final class WatchedChannel implements RequestChannel {
       return;
     }
     Map<Long, CompletableFuture<byte[]>> waiting = Map.copyOf(pending);
+    long transferMs =
+        Math.min(MAX_TRANSFER_MS, (bytesInFlight.get() + lastResponseBytes) / MIN_BYTES_PER_MS);
     Futures.whenDone(
-        channel.request(PROBE, Duration.ofMillis(timing.probeTimeoutMs())),
+        channel.request(PROBE, Duration.ofMillis(timing.probeTimeoutMs() + transferMs)),
         answer -> {
           lastResponseNanos = System.nanoTime();
           scheduleCheck(timing.probeIntervalMs());

@@ -176,13 +176,18 @@ public final class Envelopes {
     try {
       return downloadDirectly(what, reference);
     } catch (PayloadException failed) {
-      if (relay == null || !relay.replacesStore()) {
+      if (relay == null
+          || !relay.replacesStore() && (relay.isMember() || LargeValues.isOutage(failed))) {
         throw failed;
       }
       if (large == null) {
         TransferScope.admit(reference.jsonBytes());
       }
-      return relay.download(what, reference);
+      try {
+        return relay.download(what, reference);
+      } catch (PayloadException notRelayed) {
+        throw relay.replacesStore() || LargeValues.isOutage(notRelayed) ? notRelayed : failed;
+      }
     }
   }
 

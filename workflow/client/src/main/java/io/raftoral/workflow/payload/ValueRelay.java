@@ -29,6 +29,11 @@ public interface ValueRelay {
   /** Whether all uploads must be relayed, and all downloads that fail locally. Does not block. */
   boolean replacesStore();
 
+  /** Whether this process is a node, which verifies its store and proposes references itself. */
+  default boolean isMember() {
+    return false;
+  }
+
   /**
    * Returns the limits for a process without a store; null to send values inline. Does not block.
    */

@@ -8,6 +8,9 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.payload.LargeValues;
+import io.raftoral.workflow.payload.ValueReference;
+import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -884,7 +887,13 @@ public sealed interface Request {
       implements OfStore {}
 
   /** Reads one part of an object, without decrypting it. A short part is the last one. */
-  record Download(String reference, int offset) implements OfStore {}
+  record Download(String reference, int offset) implements OfStore {
+    /** Whether the object is a temporary one, such as the input of a task. */
+    public boolean isTemporary() {
+      ValueReference parsed = ValueReference.of(reference.getBytes(StandardCharsets.UTF_8));
+      return parsed != null && parsed.name().startsWith(LargeValues.TRANSFERS);
+    }
+  }
 
   /**
    * Erases the large values of a workflow ID that has no runs. The response is the next request's

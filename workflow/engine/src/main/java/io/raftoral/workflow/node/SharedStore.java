@@ -65,7 +65,7 @@ final class SharedStore extends ProtocolRelay {
   }
 
   @Override
-  protected boolean isMember() {
+  public boolean isMember() {
     return true;
   }
 
@@ -88,7 +88,12 @@ final class SharedStore extends ProtocolRelay {
   public boolean replacesStore() {
     return settings.payloadStore() == null
         ? limits() != null
-        : !verified && engine.get().views().format() >= Format.SIXTH && !isSoleVoter();
+        : !verified && canVerify() && !isSoleVoter();
+  }
+
+  /** Also true on a node that has just started, and knows of no member with an older release. */
+  private boolean canVerify() {
+    return engine.get().views().format() >= Format.SIXTH || engine.get().views().mayRaiseFormat();
   }
 
   private boolean isSoleVoter() {

@@ -5,18 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.VariableCondition;
+import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.LargeValues;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,12 +53,26 @@ class LargeValueRequestsTest {
                 return "";
               })
           .withSearchable("customer", "tag");
+  private static final TaskType<String, String> ECHO =
+      TaskType.of("echo", String.class, String.class);
+  private static final WorkflowType<Integer, String> TASK =
+      WorkflowType.of(
+          "task",
+          1,
+          Integer.class,
+          String.class,
+          (context, size) ->
+              context.task(ECHO, "x".repeat(size)).withRetry(RetryPolicy.NONE).call());
   private static final String LARGE = "x".repeat(2_000);
 
   @TempDir private Path data;
   @TempDir private Path objects;
 
   private RaftoralNode start() {
+    return builder().start();
+  }
+
+  private NodeBuilder builder() {
     return Raftoral.node("n1")
         .listen("127.0.0.1:0")
         .peers("n1=127.0.0.1:0")
@@ -59,7 +80,7 @@ class LargeValueRequestsTest {
         .clientTimeout(Duration.ofMinutes(1))
         .payloadStore(PayloadStore.of(ObjectStore.directory(objects)).withThresholdBytes(1024))
         .register(ORDER)
-        .start();
+        .register(TASK);
   }
 
   private static RunFilter where(String name, String value) {
@@ -150,5 +171,31 @@ class LargeValueRequestsTest {
       assertThatThrownBy(() -> relayed.upload("../values", new byte[1], false))
           .hasMessageContaining("malformed tag");
     }
+  }
+
+  @Test
+  void aWorkerAndAClientWithoutTheStoreExchangeLargeValues() {
+    try (RaftoralNode node = start();
+        RaftoralClient client =
+            RaftoralClient.connect(List.of(node.address()), Duration.ofMinutes(1));
+        Worker _ = client.worker().handle(ECHO, (input, _) -> input).start()) {
+      assertThat(client.start(TASK, "t", 2_200_000).result().length()).isEqualTo(2_200_000);
+    }
+  }
+
+  @Test
+  void aNodeThatHasJustStartedWritesNoValueToAnUnverifiedStore() throws IOException {
+    List<Integer> ports = FreePorts.find(2);
+    try (RaftoralNode node =
+        builder()
+            .listen("127.0.0.1:" + ports.getFirst())
+            .peers("n1=127.0.0.1:%d,n2=127.0.0.1:%d".formatted(ports.toArray()))
+            .clientTimeout(Duration.ofMillis(500))
+            .start()) {
+      assertThatThrownBy(() -> node.client().start(ORDER, "o", new Order(LARGE, "ann", false)))
+          .isInstanceOf(RefusedException.class);
+    }
+    assertThat(ObjectStore.directory(objects).list("", "", 100))
+        .noneMatch(name -> name.contains(LargeValues.tag("", "o")));
   }
 }

@@ -6,6 +6,8 @@ import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.workflow.access.AccessFile;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.CompletionToken;
@@ -72,6 +74,7 @@ class NodeAccessTest extends RequestServerFixture {
       Describe: member operator reader service
       Diverged: member
       Download: member operator reader service
+      Download temporary: member operator reader service worker
       EraseValues: member operator
       ExchangeTasks: member operator worker
       ExtendLease: member
@@ -321,6 +324,9 @@ class NodeAccessTest extends RequestServerFixture {
     all.put("AskCluster brief", new Request.AskCluster(true));
     all.put("AskNode brief", new Request.AskNode(true));
     all.put("Upload for state", new Request.Upload("", List.of(), JSON, true));
+    ValueReference input =
+        new ValueReference("transfers/1-" + "a".repeat(32), 1, "b".repeat(64), "");
+    all.put("Download temporary", new Request.Download(Payloads.text(input.encode()), 0));
     all.put("Query settle", Request.Query.settle("w"));
     all.put("Replicas retry", new Request.Replicas("w", Request.Replicas.Decision.RETRY));
     all.put("Replicas skip", new Request.Replicas("w", Request.Replicas.Decision.SKIP));
