@@ -96,6 +96,23 @@ public final class ExceptionFields {
     return kept;
   }
 
+  /** Marks the fields in packages that are not open as omitted, as releases before 0.6.0 did. */
+  public static Map<String, String> omitClosed(Class<?> type, Map<String, String> json) {
+    Map<String, String> kept = new TreeMap<>(json);
+    try {
+      fields(type)
+          .forEach(
+              (name, field) -> {
+                if (!field.trySetAccessible()) {
+                  kept.replace(name, OMITTED);
+                }
+              });
+    } catch (RuntimeException | LinkageError notSerializable) {
+      // Rebuilding fails for the same reason.
+    }
+    return kept;
+  }
+
   /** Returns whether a field is marked as omitted. */
   public static boolean isPartial(Map<String, String> json) {
     return json.containsValue(OMITTED);

@@ -121,7 +121,7 @@ final class LostState {
     Object copy;
     try {
       copy = payloads.decode("a value", type, json);
-    } catch (RuntimeException writeOnly) {
+    } catch (RuntimeException | Error writeOnly) {
       // The reader may use another class. If it does not, it fails with this exception.
       return null;
     }

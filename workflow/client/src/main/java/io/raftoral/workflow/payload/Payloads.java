@@ -180,7 +180,7 @@ public final class Payloads {
       return onLoss == OnLoss.IGNORE || type == Void.class
           ? null
           : LostState.find(this, type, value, json);
-    } catch (RuntimeException | LinkageError | StackOverflowError failed) {
+    } catch (RuntimeException | Error failed) {
       // For example, another thread has changed an unmarked cache.
       return "the fields of "
           + type.getTypeName()

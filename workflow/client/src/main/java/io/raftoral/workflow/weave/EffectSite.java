@@ -346,14 +346,19 @@ final class EffectSite {
           context, resolved instanceof Class<?> plain ? boxed(plain) : resolved, entry, arguments);
     } catch (SideEffectFailedException failed) {
       Throwable rebuilt =
-          exceptions
-              .withCorrections(context instanceof RunOfFormat run && run.hasCorrections())
+          exceptionsOf(context)
               .rebuild(failed, context instanceof RunOfFormat run && run.format() >= Format.THIRD);
       if (context instanceof RunOfFormat run) {
         run.onFailureRebuilt(rebuilt);
       }
       throw rebuilt;
     }
+  }
+
+  private Rebuilder exceptionsOf(WorkflowContext context) {
+    return context instanceof RunOfFormat run
+        ? exceptions.forRun(run.hasCorrections(), run.edition())
+        : exceptions;
   }
 
   /** One call of the method. */
@@ -393,12 +398,12 @@ final class EffectSite {
 
     @Override
     public boolean canRebuild(SideEffectFailedException failure, int format) {
-      return exceptions.canRebuild(failure, format);
+      return exceptionsOf(context).canRebuild(failure, format);
     }
 
     @Override
     public @Nullable String jvmRestriction(SideEffectFailedException failure) {
-      return exceptions.jvmRestriction(failure);
+      return exceptionsOf(context).jvmRestriction(failure);
     }
 
     @Override

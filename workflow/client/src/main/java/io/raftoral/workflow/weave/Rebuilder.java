@@ -33,19 +33,23 @@ final class Rebuilder {
   private final @Nullable ClassLoader loader;
   private final Payloads payloads;
 
+  /** Edition 1 code may catch the wrapper that it receives for a package that is not open. */
+  private final boolean restoresClosedFields;
+
   /** Finds classes by {@code loader}, null for the JDK's own. */
   Rebuilder(@Nullable ClassLoader loader) {
-    this(loader, Payloads.of(Format.SECOND));
+    this(loader, Payloads.of(Format.SECOND), false);
   }
 
-  private Rebuilder(@Nullable ClassLoader loader, Payloads payloads) {
+  private Rebuilder(@Nullable ClassLoader loader, Payloads payloads, boolean restoresClosedFields) {
+    this.restoresClosedFields = restoresClosedFields;
     this.loader = loader;
     this.payloads = payloads;
   }
 
-  /** Returns a rebuilder that reads fields as a run with or without the corrections of format 6. */
-  Rebuilder withCorrections(boolean hasCorrections) {
-    return new Rebuilder(loader, Payloads.of(Format.SECOND, hasCorrections));
+  /** Returns a rebuilder that reads fields by the rules of a run. */
+  Rebuilder forRun(boolean hasCorrections, int edition) {
+    return new Rebuilder(loader, Payloads.of(Format.SECOND, hasCorrections), edition >= 2);
   }
 
   /**
@@ -105,7 +109,13 @@ final class Rebuilder {
 
   private boolean losesField(RecordedException recorded, boolean strict) {
     Class<? extends Exception> type = exceptionClass(recorded.type());
-    return type != null && ExceptionFields.losesField(type, recorded.fields(), strict);
+    return type != null
+        && (!usable(type, recorded.fields()).equals(recorded.fields())
+            || ExceptionFields.losesField(type, recorded.fields(), strict));
+  }
+
+  private Map<String, String> usable(Class<?> type, Map<String, String> fields) {
+    return restoresClosedFields ? fields : ExceptionFields.omitClosed(type, fields);
   }
 
   private boolean causeLosesField(RecordedException recorded) {
@@ -142,7 +152,7 @@ final class Rebuilder {
     if (exceptionClass(type) != null && isFirstWarning(type)) {
       LOG.warn(
           "{} cannot be rebuilt from the journal: where a side effect throws it, catch SideEffectFailedException and test"
-              + " isA({}.class), or throw your own exception with serializable fields. In a module, open the packages of its fields' classes",
+              + " isA({}.class), or throw your own exception with serializable fields. In a module, open its package or use edition 2, and open the packages of its fields' classes",
           type,
           type.substring(type.lastIndexOf('.') + 1));
     }
@@ -200,7 +210,8 @@ final class Rebuilder {
       Throwable rebuilt =
           fields == null
               ? null
-              : ExceptionFields.make(type, message == null ? "" : message, fields, payloads);
+              : ExceptionFields.make(
+                  type, message == null ? "" : message, usable(type, fields), payloads);
       boolean hasFields = rebuilt != null;
       if (rebuilt == null) {
         rebuilt = make(type, new Class<?>[] {String.class}, message);

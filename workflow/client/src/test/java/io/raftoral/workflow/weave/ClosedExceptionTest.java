@@ -1,0 +1,33 @@
+package io.raftoral.workflow.weave;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.sun.jdi.connect.IllegalConnectorArgumentsException;
+import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Result;
+import org.junit.jupiter.api.Test;
+
+/** The exception has a field in a package that is not open, and no constructor for its message. */
+class ClosedExceptionTest {
+  private final Rebuilder rebuilder = new Rebuilder(ClassLoader.getSystemClassLoader());
+  private final Result.Failure failure =
+      Result.Failure.of(new IllegalConnectorArgumentsException("invalid", "port"));
+  private final SideEffectFailedException failed =
+      failure.explain(new SideEffectFailedException("effect", failure.type(), failure.message()));
+
+  @Test
+  void edition2RebuildsItWithItsFields() {
+    assertThat(rebuilder.forRun(true, 2).rebuild(failed, true))
+        .isInstanceOfSatisfying(
+            IllegalConnectorArgumentsException.class,
+            rebuilt -> assertThat(rebuilt.argumentNames()).containsExactly("port"));
+    assertThat(rebuilder.forRun(true, 2).canRebuild(failed, Format.SIXTH)).isTrue();
+  }
+
+  @Test
+  void edition1StillThrowsTheWrapperThatOlderProgramsCatch() {
+    assertThat(rebuilder.forRun(true, 1).rebuild(failed, true)).isSameAs(failed);
+    assertThat(rebuilder.forRun(false, 1).canRebuild(failed, Format.FIFTH)).isFalse();
+  }
+}
