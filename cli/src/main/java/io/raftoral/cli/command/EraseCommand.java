@@ -35,7 +35,8 @@ final class EraseCommand implements Callable<Integer> {
     screen.line(
         client.json()
             ? Json.text(Json.object().put("workflow", id).put("accepted", true))
-            : "no run or large value of " + id + " is left; delete its exported copies yourself");
+            : id
+                + " is erased, if it existed; exports and large values that release 0.5.0 wrote remain");
     return ExitCode.OK;
   }
 }

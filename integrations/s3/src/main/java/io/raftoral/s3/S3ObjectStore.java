@@ -207,7 +207,13 @@ public final class S3ObjectStore implements ObjectStore, AutoCloseable {
     }
     if (deleteVersion(name, current.orElse(null))) {
       // The object may be older than the bucket's versioning.
-      deleteVersion(name, "null");
+      try {
+        deleteVersion(name, "null");
+      } catch (IOException hidden) {
+        // Keep the name listed, so that a repeated erasure finds the hidden version.
+        put(name, new byte[0]);
+        throw hidden;
+      }
     }
   }
 

@@ -503,9 +503,9 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Deletes all runs of a workflow ID, and removes their large values from the {@link PayloadStore}
-   * without waiting for its backup window. This includes the values of runs that have expired.
-   * Backups then lack those values. Exported copies are not deleted. Safe to repeat; do not start
-   * the ID until it has returned.
+   * without waiting for its backup window. This includes the values of runs that have expired, but
+   * not those that release 0.5.0 wrote. Backups then lack those values. Exported copies are not
+   * deleted. Safe to repeat; do not start the ID until it has returned.
    *
    * @throws RefusedException as {@link #delete(String, long)} does, or if another workflow, such as
    *     the parent, still refers to one of the values

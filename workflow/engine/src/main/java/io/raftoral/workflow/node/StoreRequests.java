@@ -21,6 +21,7 @@ import java.io.IOException;
 import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -92,20 +93,35 @@ final class StoreRequests {
     }
     byte[] last = RequestValues.open(envelopes, "an uploaded part", request.lastPart());
     List<ValueReference> parts = request.earlierParts().stream().map(StoreRequests::parse).toList();
+    if (parts.stream()
+            .map(ValueReference::name)
+            .filter(
+                name ->
+                    name.startsWith(LargeValues.TRANSFERS)
+                        && LargeValues.tagIn(name).equals(request.tag()))
+            .distinct()
+            .count()
+        != parts.size()) {
+      throw new RefusedException(
+          Code.BAD_REQUEST, "the parts must be distinct uploads with the same tag");
+    }
     long bytes = parts.stream().mapToLong(ValueReference::jsonBytes).sum() + last.length - 1;
     int max = envelopes.maxValueBytes(0);
     if (last.length < 2 || bytes > max) {
       throw new LimitExceededException(
           "the value has " + bytes + " bytes, but the node's payload store takes up to " + max);
     }
-    ByteBuffer json = ByteBuffer.allocate((int) bytes);
+    List<byte[]> contents = new ArrayList<>();
     for (ValueReference part : parts) {
       byte[] content = RequestValues.open(envelopes, "an uploaded part", part.encode());
       if (content.length != part.jsonBytes()) {
         throw new RefusedException(Code.BAD_REQUEST, part.name() + " has another size");
       }
-      json.put(content);
+      contents.add(content);
     }
+    ByteBuffer json = ByteBuffer.allocate((int) bytes);
+    contents.forEach(json::put);
+    contents.clear();
     json.put(last, 1, last.length - 1);
     Envelopes target = request.forState() ? envelopes : envelopes.forTransfer();
     return new Answer.Answered(

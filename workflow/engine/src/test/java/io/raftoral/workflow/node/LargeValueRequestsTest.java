@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.raftoral.transport.testing.FreePorts;
+import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
@@ -21,9 +22,15 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.VariableCondition;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.client.Certificates;
+import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.ProtocolClient;
+import io.raftoral.workflow.client.RemoteClient;
+import io.raftoral.workflow.client.Requester;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.LargeValues;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -170,6 +177,21 @@ class LargeValueRequestsTest {
       }
       assertThatThrownBy(() -> relayed.upload("../values", new byte[1], false))
           .hasMessageContaining("malformed tag");
+      String tag = relayed.uploadPolicy("w").tag();
+      String part = Payloads.text(relayed.upload(tag, new byte[1], false));
+      for (Request forged :
+          List.of(
+              new Request.Upload(tag, List.of(part, part), new byte[2], false),
+              new Request.Upload("0".repeat(16), List.of(part), new byte[2], false))) {
+        try (Requester raw =
+            RemoteClient.requester(
+                List.of(HostPort.parse("node", node.address())),
+                "",
+                Certificates.security(null, false))) {
+          assertThatThrownBy(() -> raw.ask(forged, Deadline.afterMs(60_000)))
+              .hasMessageContaining("distinct uploads");
+        }
+      }
     }
   }
 
