@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.lifecycle;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.operation.MutationListener;
@@ -8,6 +7,8 @@ import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -22,9 +23,10 @@ final class WarningReporter {
 
   private final RunServices services;
 
-  /** When a handler last failed, by workflow ID, oldest first. */
-  @GuardedBy("this")
-  private final LinkedHashMap<String, Long> failures = new LinkedHashMap<>();
+  /**
+   * When a handler last failed, by workflow ID, oldest first. The apply thread copies it on write.
+   */
+  private volatile LinkedHashMap<String, Long> failures = new LinkedHashMap<>();
 
   WarningReporter(RunServices services) {
     this.services = services;
@@ -48,20 +50,27 @@ final class WarningReporter {
     }
   }
 
-  private synchronized void onHandlerFailed(String workflowId, long atMs) {
-    failures.putLast(workflowId, atMs);
-    if (failures.size() > MAX_NAMED_RUNS) {
-      failures.pollFirstEntry();
+  private void onHandlerFailed(String workflowId, long atMs) {
+    LinkedHashMap<String, Long> changed = new LinkedHashMap<>(failures);
+    changed.putLast(workflowId, atMs);
+    if (changed.size() > MAX_NAMED_RUNS) {
+      changed.pollFirstEntry();
     }
+    failures = changed;
   }
 
   /** All nodes know the failures, so only the leader reports them. */
-  synchronized @Nullable String failedHandlers() {
-    failures.values().removeIf(atMs -> atMs < services.clock().nowMs() - ATTENTION_MS);
-    return failures.isEmpty() || !services.proposer().isLeader()
+  @Nullable String failedHandlers() {
+    long sinceMs = services.clock().nowMs() - ATTENTION_MS;
+    List<String> recent =
+        failures.entrySet().stream()
+            .filter(each -> each.getValue() >= sinceMs)
+            .map(Map.Entry::getKey)
+            .toList();
+    return recent.isEmpty() || !services.proposer().isLeader()
         ? null
         : "signal handlers failed within the last hour, most recently in "
-            + String.join(", ", failures.sequencedKeySet().reversed())
+            + String.join(", ", recent.reversed())
             + "; raftoral workflow describe shows the signals, which may have to be sent again";
   }
 }
