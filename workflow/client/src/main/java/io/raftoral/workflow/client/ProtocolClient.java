@@ -45,6 +45,7 @@ import io.raftoral.workflow.base.Discreet;
 import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ResultViews;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.ValueRelay;
 import io.raftoral.workflow.payload.ValueWarnings;
@@ -937,7 +938,10 @@ public final class ProtocolClient implements RaftoralClient {
         boolean isView =
             !completed.resultType().isEmpty()
                 && !completed.resultType().equals(resultType.getTypeName());
-        if (loss != null && isView) {
+        if (loss != null
+            && isView
+            && !ResultViews.readsNothing(
+                new TypedValue(PAYLOADS, Object.class, value), completed.resultJson())) {
           ValueWarnings.once(
               loss, "a " + completed.resultType() + " is read as another class: " + loss);
         } else if (loss != null) {
