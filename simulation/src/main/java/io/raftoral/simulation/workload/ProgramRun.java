@@ -237,12 +237,18 @@ final class ProgramRun {
     try {
       context.saga(
           saga -> {
-            saga.compensateWith(() -> see(outcome(effect(Program.UNDO, false))));
+            saga.compensateWith(this::compensate);
             return run(steps);
           });
     } catch (Program.Declined declined) {
       see(Program.FAILED);
     }
+  }
+
+  /** A compensation must behave the same with and without a shield of its own. */
+  private void compensate() {
+    Effect<Long> undo = effect(Program.UNDO, false);
+    see(step % 2 == 0 ? outcome(undo) : context.shielded(() -> outcome(undo)));
   }
 
   private ChildWorkflow<Long> child(String program) {
@@ -273,13 +279,11 @@ final class ProgramRun {
     return step % 2 == 0 ? effect : effect.withRecordedInput(shown);
   }
 
-  private static String outcome(Effect<Long> effect) {
+  private String outcome(Effect<Long> effect) {
     try {
       return "" + effect.call();
-    } catch (OutcomeUnknownException unknown) {
-      return Program.UNKNOWN;
-    } catch (SideEffectFailedException failed) {
-      return Program.FAILED;
+    } catch (OutcomeUnknownException | SideEffectFailedException thrown) {
+      return context.isStepFailure(thrown) ? Program.FAILED : Program.UNKNOWN;
     }
   }
 }
