@@ -16,6 +16,7 @@ import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
@@ -58,15 +59,16 @@ final class RunRow implements AutoCloseable {
 
   /** Returns the statement for a table with these optional columns. */
   static String insert(List<String> columns) {
-    return """
+    return String.format(
+        Locale.ROOT,
+        """
       INSERT INTO raftoral_runs (history, cluster_id, run, workflow_id, type, version, status,
         started_at, ended_at, parent_run, failure_type, failure_message,
         headers, variables, input, result, original%s)
       VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?::jsonb, ?::jsonb, ?::jsonb, ?::jsonb, ?%s)
-      ON CONFLICT (ended_at, cluster_id, run) DO NOTHING"""
-        .formatted(
-            columns.isEmpty() ? "" : ", " + String.join(", ", columns),
-            ", ?".repeat(columns.size()));
+      ON CONFLICT (ended_at, cluster_id, run) DO NOTHING""",
+        columns.isEmpty() ? "" : ", " + String.join(", ", columns),
+        ", ?".repeat(columns.size()));
   }
 
   /** Reads a run, and returns its approximate size. */
