@@ -30,6 +30,7 @@ import io.raftoral.workflow.wire.Format;
 import java.lang.reflect.Method;
 import java.lang.reflect.Type;
 import java.util.Arrays;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -109,11 +110,12 @@ public final class Registration {
             && Arrays.equals(method.getParameterTypes(), effect.getParameterTypes())
             && !options.equals(effect.getAnnotation(SideEffect.class))) {
           throw new ConfigurationException(
-              "the options of @SideEffect %s.%s would be ignored, because the workflow calls it through %s: move them there"
-                  .formatted(
-                      each.getSimpleName(),
-                      effect.getName(),
-                      effect.getDeclaringClass().getSimpleName()));
+              String.format(
+                  Locale.ROOT,
+                  "the options of @SideEffect %s.%s would be ignored, because the workflow calls it through %s: move them there",
+                  each.getSimpleName(),
+                  effect.getName(),
+                  effect.getDeclaringClass().getSimpleName()));
         }
       }
     }

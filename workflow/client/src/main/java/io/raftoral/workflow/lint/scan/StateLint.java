@@ -22,6 +22,7 @@ import io.raftoral.workflow.weave.ShapeReader;
 import java.lang.classfile.ClassModel;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -408,12 +409,13 @@ public final class StateLint {
   private void add(
       Rule rule, Enforcement enforcement, Declared in, int line, String what, String advice) {
     String message =
-        "[%s] %s in %s: %s"
-            .formatted(
-                rule.id(),
-                what,
-                SourceNames.position(in, line),
-                trace.workflow.isEmpty() ? Advice.plain(advice) : advice);
+        String.format(
+            Locale.ROOT,
+            "[%s] %s in %s: %s",
+            rule.id(),
+            what,
+            SourceNames.position(in, line),
+            trace.workflow.isEmpty() ? Advice.plain(advice) : advice);
     found.add(new Advisory(rule, enforcement, ClassIndex.name(in.owner()), line, message));
   }
 }
