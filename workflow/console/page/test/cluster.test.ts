@@ -121,7 +121,7 @@ test('User input to a workflow is rendered as plain text', { skip, timeout: TIME
     await page.goto(console + '#/run/' + encodeURIComponent(id) + '?tab=values');
     await page.locator('h1').waitFor();
     if (long !== '') {
-      await page.getByRole('button', { name: /^Show all/ }).click();
+      await page.getByRole('group', { name: 'Run data' }).getByRole('button', { name: /^Show all/ }).click();
     }
     await page.waitForFunction(
       end => document.querySelector('#content pre')?.textContent?.includes(end) === true,
