@@ -14,6 +14,7 @@
     <version.raftoral>0.6.0-SNAPSHOT</version.raftoral>
     <raftoral.root>${project.basedir}/../../..</raftoral.root>
     <version.micrometer>1.17.2</version.micrometer>
+    <version.protobuf>3.25.9</version.protobuf>
     <!-- Selects the test in the package hosts. -->
     <host>None</host>
   </properties>
@@ -185,6 +186,11 @@
 
   <dependencies>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId><version>${version.micrometer}</version></dependency>
+    <!-- An optional library, for LinkTest. Its dependencies must not affect which versions a host selects. -->
+    <dependency>
+      <groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId><version>${version.protobuf}</version><scope>test</scope>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>test</scope></dependency>
   </dependencies>
