@@ -22,7 +22,7 @@ fi
 configs=()
 for name in "${@:-*}"; do
   found=$(compgen -G "${name%.cfg}.cfg" | sort) || { echo "No configuration has the name $name" >&2; exit 1; }
-  [ $# = 0 ] && found+=$'\n'$(compgen -G "*/*.cfg" | sort)
+  [ $# = 0 ] && found+=$'\n'$(compgen -G "*/*.cfg" | grep -v ^raft/ | sort)
   mapfile -t -O "${#configs[@]}" configs <<< "$found"
 done
 
