@@ -1,6 +1,5 @@
 package io.raftoral.workflow.access;
 
-import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Request;
 import java.util.Set;
 
@@ -52,62 +51,8 @@ public enum Permission {
     };
   }
 
-  /**
-   * Classifies a node request. The switch has no default, and grants nothing by interface, so a new
-   * client request does not compile until it is classified.
-   */
+  /** Returns what a node request requires. */
   public static Permission of(Request request) {
-    return switch (request) {
-      case Request.Strict strict -> of(strict.asked());
-      case Request.AskMembers ignored -> DISCOVER;
-      case Request.AskCluster ask -> ask.brief() ? DISCOVER : READ;
-      case Request.AskNode ask -> ask.brief() ? DISCOVER : READ;
-
-      case Request.PrepareUpload ignored -> UPLOAD;
-      case Request.Upload upload -> upload.forState() ? MEMBER : UPLOAD;
-      case Request.Download part -> part.isTemporary() ? READ_TASKS : READ;
-      case Request.ReadExport ignored -> READ;
-      case Request.AskQueues ignored -> READ;
-      case Request.AskSchedules ignored -> READ;
-      case Request.AskStatistics ignored -> READ;
-      case Request.AskTypes ignored -> READ;
-      case Request.AwaitEnd ignored -> READ;
-      case Request.AwaitUpdate ignored -> READ;
-      case Request.OfWaitSession ignored -> READ;
-      case Request.Describe ignored -> READ;
-      case Request.History ignored -> READ;
-      case Request.ListRuns ignored -> READ;
-      case Request.Search ignored -> READ;
-      case Request.Query query -> query.isSettle() ? MEMBER : READ;
-      case Request.Replicas replicas ->
-          replicas.decision() == Request.Replicas.Decision.NONE ? READ : OPERATE;
-
-      case Request.Start ignored -> START;
-      case Request.StartAgain start -> start.update() ? UPDATE : START;
-      case Request.Signal signal when signal.update() -> UPDATE;
-      case Request.Signal signal -> CompletionToken.isResponse(signal.name()) ? COMPLETE : START;
-
-      case Request.AskTasks ignored -> READ_TASKS;
-      case Request.AwaitTasks ignored -> WORK;
-      case Request.ReportAbandoned ignored -> WORK;
-      case Request.ExchangeTasks ignored -> WORK;
-
-      case Request.AcceptBuild ignored -> OPERATE;
-      case Request.Cancel ignored -> OPERATE;
-      case Request.ChangeExporter ignored -> OPERATE;
-      case Request.ChangeMember ignored -> OPERATE;
-      case Request.ChangeQueue ignored -> OPERATE;
-      case Request.ChangeSchedule ignored -> OPERATE;
-      case Request.CreateSchedule ignored -> OPERATE;
-      case Request.Delete ignored -> OPERATE;
-      case Request.EraseValues ignored -> OPERATE;
-      case Request.PutQueue ignored -> OPERATE;
-      case Request.Restart ignored -> OPERATE;
-      case Request.TakeBackup ignored -> OPERATE;
-
-      case Request.Announce ignored -> MEMBER;
-      case Request.Diverged ignored -> MEMBER;
-      case Request.OfOwner ignored -> MEMBER;
-    };
+    return RequestKind.of(request).permission();
   }
 }

@@ -4,7 +4,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.proto.log.Workers;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.workflow.access.AuditText;
-import io.raftoral.workflow.access.Permission;
+import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.wire.Answer;
@@ -129,19 +129,10 @@ final class NodeAudit {
   }
 
   private @Nullable Logger loggerOf(Request request) {
-    return switch (Permission.of(request)) {
-      case OPERATE ->
-          request instanceof Request.TakeBackup part && !part.view().isEmpty() ? null : operatorLog;
-      case START, UPDATE, COMPLETE -> routineLog;
-      // A node cannot tell whether the client shows these pages or exports them.
-      case READ ->
-          request instanceof Request.History
-                  || request instanceof Request.ReadExport
-                  || request instanceof Request.ListRuns
-                  || request instanceof Request.Search
-              ? routineLog
-              : null;
-      case DISCOVER, UPLOAD, READ_TASKS, WORK, MEMBER -> null;
+    return switch (RequestKind.of(request).audit()) {
+      case OPERATOR -> operatorLog;
+      case ROUTINE -> routineLog;
+      case NONE -> null;
     };
   }
 
@@ -165,9 +156,9 @@ final class NodeAudit {
       case Request.PutQueue put -> "new limits of " + put.shown();
       case Request.CreateSchedule create -> "the definition of " + create.shown();
       case Request.Replicas replicas ->
-          RequestServer.describe(replicas) + " (" + replicas.decision() + ")";
+          RequestKind.describe(replicas) + " (" + replicas.decision() + ")";
       case Request.TakeBackup _ -> "a backup or export of the state";
-      default -> RequestServer.describe(request);
+      default -> RequestKind.describe(request);
     };
   }
 }
