@@ -2,6 +2,9 @@
  * The event loop that runs a node's Raft groups, and its interfaces to the disk, network, state
  * machine and clock. This is the only package of the module that may use threads and time.
  *
+ * <p>This package is public API, for applications that supply their own log store and transport.
+ * Most applications use {@code RaftServer} instead.
+ *
  * <p>On the leader, a command passes through these classes:
  *
  * <pre>
