@@ -23,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
@@ -411,14 +412,32 @@ class ProgrammingModelTest extends Scenarios {
 
   @Test
   void randomNumbersAreTheSameEverywhere() {
-    everywhere(
-        (context, input) -> {
-          int first = context.random().nextInt(1_000_000);
-          context.receive("a", String.class);
-          return String.valueOf(first >= 0);
-        },
-        "true",
-        signal("a", "r", "x"));
+    for (Trouble trouble : Trouble.values()) {
+      List<String> drawn = new CopyOnWriteArrayList<>();
+      TestCluster testCluster =
+          started(
+              (context, input) -> {
+                long first = context.random().nextLong();
+                drawn.add(first + " ");
+                context.receive("a", String.class);
+                String both = first + " " + context.random().nextLong();
+                drawn.add(both);
+                return both;
+              });
+      make(trouble, testCluster);
+      signal("a", "r", "x").accept(testCluster);
+      testCluster.advance(1_000);
+
+      String result = drawn.getLast();
+      assertThat(result.split(" ", -1)).hasSize(2).doesNotHaveDuplicates();
+      assertThat(drawn)
+          .as("%s", trouble)
+          .hasSizeGreaterThan(3)
+          .containsOnly(drawn.getFirst(), result);
+      for (int node = 1; node <= 3; node++) {
+        assertThat(testCluster.describe(node, "w").result()).isEqualTo("\"" + result + "\"");
+      }
+    }
   }
 
   @Test
