@@ -16,7 +16,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -175,7 +175,7 @@ final class FamilyWorkload {
   }
 
   private void inspect(WorkflowEngine engine) {
-    if (finished || engine.views().format() < Format.FIFTH) {
+    if (finished || !FormatFeature.WORKFLOW_MESSAGES.isIn(engine.views().format())) {
       return;
     }
     started = true;

@@ -19,7 +19,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -484,7 +484,8 @@ final class RunRules {
       }
       return;
     }
-    run.chainStart = step.meta().format() < Format.THIRD ? run.chainStart : before.chainStart;
+    run.chainStart =
+        !FormatFeature.RUN_CHAINS.isIn(step.meta().format()) ? run.chainStart : before.chainStart;
     List<String> pending = new ArrayList<>(before.inbox);
     for (Outcome.InboxEntry entry : step.state().inbox(before.info)) {
       if (CompletionToken.isResponse(entry.name()) && !run.inbox.contains(entry.requestId())) {

@@ -14,7 +14,7 @@ import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.net.ConnectException;
 import java.nio.charset.StandardCharsets;
@@ -102,7 +102,7 @@ final class SharedStateWorkload {
   private void poll(WorkflowEngine engine) {
     RunDescription run = engine.views().describe(ID);
     if (run == null) {
-      if (engine.views().format() >= Format.FIFTH && (started || !healed)) {
+      if (FormatFeature.COOPERATIVE_RUNS.isIn(engine.views().format()) && (started || !healed)) {
         started = true;
         var _ =
             engine

@@ -22,7 +22,7 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime.EffectRun;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.TaskExecution;
 import io.raftoral.workflow.worker.WorkerBuilder;
@@ -220,7 +220,7 @@ final class TaskWorkload implements SimWorker.Environment {
   }
 
   private void createQueue(WorkflowEngine engine) {
-    if (engine.views().format() >= Format.FIFTH) {
+    if (FormatFeature.EXECUTION_RECORDS.isIn(engine.views().format())) {
       QueueLimits limits = QueueLimits.atMost(16).withKeptFor(Duration.ofSeconds(5));
       Futures.whenDone(
           engine

@@ -15,7 +15,7 @@ import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.access.Permission;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -165,7 +165,7 @@ final class BatchRoutes {
 
   private boolean supportsRunNumbers() {
     return client.clusterStatus(false).nodes().stream()
-        .anyMatch(node -> node.format() >= Format.THIRD);
+        .anyMatch(node -> FormatFeature.RUN_TARGETS.isIn(node.format()));
   }
 
   /**

@@ -18,7 +18,7 @@ import io.raftoral.workflow.base.Durations;
 import io.raftoral.workflow.bytecode.KotlinCode;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.payload.Generics;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
@@ -347,7 +347,10 @@ final class EffectSite {
     } catch (SideEffectFailedException failed) {
       Throwable rebuilt =
           exceptionsOf(context)
-              .rebuild(failed, context instanceof RunOfFormat run && run.format() >= Format.THIRD);
+              .rebuild(
+                  failed,
+                  context instanceof RunOfFormat run
+                      && RunFeature.REBUILT_CAUSES.isIn(run.format()));
       if (context instanceof RunOfFormat run) {
         run.onFailureRebuilt(rebuilt);
       }

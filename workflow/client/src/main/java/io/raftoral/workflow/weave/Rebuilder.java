@@ -5,7 +5,7 @@ import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.payload.ExceptionFields;
 import io.raftoral.workflow.payload.ExceptionFields.RestrictedJvmException;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Modifier;
@@ -38,7 +38,7 @@ final class Rebuilder {
 
   /** Finds classes by {@code loader}, null for the JDK's own. */
   Rebuilder(@Nullable ClassLoader loader) {
-    this(loader, Payloads.of(Format.SECOND), false);
+    this(loader, Payloads.of(RunFeature.DECLARED_TYPES.since()), false);
   }
 
   private Rebuilder(@Nullable ClassLoader loader, Payloads payloads, boolean restoresClosedFields) {
@@ -49,7 +49,8 @@ final class Rebuilder {
 
   /** Returns a rebuilder that reads fields by the rules of a run. */
   Rebuilder forRun(boolean hasCorrections, int edition) {
-    return new Rebuilder(loader, Payloads.of(Format.SECOND, hasCorrections), edition >= 2);
+    return new Rebuilder(
+        loader, Payloads.of(RunFeature.DECLARED_TYPES.since(), hasCorrections), edition >= 2);
   }
 
   /**
@@ -102,7 +103,7 @@ final class Rebuilder {
       LOG.debug("{} can be rebuilt only on other JVMs", failed.failureType(), restricted);
     }
     // Writers of older formats did not check causes and unreadable values, so readers must not.
-    boolean strict = format >= Format.FIFTH;
+    boolean strict = RunFeature.STRICT_REBUILDS.isIn(format);
     return recorded == null
         || !(losesField(recorded, strict) || strict && causeLosesField(recorded));
   }

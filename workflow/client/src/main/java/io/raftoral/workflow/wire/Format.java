@@ -9,9 +9,11 @@ package io.raftoral.workflow.wire;
  * upgrades and rollbacks. An older release stops at the command that raises the format, and rejects
  * any later state, because dropping unknown fields would make it diverge.
  *
- * <p>A new field or kind of command needs a new format, and its proposer must first call the
- * engine's {@code ClusterCapabilities.requireFormat}. A run keeps the format in which it started,
- * because replicas compare its output with the journal byte by byte.
+ * <p>A new field or kind of command needs a new format and a {@link FormatFeature}. Its proposer
+ * first checks {@link FormatFeature#isIn}, or calls the engine's {@code
+ * ClusterCapabilities.requireFormat}. A run keeps the format in which it started, because replicas
+ * compare its output with the journal byte by byte; {@link RunFeature} names what depends on that
+ * format.
  */
 public final class Format {
   /** Release 0.1.0. */
@@ -35,16 +37,5 @@ public final class Format {
   /** The newest format that this release supports. */
   public static final int NEWEST = SIXTH;
 
-  /**
-   * Nodes announce their newest format among their workflow types, since release 0.1.0 replicates
-   * nothing else of an announcement. No workflow type can have this name.
-   */
-  public static final String TYPE = "#format";
-
   private Format() {}
-
-  /** Returns the pseudo-type with which a node announces a format. */
-  public static TypeVersion announced(int format) {
-    return new TypeVersion(TYPE, format);
-  }
 }

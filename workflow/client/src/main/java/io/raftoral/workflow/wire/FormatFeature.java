@@ -1,12 +1,142 @@
 package io.raftoral.workflow.wire;
 
 /**
- * Names what a {@link Format} allows, so that other code needs no format numbers. Pass the group's
- * format to decide what may be written, and a run's format to decide how it encodes values.
+ * Names what a group's {@link Format} allows, so that other code needs no format numbers. The
+ * group's format can rise during a run, so whatever replay depends on must be recorded in the
+ * journal, or be a {@link RunFeature}.
  */
 public enum FormatFeature {
+  /** Runs and schedules store headers. */
+  RUN_HEADERS(Format.SECOND),
+
+  /** A start may have a signal or a request ID, or reuse a workflow ID. */
+  START_OPTIONS(Format.SECOND),
+
+  /** Nodes announce their newest format. */
+  FORMAT_ANNOUNCEMENTS(Format.SECOND),
+
+  /** Timers are stored only with their branch. */
+  UNINDEXED_TIMERS(Format.SECOND),
+
+  /** A sleeping run stores what it waits for. */
+  SLEEPING_ACTIVITIES(Format.SECOND),
+
+  /** Replicas report divergences through the log. */
+  DIVERGENCE_REPORTS(Format.SECOND),
+
+  /** Schedules store their last due time, count all missed ones, and can be retimed. */
+  LAST_DUE_TIME(Format.SECOND),
+
+  /** A history cursor names its run. */
+  RUN_IN_CURSOR(Format.SECOND),
+
+  /** Any node may own workflows, and nodes announce their configuration. */
+  OWNERS(Format.THIRD),
+
+  /** Runs and side effects may wait in queues. */
+  QUEUES(Format.THIRD),
+
+  /** Stored values may be encrypted. */
+  ENCRYPTION(Format.THIRD),
+
+  /** A start may be delayed. */
+  START_DELAY(Format.THIRD),
+
+  /** A request may address a specific run. */
+  RUN_TARGETS(Format.THIRD),
+
+  /** The state links a run to the start of its chain, and to inherited children. */
+  RUN_CHAINS(Format.THIRD),
+
+  /** Side effects and continued runs record counters. */
+  RUN_COUNTERS(Format.THIRD),
+
+  /** A run's end records the release of its code. */
+  CODE_RELEASES(Format.THIRD),
+
+  /** Side effects record their input and the fingerprints of their arguments. */
+  EFFECT_INPUTS(Format.THIRD),
+
+  /** Requests store their requester and fingerprint. */
+  REQUEST_DETAILS(Format.THIRD),
+
+  /** A message may ask its run to reject unknown fields. */
+  STRICT_MESSAGES(Format.THIRD),
+
+  /** Schedules may be replaced, and changes may be conditional. */
+  SCHEDULE_CHANGES(Format.THIRD),
+
+  /** Schedules record how their runs ended. */
+  SCHEDULE_RESULTS(Format.THIRD),
+
+  /** A restart keeps the times of the entries that it copies. */
+  RESTART_TIMES(Format.THIRD),
+
+  /** A history cursor may point past the last entry of a branch. */
+  CURSOR_AFTER_ENTRY(Format.THIRD),
+
+  /** Nodes announce their builds, and the state records rollouts. */
+  DEPLOYMENTS(Format.FOURTH),
+
+  /** Clients may delete runs. */
+  RUN_DELETION(Format.FOURTH),
+
+  /** Runs store their timeout as well as their deadline. */
+  STORED_TIMEOUTS(Format.FOURTH),
+
+  /** A failed attempt records how it is handled, so replicas need not compute that. */
+  RETRY_DECISIONS(Format.FOURTH),
+
+  /** A parent records the status with which its child ended. */
+  CHILD_STATUS(Format.FOURTH),
+
+  /** Values that a new run inherits are encrypted with the current key. */
+  REENCRYPTION(Format.FOURTH),
+
+  /** The owner table marks slots that have long-running side effects. */
+  GRACE_MARKS(Format.FOURTH),
+
+  /** A signal records whether the node that received it could decode it. */
+  SIGNAL_TYPE_CHECKS(Format.FOURTH),
+
+  /** The applier refuses a schedule whose queue is missing. */
+  SCHEDULE_QUEUE_CHECKS(Format.FOURTH),
+
+  /** A continued run does not inherit responses to completions. */
+  COMPLETION_CLEANUP(Format.FOURTH),
+
   /** Branches and handlers may take turns and share one journal. */
   COOPERATIVE_RUNS(Format.FIFTH),
+
+  /** Nodes announce their schemas, and the state records their history. */
+  SCHEMAS(Format.FIFTH),
+
+  /** The state tracks the progress of exporters. */
+  EXPORTERS(Format.FIFTH),
+
+  /** Finished runs of all slots are indexed in time order. */
+  EXPIRY_INDEX(Format.FIFTH),
+
+  /** Large values may be replaced with references to the payload store. */
+  PAYLOAD_STORE(Format.FIFTH),
+
+  /** The state records which worker executes a task. */
+  EXECUTION_RECORDS(Format.FIFTH),
+
+  /** Workflow code may send messages to other workflows. */
+  WORKFLOW_MESSAGES(Format.FIFTH),
+
+  /** A start may include an update. */
+  UPDATE_WITH_START(Format.FIFTH),
+
+  /** The applier passes a cancellation on to children. */
+  CANCEL_PROPAGATION(Format.FIFTH),
+
+  /** Owners may extend their leases through witnesses. */
+  LEASE_EXTENSIONS(Format.FIFTH),
+
+  /** Members may move, and their names may be reused. */
+  MEMBER_MOVES(Format.FIFTH),
 
   /** The state has a running checksum of the applied entries. */
   LOG_CHECKSUM(Format.SIXTH),
@@ -18,7 +148,16 @@ public enum FormatFeature {
   RUN_WARNINGS(Format.SIXTH),
 
   /** A restarted run waits for a child that is still compensating, and then replaces it. */
-  CHILD_REPLACEMENT(Format.SIXTH);
+  CHILD_REPLACEMENT(Format.SIXTH),
+
+  /** A worker's failure keeps the type of the gateway's wrapper as a supertype. */
+  GATEWAY_FAILURE_TYPES(Format.SIXTH),
+
+  /** Schedules record when and for which version their input was written. */
+  SCHEDULE_INPUT_WRITES(Format.SIXTH),
+
+  /** Members verify that they share one payload store. */
+  STORE_VERIFICATION(Format.SIXTH);
 
   private final int since;
 

@@ -91,7 +91,7 @@ public final class GatewayFailures {
     String delayMs = failure.origin().fields().getOrDefault(DELAY_FIELD, "0");
     supertypes.add(RETRY_AFTER + delayMs);
     Result.Origin origin = workerFailure.origin();
-    if (format >= Format.SIXTH) {
+    if (FormatFeature.GATEWAY_FAILURE_TYPES.isIn(format)) {
       supertypes.add(failure.type());
       // Workflow code sees the supertypes only of a failure that has an origin.
       if (origin.equals(Result.Origin.UNKNOWN)) {

@@ -63,10 +63,10 @@ public sealed interface Result {
 
     /** Returns the parts of this failure that a run of the given format records. */
     public Failure keptIn(int format) {
-      if (format == Format.FIRST) {
+      if (!RunFeature.FAILURE_ORIGINS.isIn(format)) {
         return new Failure(type, message, supertypes);
       }
-      if (format >= Format.FIFTH) {
+      if (RunFeature.PARTIAL_FAILURE_FIELDS.isIn(format)) {
         return this;
       }
       // Replicas of release 0.4.0 would ignore a partial set of fields, and take other branches.

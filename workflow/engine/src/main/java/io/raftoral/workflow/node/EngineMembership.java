@@ -6,7 +6,7 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +44,6 @@ record EngineMembership(WorkflowEngine engine) implements ReplicatedMembership {
 
   @Override
   public boolean supportsMovesAndReuse() {
-    return engine.views().format() >= Format.FIFTH;
+    return FormatFeature.MEMBER_MOVES.isIn(engine.views().format());
   }
 }

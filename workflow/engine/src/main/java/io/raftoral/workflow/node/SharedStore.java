@@ -10,7 +10,7 @@ import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.io.IOException;
 import java.util.List;
@@ -93,7 +93,8 @@ final class SharedStore extends ProtocolRelay {
 
   /** Also true on a node that has just started, and knows of no member with an older release. */
   private boolean canVerify() {
-    return engine.get().views().format() >= Format.SIXTH || engine.get().views().mayRaiseFormat();
+    return FormatFeature.STORE_VERIFICATION.isIn(engine.get().views().format())
+        || engine.get().views().mayRaiseFormat();
   }
 
   private boolean isSoleVoter() {

@@ -7,6 +7,7 @@ import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Build;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.ArrayList;
@@ -93,16 +94,16 @@ class MarkerScannerTest {
         new TypeVersion("w", 2),
         new Build.Code(-1, 7, true, new TreeMap<>(Map.of(" a b\n#code ", 3, "ü", 1))));
     Build build = new Build(types);
-    assertThat(Build.fromAnnouncement(build.toAnnouncement())).isEqualTo(build);
+    assertThat(Announcement.parse(Announcement.buildEntries(build)).build()).isEqualTo(build);
 
     Random random = new Random(1);
     for (int i = 0; i < 2_000; i++) {
-      List<TypeVersion> damaged = new ArrayList<>(build.toAnnouncement());
+      List<TypeVersion> damaged = new ArrayList<>(Announcement.buildEntries(build));
       int at = random.nextInt(damaged.size());
       StringBuilder name = new StringBuilder(damaged.get(at).type());
       name.setCharAt(random.nextInt(name.length()), (char) random.nextInt(128));
       damaged.set(at, new TypeVersion(name.toString(), 2));
-      assertThat(Build.fromAnnouncement(damaged).types()).hasSizeLessThanOrEqualTo(2);
+      assertThat(Announcement.parse(damaged).build().types()).hasSizeLessThanOrEqualTo(2);
     }
   }
 }

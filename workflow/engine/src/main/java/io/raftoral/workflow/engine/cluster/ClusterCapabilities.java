@@ -4,10 +4,12 @@ import io.raftoral.raft.membership.ConfState;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.Comparator;
@@ -31,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * slots in the owner table, and these are assigned only to nodes that {@linkplain TypePlacement can
  * run it}.
  *
- * <p>Each node <em>announces</em> its types through the log. It encodes other properties, such as
- * its labels, as <em>pseudo-types</em>: entries of that list whose names start with {@code #}.
+ * <p>Each node <em>announces</em> its types through the log, along with the other properties of its
+ * {@link Announcement}.
  *
  * <p>A member that has never announced anything is ignored for types: it has not been up yet, and a
  * new cluster must work with a majority. For the format it counts as the oldest release, because
@@ -41,18 +43,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Written by the apply thread and read by any thread.
  */
 public final class ClusterCapabilities implements Ownership.Policy {
-  /**
-   * The pseudo-type that a node announces if it is configured to own a share of the workflows. No
-   * real workflow type can have this name.
-   */
-  public static final TypeVersion SHARING_MARKER = new TypeVersion("#owners", 1);
-
-  /**
-   * The pseudo-type that a node announces while its new build lacks a type and the replay check
-   * keeps work away from it. Such a node executes nothing, so it need not have every type.
-   */
-  private static final TypeVersion CANARY_MARKER = new TypeVersion("#canary", 1);
-
   /** The version number which means that no version can be started. */
   public static final int NONE = 0;
 
@@ -152,7 +142,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   /** Returns the pseudo-types with which this node announces its exporters. */
   public Stream<TypeVersion> exporterAnnouncements() {
-    return localExporters.stream().map(ExportProgress::announcement);
+    return localExporters.stream().map(Announcement::exporterEntry);
   }
 
   /**
@@ -163,7 +153,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
   public boolean hasUnregisteredExporter() {
     List<String> announced =
         ExportProgress.announcedBy(nodes.values().stream().filter(node -> isMember(node.node())));
-    return !announced.containsAll(localExporters) || format < Format.FIFTH && !announced.isEmpty();
+    return !announced.containsAll(localExporters)
+        || !FormatFeature.EXPORTERS.isIn(format) && !announced.isEmpty();
   }
 
   /** Sets the owner table. */
@@ -177,10 +168,10 @@ public final class ClusterCapabilities implements Ownership.Policy {
         Stream.concat(
             TypePlacement.pseudoTypes(labels, types.registered()), settings.announcement());
     if (gated && deployments.dropsType()) {
-      pseudoTypes = Stream.concat(pseudoTypes, Stream.of(CANARY_MARKER));
+      pseudoTypes = Stream.concat(pseudoTypes, Stream.of(Announcement.Flag.CANARY.entry()));
     }
     return sharing.everyNode()
-        ? Stream.concat(Stream.of(SHARING_MARKER), pseudoTypes)
+        ? Stream.concat(Stream.of(Announcement.Flag.OWNERS.entry()), pseudoTypes)
         : pseudoTypes;
   }
 
@@ -225,7 +216,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   @Override
   public boolean isEveryNodeEnabled() {
-    return format >= Format.THIRD && allMembersWantSharing();
+    return FormatFeature.OWNERS.isIn(format) && allMembersWantSharing();
   }
 
   /**
@@ -244,7 +235,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
                 node ->
                     node == null
                         ? owners.isInEffect()
-                        : node.format() >= Format.THIRD && node.types().contains(SHARING_MARKER));
+                        : FormatFeature.OWNERS.isIn(node.format())
+                            && node.announcement().has(Announcement.Flag.OWNERS));
   }
 
   /** Returns whether every node should own a share of the slots but some have none yet. */
@@ -509,7 +501,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /** A member that has never been up is assumed to have every type except the limited ones. */
   private static boolean lacks(
       @Nullable NodeTypes node, TypeVersion wanted, boolean limited, boolean slotsPending) {
-    if (node != null && !limited && node.types().contains(CANARY_MARKER)) {
+    if (node != null && !limited && node.announcement().has(Announcement.Flag.CANARY)) {
       return false;
     }
     return node == null ? limited : slotsPending || !TypePlacement.canRun(node, wanted);

@@ -4,6 +4,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.MarkerScanner;
 import io.raftoral.workflow.engine.state.apply.DeploymentState.Member;
 import io.raftoral.workflow.engine.state.apply.DeploymentState.Snapshot;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Build;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.Rollouts;
@@ -90,7 +91,7 @@ public final class Deployments {
 
   /** The entries with which this node announces its build. */
   public List<TypeVersion> announcement() {
-    return local.toAnnouncement();
+    return Announcement.buildEntries(local);
   }
 
   /** Whether this node's announcement of its current build has been applied. */
@@ -139,14 +140,6 @@ public final class Deployments {
     return localCode(type).fingerprint();
   }
 
-  /** The fingerprint that a member has announced for a type, if any. */
-  public OptionalInt fingerprintOf(long member, TypeVersion type) {
-    return codeOf(members().filter(each -> each.node() == member), type)
-        .filter(code -> !code.equals(Build.Code.UNKNOWN))
-        .mapToInt(Build.Code::fingerprint)
-        .findFirst();
-  }
-
   /**
    * Whether a journal entry was applied after all members had announced this node's code of the
    * run's type. False before format 4.
@@ -182,8 +175,7 @@ public final class Deployments {
             .allMatch(
                 each ->
                     members.contains(
-                        new Member(
-                            each.node(), each.name(), Build.fromAnnouncement(each.types()))));
+                        new Member(each.node(), each.name(), each.announcement().build())));
   }
 
   /** The newest version of a type that any member has announced; 0 if there is none. */

@@ -6,9 +6,10 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.bytecode.DeclaredNames;
 import io.raftoral.workflow.bytecode.PayloadScanner;
 import io.raftoral.workflow.engine.state.apply.SchemaState;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.SchemaHistory;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
@@ -56,7 +57,7 @@ public final class SchemaRegistry {
       String json = schema.toJson();
       chars += json.length();
       if (chars <= MAX_ANNOUNCED_CHARS) {
-        announcement.add(SchemaHistory.toAnnouncement(key, json));
+        announcement.add(Announcement.schemaEntry(key, json));
       } else {
         LOG.warn(
             "Renames in workflow type {} are not detected, because this node's schemas exceed {} characters",
@@ -86,11 +87,13 @@ public final class SchemaRegistry {
   }
 
   /**
-   * Returns the changes that apply to a run. Runs that started before {@link Format#FIFTH} are not
+   * Returns the changes that apply to a run. Runs without {@link RunFeature#SCHEMA_CHECKS} are not
    * checked, so they have none.
    */
   public SchemaChanges changes(RunInfo run) {
-    return run.format() < Format.FIFTH ? SchemaChanges.NONE : changes(run.type(), run.version());
+    return !RunFeature.SCHEMA_CHECKS.isIn(run.format())
+        ? SchemaChanges.NONE
+        : changes(run.type(), run.version());
   }
 
   /** Returns the changes of a type version; none if this node lacks it. */

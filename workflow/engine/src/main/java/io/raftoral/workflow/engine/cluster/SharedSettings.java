@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
@@ -19,7 +20,6 @@ import java.util.stream.Stream;
  * before 0.6.0 announce none. Updated by the apply thread, and read by any thread.
  */
 public final class SharedSettings {
-  private static final String PREFIX = "#setting ";
   private static final String MAX_VALUE_BYTES = "payloadStore.maxValueBytes";
 
   private volatile List<TypeVersion> local = List.of();
@@ -44,7 +44,10 @@ public final class SharedSettings {
     settings.put(
         "retention rules",
         node.retentionRules().stream().map(SharedSettings::describe).sorted().toList());
-    local = settings.entrySet().stream().map(each -> new TypeVersion(PREFIX + each, 1)).toList();
+    local =
+        settings.entrySet().stream()
+            .map(each -> Announcement.settingEntry(each.getKey(), each.getValue()))
+            .toList();
   }
 
   private static String describe(NodeSettings.RetentionRule rule) {
@@ -62,14 +65,12 @@ public final class SharedSettings {
   void update(List<Command.NodeTypes> members) {
     Map<String, Map<String, StringJoiner>> nodesByValue = new TreeMap<>();
     for (Command.NodeTypes member : members) {
-      for (TypeVersion entry : member.types()) {
-        String[] setting = entry.type().split("=", 2);
-        if (setting.length == 2 && setting[0].startsWith(PREFIX)) {
-          nodesByValue
-              .computeIfAbsent(setting[0].substring(PREFIX.length()), _ -> new TreeMap<>())
-              .computeIfAbsent(setting[1], value -> new StringJoiner(", ", value + " on ", ""))
-              .add(member.name());
-        }
+      for (Map.Entry<String, String> setting : member.announcement().settings().entrySet()) {
+        nodesByValue
+            .computeIfAbsent(setting.getKey(), _ -> new TreeMap<>())
+            .computeIfAbsent(
+                setting.getValue(), value -> new StringJoiner(", ", value + " on ", ""))
+            .add(member.name());
       }
     }
     nodesByValue.getOrDefault(MAX_VALUE_BYTES, Map.of()).keySet().stream()

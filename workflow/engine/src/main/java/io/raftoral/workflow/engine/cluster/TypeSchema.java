@@ -9,7 +9,7 @@ import io.raftoral.workflow.bytecode.PayloadScanner;
 import io.raftoral.workflow.payload.BeanProperties;
 import io.raftoral.workflow.payload.NumberMeaning;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -105,7 +105,7 @@ record TypeSchema(
   /** Returns {@link #UNKNOWN} for a schema that this release cannot read. */
   static TypeSchema parse(String json) {
     try {
-      return Payloads.of(Format.FIFTH)
+      return Payloads.of(FormatFeature.SCHEMAS.since())
                   .decode("a schema", TypeSchema.class, json.getBytes(StandardCharsets.UTF_8))
               instanceof TypeSchema schema
           ? schema
@@ -117,7 +117,8 @@ record TypeSchema(
 
   String toJson() {
     return Payloads.text(
-        Payloads.of(Format.FIFTH).encodeStable("a schema", TypeSchema.class, this));
+        Payloads.of(FormatFeature.SCHEMAS.since())
+            .encodeStable("a schema", TypeSchema.class, this));
   }
 
   boolean accepts(String message) {

@@ -7,13 +7,14 @@ import io.raftoral.workflow.SignalTypes;
 import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.CodeAnalysis;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.Shapes;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
 import java.util.List;
@@ -181,7 +182,7 @@ public final class WorkflowTypes {
    */
   public byte[] convertForClients(RunInfo run, String variable, byte[] json) {
     Type type =
-        run.format() == Format.FIRST
+        !RunFeature.DECLARED_TYPES.isIn(run.format())
             ? null
             : variables.get(new VariableName(run.type(), run.version(), variable));
     return type == null ? json : Payloads.forClients("variable " + variable, type, json);
@@ -205,13 +206,13 @@ public final class WorkflowTypes {
   /** Returns the {@link TypeTrait} entries that a node with this newest format announces. */
   public Stream<TypeVersion> traitAnnouncements(int format) {
     return Stream.concat(
-        cooperative.stream().map(TypeTrait.COOPERATIVE::announcement),
+        cooperative.stream().map(type -> Announcement.traitEntry(type, TypeTrait.COOPERATIVE)),
         registered().stream()
             .filter(type -> type.edition() >= 2 && FormatFeature.EDITIONS.isIn(format))
             .map(
                 type ->
-                    TypeTrait.EDITION_2.announcement(
-                        new TypeVersion(type.name(), type.version()))));
+                    Announcement.traitEntry(
+                        new TypeVersion(type.name(), type.version()), TypeTrait.EDITION_2)));
   }
 
   /**

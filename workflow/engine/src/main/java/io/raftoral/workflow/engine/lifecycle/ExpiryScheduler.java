@@ -11,7 +11,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.ExpiryReader;
 import io.raftoral.workflow.engine.state.store.ExportReader;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -95,7 +95,7 @@ final class ExpiryScheduler implements ProposalListener {
       return;
     }
     try {
-      if (services.capabilities().format() >= Format.FIFTH
+      if (FormatFeature.EXPIRY_INDEX.isIn(services.capabilities().format())
           && !services.capabilities().hasUnregisteredExporter()
           && services.proposer().appliedIndex() >= proposedIndex) {
         List<Command> commands = nextCommands();

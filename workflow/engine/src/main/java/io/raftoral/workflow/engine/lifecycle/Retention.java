@@ -8,7 +8,7 @@ import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.store.ExpiryReader;
 import io.raftoral.workflow.engine.state.store.ExpiryScan;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.List;
 import org.slf4j.Logger;
 
@@ -81,7 +81,7 @@ final class Retention {
   }
 
   private boolean isTimeOrdered() {
-    return services.capabilities().format() >= Format.FIFTH;
+    return FormatFeature.EXPIRY_INDEX.isIn(services.capabilities().format());
   }
 
   /** Prefetches the runs that the leader will probably delete next. */

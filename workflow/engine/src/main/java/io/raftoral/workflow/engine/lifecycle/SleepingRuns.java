@@ -14,7 +14,7 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.store.DueIndex;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -190,7 +190,7 @@ public final class SleepingRuns implements SleepScheduler {
    * cannot store them.
    */
   private List<RunActivity> activities(RunHost host) {
-    if (services.capabilities().format() == Format.FIRST) {
+    if (!FormatFeature.SLEEPING_ACTIVITIES.isIn(services.capabilities().format())) {
       return List.of();
     }
     return summarizeWaits(host);

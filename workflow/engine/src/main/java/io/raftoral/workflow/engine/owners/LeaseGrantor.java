@@ -11,7 +11,7 @@ import io.raftoral.workflow.engine.state.model.Command.AssignSlots.Assignment;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -315,7 +315,7 @@ final class LeaseGrantor {
    * set until no member can run it.
    */
   private void updateMarks(BitSet longRunning, long nowNanos) {
-    if (policy.format() < Format.FOURTH) {
+    if (!FormatFeature.GRACE_MARKS.isIn(policy.format())) {
       return;
     }
     marks.recordReported(longRunning, nowNanos);
@@ -403,7 +403,7 @@ final class LeaseGrantor {
    * LeaseWitnesses}, so no lease is extended while a node of that release can become leader.
    */
   private boolean allowsExtensions() {
-    return policy.format() >= Format.FIFTH;
+    return FormatFeature.LEASE_EXTENSIONS.isIn(policy.format());
   }
 
   /**

@@ -21,6 +21,7 @@ import io.raftoral.workflow.engine.index.RunIndex;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.request.RequestErrors;
 import io.raftoral.workflow.engine.request.StrictJson;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -34,8 +35,10 @@ import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.time.Instant;
@@ -340,11 +343,13 @@ public final class EngineViews {
     String next =
         HexFormat.of()
             .formatHex(
-                capabilities.format() >= Format.THIRD ? page.cursorAfterLastEntry() : page.next());
+                FormatFeature.CURSOR_AFTER_ENTRY.isIn(capabilities.format())
+                    ? page.cursorAfterLastEntry()
+                    : page.next());
     return new Answer.History(
         new HistoryPage(
             entries,
-            next.isEmpty() || capabilities.format() == Format.FIRST
+            next.isEmpty() || !FormatFeature.RUN_IN_CURSOR.isIn(capabilities.format())
                 ? next
                 : info.run() + "." + next),
         workers);
@@ -468,7 +473,7 @@ public final class EngineViews {
         || info == null
         || type == null
         || info.run() != end.run()
-        || info.format() == Format.FIRST) {
+        || !RunFeature.DECLARED_TYPES.isIn(info.format())) {
       return end;
     }
     if (!Payloads.differsForClients(type.resultType()) || ValueReference.is(value.json())) {
@@ -556,22 +561,27 @@ public final class EngineViews {
    * version.
    */
   public List<TypeVersion> announcedTypes() {
-    if (config.format() == Format.FIRST) {
+    if (!FormatFeature.FORMAT_ANNOUNCEMENTS.isIn(config.format())) {
       return types.all();
     }
     Stream<TypeVersion> announcements =
         Stream.concat(
-            Stream.of(Format.announced(config.format())), capabilities.announced(config.sharing()));
-    if (config.format() >= Format.FOURTH) {
+            Stream.of(Announcement.formatEntry(config.format())),
+            capabilities.announced(config.sharing()));
+    if (FormatFeature.DEPLOYMENTS.isIn(config.format())) {
       announcements = Stream.concat(announcements, deployments().announcement().stream());
     }
-    if (config.format() >= Format.FIFTH) {
+    if (FormatFeature.COOPERATIVE_RUNS.isIn(config.format())) {
       announcements = Stream.concat(announcements, types.traitAnnouncements(config.format()));
+    }
+    if (FormatFeature.SCHEMAS.isIn(config.format())) {
       announcements = Stream.concat(announcements, deployments().schemas().announcement().stream());
+    }
+    if (FormatFeature.EXPORTERS.isIn(config.format())) {
       announcements = Stream.concat(announcements, capabilities.exporterAnnouncements());
     }
     return Stream.concat(
-            config.format() < Format.THIRD ? announcements.limit(1) : announcements,
+            !FormatFeature.OWNERS.isIn(config.format()) ? announcements.limit(1) : announcements,
             types.all().stream())
         .toList();
   }

@@ -30,7 +30,7 @@ import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.PropertyNames;
 import io.raftoral.workflow.payload.UnknownProperties;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
 import io.raftoral.workflow.wire.Result;
@@ -146,12 +146,12 @@ final class Commands {
         if (!change.workflowId().isEmpty()) {
           RunInfo.checkId(change.workflowId());
         }
-        requireFormatOrFailFast(Format.FIFTH, change.shown());
+        requireFormatOrFailFast(FormatFeature.EXPORTERS, change.shown());
         yield new Command.ChangeExporter(clock.nowMs(), change);
       }
       case Request.Delete delete -> {
         RunInfo.checkId(delete.workflowId());
-        requireFormatOrFailFast(Format.FOURTH, delete.shown());
+        requireFormatOrFailFast(FormatFeature.RUN_DELETION, delete.shown());
         yield new Command.Delete(
             clock.nowMs(), delete.workflowId(), delete.run(), delete.requestId());
       }
@@ -177,13 +177,13 @@ final class Commands {
         yield changeSchedule(change);
       }
       case Request.PutQueue put -> {
-        capabilities.requireFormat(Format.THIRD, put.shown());
+        capabilities.requireFormat(FormatFeature.QUEUES.since(), put.shown());
         // Rejects a name that a run could not use to refer to the queue.
         var _ = QueueEntry.in(put.name());
         yield new Command.PutQueue(clock.nowMs(), put);
       }
       case Request.ChangeQueue change -> {
-        capabilities.requireFormat(Format.THIRD, change.shown());
+        capabilities.requireFormat(FormatFeature.QUEUES.since(), change.shown());
         yield new Command.ChangeQueue(clock.nowMs(), change);
       }
       case Request.ChangeMember change ->
@@ -234,7 +234,9 @@ final class Commands {
   private boolean canDecodeSignal(
       String workflowType, int version, String signal, byte[] json, boolean strict) {
     WorkflowType<?, ?> workflow =
-        capabilities.format() < Format.FOURTH ? null : types.find(workflowType, version);
+        !FormatFeature.SIGNAL_TYPE_CHECKS.isIn(capabilities.format())
+            ? null
+            : types.find(workflowType, version);
     Type declared = workflow == null ? null : Runs.declaredSignalType(workflow, signal);
     Type type =
         workflow == null || declared != null
@@ -259,7 +261,7 @@ final class Commands {
    * member.
    */
   private boolean isStrictEnabled(boolean strict) {
-    return strict && capabilities.format() >= Format.THIRD;
+    return strict && FormatFeature.STRICT_MESSAGES.isIn(capabilities.format());
   }
 
   /** Returns the group's format. */
@@ -272,7 +274,7 @@ final class Commands {
    * cannot read.
    */
   String storedRequester(String requester) {
-    return capabilities.format() >= Format.THIRD
+    return FormatFeature.REQUEST_DETAILS.isIn(capabilities.format())
         ? Texts.storable(Texts.start(requester, MAX_REQUESTER_CHARS))
         : "";
   }
@@ -283,13 +285,14 @@ final class Commands {
    */
   private void checkRunTargetSupported(Request.Command request, long run) {
     if (run != Request.Command.ANY_RUN) {
-      requireFormatOrFailFast(Format.THIRD, request.shown() + " for a specific run (" + run + ")");
+      requireFormatOrFailFast(
+          FormatFeature.RUN_TARGETS, request.shown() + " for a specific run (" + run + ")");
     }
   }
 
-  private void requireFormatOrFailFast(int format, String what) {
+  private void requireFormatOrFailFast(FormatFeature feature, String what) {
     try {
-      capabilities.requireFormat(format, what);
+      capabilities.requireFormat(feature.since(), what);
     } catch (RefusedException formatTooOld) {
       // The client may retry while the format could still be raised shortly, but must not wait for
       // an upgrade.
@@ -402,17 +405,19 @@ final class Commands {
   private Command.StartWithOptions startAgain(
       Request.StartAgain startRequest, byte[] json, @Nullable RunInfo existing) {
     capabilities.requireFormat(
-        Format.SECOND,
+        FormatFeature.START_OPTIONS.since(),
         "starting \""
             + startRequest.workflowId()
             + "\" with headers, a signal, a request id or a reused workflow id");
     if (startRequest.start().delayMs() > 0) {
       capabilities.requireFormat(
-          Format.THIRD, "starting \"" + startRequest.workflowId() + "\" with a delay");
+          FormatFeature.START_DELAY.since(),
+          "starting \"" + startRequest.workflowId() + "\" with a delay");
     }
     if (startRequest.queue() != null) {
       capabilities.requireFormat(
-          Format.THIRD, "starting \"" + startRequest.workflowId() + "\" in a queue");
+          FormatFeature.QUEUES.since(),
+          "starting \"" + startRequest.workflowId() + "\" in a queue");
       if (startRequest.start().delayMs() > 0) {
         throw RequestErrors.badRequest(
             "workflow \""
@@ -434,7 +439,8 @@ final class Commands {
     int version = existing == null || replacesExisting ? start.version() : existing.version();
     if (startRequest.update()) {
       requireFormatOrFailFast(
-          Format.FIFTH, "starting \"" + startRequest.workflowId() + "\" with an update");
+          FormatFeature.UPDATE_WITH_START,
+          "starting \"" + startRequest.workflowId() + "\" with an update");
       checkUpdateDeclared(
           startRequest.workflowId(), types.find(start.type(), version), startRequest.signal());
     }
@@ -554,7 +560,7 @@ final class Commands {
    * headers. Clients that require them use {@link Request.StartAgain}.
    */
   private Map<String, String> headers(Request.Start start) {
-    if (capabilities.format() == Format.FIRST) {
+    if (!FormatFeature.RUN_HEADERS.isIn(capabilities.format())) {
       return Map.of();
     }
     return validateHeaders("workflow " + start.workflowId() + " was not started", start.headers());
@@ -569,7 +575,8 @@ final class Commands {
   private Map<String, String> headers(Schedule schedule) {
     if (!schedule.headers().isEmpty()) {
       capabilities.requireFormat(
-          Format.SECOND, "creating schedule \"" + schedule.id() + "\" with headers");
+          FormatFeature.RUN_HEADERS.since(),
+          "creating schedule \"" + schedule.id() + "\" with headers");
     }
     return validateHeaders("schedule " + schedule.id() + " was not created", schedule.headers());
   }
@@ -688,9 +695,9 @@ final class Commands {
   /** Moves a large value to the payload store. Before format 5 it stays inline if it fits. */
   private byte[] offload(String id, byte[] json) {
     if (json.length > config.limits().maxPayloadBytes()) {
-      requireFormatOrFailFast(Format.FIFTH, "a value of " + json.length + " bytes");
+      requireFormatOrFailFast(FormatFeature.PAYLOAD_STORE, "a value of " + json.length + " bytes");
     }
-    return capabilities.format() >= Format.FIFTH
+    return FormatFeature.PAYLOAD_STORE.isIn(capabilities.format())
         ? RequestValues.seal(value -> config.envelopes().offload(id, value), json)
         : json;
   }
@@ -702,7 +709,7 @@ final class Commands {
   private byte[] sealInput(byte[] json) {
     byte[] stored = RequestValues.seal(config.envelopes()::sealInput, json);
     if (Envelopes.isSealed(stored)) {
-      capabilities.requireFormat(Format.THIRD, "storing values encrypted");
+      capabilities.requireFormat(FormatFeature.ENCRYPTION.since(), "storing values encrypted");
     }
     return stored;
   }
@@ -712,14 +719,15 @@ final class Commands {
    * run may have started before every member could read encrypted values.
    */
   private byte[] sealSignal(String id, byte[] json) {
-    return capabilities.format() >= Format.THIRD
+    return FormatFeature.ENCRYPTION.isIn(capabilities.format())
         ? RequestValues.seal(config.envelopes()::seal, offload(id, json))
         : json;
   }
 
   private void checkConditionalChangeSupported(String seen, String what) {
     if (!seen.isEmpty()) {
-      capabilities.requireFormat(Format.THIRD, what + " with a check for concurrent changes");
+      capabilities.requireFormat(
+          FormatFeature.SCHEDULE_CHANGES.since(), what + " with a check for concurrent changes");
     }
   }
 
@@ -740,7 +748,7 @@ final class Commands {
     Schedule keptInput = storedSchedule;
     List<Schedule.InputWrite> writes =
         new ArrayList<>(storedSchedule == null ? List.of() : storedSchedule.inputWrites());
-    if (capabilities.format() >= Format.SIXTH
+    if (FormatFeature.SCHEDULE_INPUT_WRITES.isIn(capabilities.format())
         && (storedSchedule == null || replace && !repeatsInput(definition, storedSchedule))) {
       writes.add(new Schedule.InputWrite(nowMs, version));
       // An input that this version misreads is replaced even if it decodes to the same value.
@@ -778,13 +786,15 @@ final class Commands {
             .withQueue(definition.queue())
             .withInputWrites(writes);
     if (definition.queue() != null) {
-      capabilities.requireFormat(Format.THIRD, "schedule \"" + definition.id() + "\" with a queue");
+      capabilities.requireFormat(
+          FormatFeature.QUEUES.since(), "schedule \"" + definition.id() + "\" with a queue");
     }
     Schedule replacedSchedule = replace ? storedSchedule : null;
     if (replacedSchedule != null && !replacedSchedule.sameAs(schedule)) {
-      capabilities.requireFormat(Format.THIRD, "changing schedule \"" + definition.id() + "\"");
+      capabilities.requireFormat(
+          FormatFeature.SCHEDULE_CHANGES.since(), "changing schedule \"" + definition.id() + "\"");
     }
-    if (!replace || capabilities.format() < Format.THIRD) {
+    if (!replace || !FormatFeature.SCHEDULE_CHANGES.isIn(capabilities.format())) {
       return new Command.CreateSchedule(nowMs, schedule, requestId);
     }
     // Catch up on the times that became due since the last run, as the schedule would have without
@@ -828,7 +838,7 @@ final class Commands {
     byte[] json = canonicalizeInput(type, definition.input(), config.limits().maxPayloadBytes());
     return storedSchedule == null || !storedSchedule.type().equals(definition.type())
         ? sealInput(json)
-        : replace && capabilities.format() >= Format.THIRD
+        : replace && FormatFeature.SCHEDULE_CHANGES.isIn(capabilities.format())
             ? replacementInput(type, storedSchedule.input(), json)
             : isSameInput(type, storedSchedule.input(), json)
                 ? storedSchedule.input()

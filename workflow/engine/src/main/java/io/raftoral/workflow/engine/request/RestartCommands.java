@@ -18,7 +18,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
 import java.util.List;
@@ -192,7 +192,7 @@ final class RestartCommands {
     for (InboxEntry pendingSignal : reader.inbox(source)) {
       copy.add(source, pendingSignal);
     }
-    boolean replacesInputs = commands.format() >= Format.FOURTH;
+    boolean replacesInputs = FormatFeature.REENCRYPTION.isIn(commands.format());
     byte[] input = replacesInputs ? copy.replacementOfInput(source.input()) : Reencrypted.UNCHANGED;
     byte[] startInput =
         replacesInputs && source.origin().startInput() != null
@@ -203,7 +203,7 @@ final class RestartCommands {
         id,
         source.run(),
         version,
-        copy.parts(commands.format() >= Format.THIRD),
+        copy.parts(FormatFeature.RESTART_TIMES.isIn(commands.format())),
         List.copyOf(copy.signals.values()),
         signalCount,
         request.requestId(),
@@ -273,7 +273,8 @@ final class RestartCommands {
   private JournalCopy copyJournal(RunInfo source, long position, boolean dropsSignals) {
     JournalCopy copy =
         new JournalCopy(
-            new Reencryption(commands.format() >= Format.THIRD ? envelopes : Envelopes.NONE));
+            new Reencryption(
+                FormatFeature.ENCRYPTION.isIn(commands.format()) ? envelopes : Envelopes.NONE));
     // These updates are kept even if signals are dropped, because their callers are still waiting.
     Map<String, InboxEntry> unanswered = new TreeMap<>();
     copy.outcomes.put(BranchPath.MAIN, new ArrayList<>());

@@ -12,7 +12,7 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.store.DueIndex;
 import io.raftoral.workflow.engine.state.store.StateReader;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -222,7 +222,8 @@ public final class Scheduler {
    * when the rules change. The check is repeated on each scan until it proposes no correction.
    */
   private void applyZoneRules(long term, long nowMs) {
-    if (capabilities.format() == Format.FIRST || checkedTerm == term && !haveZonesChanged()) {
+    if (!FormatFeature.LAST_DUE_TIME.isIn(capabilities.format())
+        || checkedTerm == term && !haveZonesChanged()) {
       return;
     }
     // If the scan fails, the next one must repeat the check.
@@ -286,7 +287,7 @@ public final class Scheduler {
   private Command dueCommand(Schedule schedule, long nowMs, int version) {
     long dueMs = schedule.progress().nextMs();
     long missedMs = nowMs - schedule.catchUpMs() - 1;
-    if (capabilities.format() == Format.FIRST) {
+    if (!FormatFeature.LAST_DUE_TIME.isIn(capabilities.format())) {
       // Release 0.1.0 counts only the first missed time.
       long nextMs = Timings.next(schedule.timing(), Math.max(dueMs, missedMs));
       return new Command.ScheduleDue(nowMs, schedule.id(), dueMs, nextMs, version);

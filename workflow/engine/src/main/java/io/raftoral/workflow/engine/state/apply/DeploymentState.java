@@ -8,7 +8,7 @@ import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.Rollouts;
 import io.raftoral.workflow.engine.state.model.TypeTrait;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 public final class DeploymentState {
   private final StateWriter writer;
   private final SchemaState schemas;
-  private final SortedMap<Long, Member> announcedBuilds = new TreeMap<>();
   private final SortedMap<Long, NodeTypes> announcements = new TreeMap<>();
   private ConfState configuration = ConfState.EMPTY;
 
@@ -55,7 +54,6 @@ public final class DeploymentState {
   }
 
   void load() {
-    announcedBuilds.clear();
     announcements.clear();
     schemas.load();
     writer.nodes().forEach(this::remember);
@@ -84,7 +82,7 @@ public final class DeploymentState {
     List<Member> members = members();
     Rollouts before = snapshot.rollouts;
     Rollouts after = before;
-    if (writer.meta.format() >= Format.FOURTH && !members.isEmpty()) {
+    if (FormatFeature.DEPLOYMENTS.isIn(writer.meta.format()) && !members.isEmpty()) {
       List<Build> builds = members.stream().map(Member::build).toList();
       Rollouts.Since now = new Rollouts.Since(writer.clockMs(), writer.meta.nextRun());
       // Version markers were always active in older formats, so the existing ones stay active.
@@ -95,8 +93,10 @@ public final class DeploymentState {
       if (!after.equals(before)) {
         writer.put(writer.keys.rollouts(), RolloutCodec.encode(after));
       }
-      if (writer.meta.format() >= Format.FIFTH) {
+      if (FormatFeature.SCHEMAS.isIn(writer.meta.format())) {
         schemas.update(members, now);
+      }
+      if (FormatFeature.EXPORTERS.isIn(writer.meta.format())) {
         writer.exporters.onAnnounced(
             ExportProgress.announcedBy(
                 announcements.values().stream().filter(each -> isMember(each.node()))));
@@ -115,12 +115,13 @@ public final class DeploymentState {
   private void remember(NodeTypes node) {
     announcements.put(node.node(), node);
     schemas.remember(node);
-    announcedBuilds.put(
-        node.node(), new Member(node.node(), node.name(), Build.fromAnnouncement(node.types())));
   }
 
   private List<Member> members() {
-    return announcedBuilds.values().stream().filter(member -> isMember(member.node)).toList();
+    return announcements.values().stream()
+        .filter(each -> isMember(each.node()))
+        .map(each -> new Member(each.node(), each.name(), each.announcement().build()))
+        .toList();
   }
 
   private boolean isMember(long node) {

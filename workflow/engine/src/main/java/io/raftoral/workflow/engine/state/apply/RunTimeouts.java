@@ -7,7 +7,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.model.RunInfo.Origin;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.List;
 
 /**
@@ -30,13 +30,16 @@ final class RunTimeouts {
 
   /** The timeout to store with a new run. */
   long timeoutToStore(long timeoutMs) {
-    return writer.meta.format() < Format.FOURTH ? Origin.NO_DEADLINE : timeoutMs;
+    return !FormatFeature.STORED_TIMEOUTS.isIn(writer.meta.format())
+        ? Origin.NO_DEADLINE
+        : timeoutMs;
   }
 
   /** The timeout to store with a run that continues or restarts {@code run}. */
   long inheritedTimeoutMs(RunInfo run) {
     Origin origin = run.origin();
-    if (writer.meta.format() < Format.FOURTH || origin.timeoutMs() != Origin.NO_DEADLINE) {
+    if (!FormatFeature.STORED_TIMEOUTS.isIn(writer.meta.format())
+        || origin.timeoutMs() != Origin.NO_DEADLINE) {
       return origin.timeoutMs();
     }
     if (origin.queued() != null) {

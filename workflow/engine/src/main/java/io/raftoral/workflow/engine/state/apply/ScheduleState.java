@@ -11,7 +11,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -82,7 +82,8 @@ final class ScheduleState {
     } else if (!c.expectedRevision().isEmpty()
         && (existing == null || !existing.isAs(c.expectedRevision(), false))) {
       status = Applied.RequestStatus.SCHEDULE_CHANGED;
-    } else if (writer.meta.format() >= Format.FOURTH && !missingQueue(definition).isEmpty()) {
+    } else if (FormatFeature.SCHEDULE_QUEUE_CHECKS.isIn(writer.meta.format())
+        && !missingQueue(definition).isEmpty()) {
       status = Applied.RequestStatus.QUEUE_GONE;
     } else if (existing != null && c.replace()) {
       put(existing, redefine(existing, definition));
@@ -225,7 +226,9 @@ final class ScheduleState {
    * store the same.
    */
   private Schedule.Progress withLastDueTime(Schedule.Progress progress, long passedMs) {
-    return writer.meta.format() == Format.FIRST ? progress : progress.passed(passedMs);
+    return !FormatFeature.LAST_DUE_TIME.isIn(writer.meta.format())
+        ? progress
+        : progress.passed(passedMs);
   }
 
   /** Moves the next due time after a change of time zone rules. */
@@ -319,7 +322,7 @@ final class ScheduleState {
   private Schedule recordEnd(Schedule schedule, RunInfo run) {
     RunHead head = writer.headOrNull(run.slot(), run.run());
     Instant due = run.dueTime().orElse(null);
-    return writer.meta.format() < Format.THIRD || head == null || due == null
+    return !FormatFeature.SCHEDULE_RESULTS.isIn(writer.meta.format()) || head == null || due == null
         ? schedule
         : schedule.with(
             schedule

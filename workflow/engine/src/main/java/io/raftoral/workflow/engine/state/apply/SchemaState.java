@@ -5,7 +5,7 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Rollouts;
 import io.raftoral.workflow.engine.state.model.SchemaHistory;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +46,7 @@ public final class SchemaState {
   }
 
   void remember(Command.NodeTypes node) {
-    byNode.put(node.node(), SchemaHistory.fromAnnouncement(node.types()));
+    byNode.put(node.node(), node.announcement().schemas());
   }
 
   /** Records completed rollouts, and deletes the histories of types that no member has. */
@@ -70,7 +70,7 @@ public final class SchemaState {
   }
 
   Schemas snapshot(List<DeploymentState.Member> members) {
-    return writer.meta.format() < Format.FIFTH
+    return !FormatFeature.SCHEMAS.isIn(writer.meta.format())
         ? Schemas.NONE
         : new Schemas(Map.copyOf(histories), announced(members));
   }

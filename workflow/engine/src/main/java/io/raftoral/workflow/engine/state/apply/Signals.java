@@ -21,7 +21,6 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.CompletionToken;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
@@ -99,7 +98,9 @@ public final class Signals {
   void recordRequest(
       RunInfo info, String requestId, RecordCodec.@Nullable AuditEntry audit, int fingerprint) {
     int storedFingerprint =
-        writer.meta.format() >= Format.THIRD ? fingerprint : RequestFingerprint.UNKNOWN;
+        FormatFeature.REQUEST_DETAILS.isIn(writer.meta.format())
+            ? fingerprint
+            : RequestFingerprint.UNKNOWN;
     put(
         info,
         requestId,
@@ -263,7 +264,8 @@ public final class Signals {
       requestCancel(to, cancelReason);
     }
     for (InboxEntry entry : writer.inbox(from.info)) {
-      if (CompletionToken.isResponse(entry.name()) && writer.meta.format() >= Format.FOURTH) {
+      if (CompletionToken.isResponse(entry.name())
+          && FormatFeature.COMPLETION_CLEANUP.isIn(writer.meta.format())) {
         // Completions end with their run, so nothing would ever receive this response.
         continue;
       }
@@ -321,7 +323,7 @@ public final class Signals {
                 reason,
                 FormatFeature.RUN_WARNINGS.isIn(writer.meta.format()) ? writer.clockMs() : 0));
     writer.events.add(new Applied.RequestsChanged(run.info, run.asks()));
-    if (first && writer.meta.format() >= Format.FIFTH) {
+    if (first && FormatFeature.CANCEL_PROPAGATION.isIn(writer.meta.format())) {
       forEachOpenChild(run, child -> passOnCancellation(run, child));
     }
   }

@@ -21,7 +21,7 @@ import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.util.List;
 import java.util.Map;
@@ -293,7 +293,9 @@ final class Starts {
             // This retains the run that started the children for as long as the new run is
             // retained.
             .withFamily(
-                writer.meta.format() < Format.THIRD ? RunInfo.Origin.NO_RUN : source.family())
+                !FormatFeature.RUN_CHAINS.isIn(writer.meta.format())
+                    ? RunInfo.Origin.NO_RUN
+                    : source.family())
             .withRestartOf(source.run())
             // The start delay is the first journal position, so it applies only if any position is
             // copied.

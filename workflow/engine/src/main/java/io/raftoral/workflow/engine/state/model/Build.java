@@ -2,32 +2,17 @@ package io.raftoral.workflow.engine.state.model;
 
 import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
-import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
-/**
- * Describes the workflow code that is deployed on one node. The node encodes its build as extra
- * entries in the list of workflow types that it announces. Their names start with {@code #}, which
- * no real type's name can, so older releases replicate them without understanding them.
- */
+/** Describes the workflow code that is deployed on one node. Part of its {@link Announcement}. */
 public record Build(SortedMap<TypeVersion, Code> types) {
   /** Orders types by name, then by version. */
   public static final Comparator<TypeVersion> TYPE_ORDER =
       Comparator.comparing(TypeVersion::type).thenComparingInt(TypeVersion::version);
-
-  private static final Pattern CODE =
-      Pattern.compile("#code ([0-9a-f]{8}) ([0-9a-f]{8}) (every|some) (.+)");
-  private static final Pattern MARKER =
-      Pattern.compile("#marker (\\S+) ([0-9a-f]{8}) (.+)", Pattern.DOTALL);
 
   /**
    * The code of one version of a workflow type.
@@ -42,55 +27,6 @@ public record Build(SortedMap<TypeVersion, Code> types) {
       int fingerprint, int signature, boolean limited, SortedMap<String, Integer> markers) {
     /** The code of a type on a node whose release announces no builds. */
     public static final Code UNKNOWN = new Code(0, 0, false, Collections.emptySortedMap());
-  }
-
-  /**
-   * Reads the build from an announcement. Ignores malformed entries, because the applier must not
-   * fail on them.
-   */
-  public static Build fromAnnouncement(List<TypeVersion> announced) {
-    SortedMap<TypeVersion, Code> types = new TreeMap<>(TYPE_ORDER);
-    for (TypeVersion entry : announced) {
-      Matcher code = CODE.matcher(entry.type());
-      Matcher marker = MARKER.matcher(entry.type());
-      if (code.matches()) {
-        types.put(
-            new TypeVersion(code.group(4), entry.version()),
-            new Code(
-                parse(code.group(1)),
-                parse(code.group(2)),
-                code.group(3).equals("some"),
-                new TreeMap<>()));
-      } else if (marker.matches()) {
-        Code owner =
-            types.getOrDefault(new TypeVersion(marker.group(1), entry.version()), Code.UNKNOWN);
-        if (!owner.equals(Code.UNKNOWN)) {
-          owner.markers().put(marker.group(3), parse(marker.group(2)));
-        }
-      } else if (!entry.type().startsWith("#")) {
-        types.putIfAbsent(entry, Code.UNKNOWN);
-      }
-    }
-    return new Build(types);
-  }
-
-  /** Returns the entries with which a node announces this build. */
-  public List<TypeVersion> toAnnouncement() {
-    List<TypeVersion> entries = new ArrayList<>();
-    types.forEach(
-        (type, code) -> {
-          String nodes = code.limited ? "some" : "every";
-          String name =
-              String.join(
-                  " ", "#code", hex(code.fingerprint), hex(code.signature), nodes, type.type());
-          entries.add(new TypeVersion(name, type.version()));
-          for (Map.Entry<String, Integer> marker : code.markers.entrySet()) {
-            String markerName =
-                String.join(" ", "#marker", type.type(), hex(marker.getValue()), marker.getKey());
-            entries.add(new TypeVersion(markerName, type.version()));
-          }
-        });
-    return entries;
   }
 
   /**
@@ -115,11 +51,7 @@ public record Build(SortedMap<TypeVersion, Code> types) {
     return (int) hash.getValue();
   }
 
-  private static String hex(int value) {
+  static String hex(int value) {
     return HexFormat.of().toHexDigits(value);
-  }
-
-  private static int parse(String hex) {
-    return HexFormat.fromHexDigits(hex);
   }
 }

@@ -444,20 +444,17 @@ public sealed interface Command {
    *
    * @param node the node's ID in the group
    * @param types sorted by name and version
+   * @param announcement the parsed form of {@code types}
    */
-  record NodeTypes(long node, String name, List<TypeVersion> types) {
-    /** Copies the list. */
-    public NodeTypes {
-      types = List.copyOf(types);
+  record NodeTypes(long node, String name, List<TypeVersion> types, Announcement announcement) {
+    /** Copies and parses the list. */
+    public NodeTypes(long node, String name, List<TypeVersion> types) {
+      this(node, name, List.copyOf(types), Announcement.parse(types));
     }
 
     /** Returns the newest {@link Format} that the node supports. */
     public int format() {
-      return types.stream()
-          .filter(type -> type.type().equals(Format.TYPE))
-          .mapToInt(TypeVersion::version)
-          .max()
-          .orElse(Format.FIRST);
+      return announcement.format();
     }
   }
 

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.state.model;
 
-import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -20,22 +19,9 @@ public record ExportProgress(
   /** The limit on skipped runs that the watermark has not passed yet. */
   public static final int MAX_SKIPPED = 1_000;
 
-  private static final String PREFIX = "#exporter:";
-
-  /** Returns the pseudo-type with which a node announces that it has an exporter. */
-  public static TypeVersion announcement(String name) {
-    return new TypeVersion(PREFIX + name, 1);
-  }
-
   /** Returns the names of the exporters that any of these nodes has announced. */
   public static List<String> announcedBy(Stream<Command.NodeTypes> nodes) {
-    return nodes
-        .flatMap(node -> node.types().stream())
-        .map(TypeVersion::type)
-        .filter(type -> type.startsWith(PREFIX))
-        .map(type -> type.substring(PREFIX.length()))
-        .distinct()
-        .toList();
+    return nodes.flatMap(node -> node.announcement().exporters().stream()).distinct().toList();
   }
 
   /** Whether the exporter has yet to export the run at this position. */

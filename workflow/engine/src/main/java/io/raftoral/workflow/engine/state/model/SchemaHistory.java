@@ -1,13 +1,10 @@
 package io.raftoral.workflow.engine.state.model;
 
-import io.raftoral.workflow.wire.TypeVersion;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 
 /**
  * The schemas of one workflow type that have been deployed on all members, oldest first. The schema
@@ -17,8 +14,6 @@ import java.util.TreeMap;
 public record SchemaHistory(List<Deployed> entries) {
   public static final SchemaHistory EMPTY = new SchemaHistory(List.of());
 
-  private static final String PREFIX = "#schema ";
-
   /** The limits on superseded schemas. They must be the same on every node. */
   private static final int MAX_ENTRIES = 64;
 
@@ -26,25 +21,6 @@ public record SchemaHistory(List<Deployed> entries) {
 
   /** A schema of one version, and when the last member received it. */
   public record Deployed(int version, String schema, Rollouts.Since since) {}
-
-  /** Returns the pseudo-type with which a node announces a schema. */
-  public static TypeVersion toAnnouncement(TypeVersion type, String schema) {
-    return new TypeVersion(PREFIX + type.type() + " " + schema, type.version());
-  }
-
-  /** Returns the schemas in a node's announcement. */
-  public static Map<TypeVersion, String> fromAnnouncement(List<TypeVersion> announced) {
-    Map<TypeVersion, String> schemas = new TreeMap<>(Build.TYPE_ORDER);
-    for (TypeVersion entry : announced) {
-      int end = entry.type().indexOf(' ', PREFIX.length());
-      if (entry.type().startsWith(PREFIX) && end > 0) {
-        schemas.put(
-            new TypeVersion(entry.type().substring(PREFIX.length(), end), entry.version()),
-            entry.type().substring(end + 1));
-      }
-    }
-    return schemas;
-  }
 
   /**
    * Returns the history after the members' announcements have changed.

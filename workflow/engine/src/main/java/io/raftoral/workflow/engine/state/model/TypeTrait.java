@@ -11,28 +11,16 @@ import java.util.Set;
  * agree.
  */
 public enum TypeTrait {
-  COOPERATIVE("#cooperative "),
-  EDITION_2("#edition2 ");
-
-  private final String prefix;
-
-  TypeTrait(String prefix) {
-    this.prefix = prefix;
-  }
-
-  /** Returns the entry with which a node announces this trait for a type. */
-  public TypeVersion announcement(TypeVersion type) {
-    return new TypeVersion(prefix + type.type(), type.version());
-  }
+  COOPERATIVE,
+  EDITION_2;
 
   /** Returns the types that have this trait on every member that has them. */
   public Set<TypeVersion> agreedBy(List<Command.NodeTypes> members) {
     Set<TypeVersion> agreed = new HashSet<>();
     Set<TypeVersion> declined = new HashSet<>();
     for (Command.NodeTypes member : members) {
-      Set<TypeVersion> entries = new HashSet<>(member.types());
       for (TypeVersion type : member.types()) {
-        (entries.contains(announcement(type)) ? agreed : declined).add(type);
+        (member.announcement().has(this, type) ? agreed : declined).add(type);
       }
     }
     agreed.removeAll(declined);

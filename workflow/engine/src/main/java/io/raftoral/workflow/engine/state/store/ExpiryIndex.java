@@ -10,7 +10,8 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.ExpiryPartition;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.RunFeature;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -53,7 +54,7 @@ public final class ExpiryIndex {
   }
 
   boolean isTimeOrdered() {
-    return writer.meta.format() >= Format.FIFTH;
+    return FormatFeature.EXPIRY_INDEX.isIn(writer.meta.format());
   }
 
   /** Indexes a run that has just finished. */
@@ -66,7 +67,7 @@ public final class ExpiryIndex {
     FinishedRun entry = withoutManifest(info);
     long positions = head.main().next() - 1;
     if (mayHaveManifest(head)
-        && info.format() >= Format.FIFTH
+        && RunFeature.EXPIRY_MANIFEST.isIn(info.format())
         && !isChild(info)
         && !run.hasForkedBranches()
         && positions <= MAX_MANIFEST_POSITIONS) {
@@ -126,7 +127,7 @@ public final class ExpiryIndex {
 
   /** Removes a run from whichever index lists it. */
   void remove(RunInfo info, RunHead head) {
-    if (info.format() < Format.FIFTH) {
+    if (!RunFeature.EXPIRY_MANIFEST.isIn(info.format())) {
       writer.delete(writer.keys.ended(info.slot(), head.endedMs(), info.run()));
     }
     if (isTimeOrdered()) {

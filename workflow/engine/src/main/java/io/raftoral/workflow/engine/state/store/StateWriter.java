@@ -17,7 +17,6 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.WriteBuffer.Write;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -441,7 +440,7 @@ public final class StateWriter extends StateReader {
    * @param clusterId the cluster ID to adopt if the cluster has none yet
    */
   public void raiseFormat(int format, String clusterId) {
-    if (meta.format() == Format.FIRST) {
+    if (!FormatFeature.UNINDEXED_TIMERS.isIn(meta.format())) {
       for (int slot = 0; slot < KeyLayout.SLOTS; slot++) {
         KeyLayout.Range timers = keys.timers(slot);
         boolean[] any = {false};
@@ -457,7 +456,9 @@ public final class StateWriter extends StateReader {
         }
       }
     }
-    if (!expiry.isTimeOrdered() && format >= Format.FIFTH && meta.endedRuns() > 0) {
+    if (!expiry.isTimeOrdered()
+        && FormatFeature.EXPIRY_INDEX.isIn(format)
+        && meta.endedRuns() > 0) {
       expiry.setMigrationCursor(0, 0);
     }
     meta = meta.withFormat(format, clusterId);
@@ -472,7 +473,7 @@ public final class StateWriter extends StateReader {
    */
   public long updateTimer(
       RunInfo info, BranchPath branch, BranchHead before, long position, Outcome outcome) {
-    boolean indexed = meta.format() == Format.FIRST;
+    boolean indexed = !FormatFeature.UNINDEXED_TIMERS.isIn(meta.format());
     if (indexed && before.timerDeadlineMs() != BranchHead.NO_TIMER) {
       delete(
           keys.timer(info.slot(), before.timerDeadlineMs(), info.run(), branch, before.next() - 1));
@@ -620,7 +621,7 @@ public final class StateWriter extends StateReader {
    * {@code continueAsNew} chain.
    */
   private byte[] encodeIdRecord(RunInfo newest) {
-    if (meta.format() < Format.THIRD) {
+    if (!FormatFeature.RUN_CHAINS.isIn(meta.format())) {
       return ByteBuffer.allocate(Long.BYTES).putLong(newest.run()).array();
     }
     RunInfo.Origin origin = newest.origin();
