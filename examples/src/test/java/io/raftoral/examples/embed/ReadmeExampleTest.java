@@ -28,7 +28,7 @@ class ReadmeExampleTest {
         source.substring(source.indexOf("// README begin\n") + 16, source.indexOf("// README end"));
     String pages =
         Files.readString(root.resolve("README.md"))
-            + Files.readString(root.resolve("docs/workflows.md"));
+            + Files.readString(root.resolve("docs/plain-api.md"));
     assertThat(pages).contains(shown.stripTrailing().stripIndent());
   }
 

@@ -1,13 +1,12 @@
 package io.raftoral.examples.manual;
 
-import io.raftoral.examples.manual.AnnotationsPage.Checkout;
+import io.raftoral.examples.manual.CompareApiPage.Checkout;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.ReplayCheck;
 import io.raftoral.workflow.Replayer;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.nio.file.Path;
@@ -17,11 +16,11 @@ import org.junit.jupiter.api.Test;
 abstract class DeploymentsPage {
   static final class StubBank {}
 
-  abstract void checkFraud(WorkflowContext context);
+  abstract void checkFraud();
 
-  void patch(WorkflowContext context) {
-    if (context.changed("fraud-check")) {
-      checkFraud(context);
+  void patch() {
+    if (Workflow.changed("fraud-check")) {
+      checkFraud();
     }
   }
 

@@ -2,7 +2,7 @@ package io.raftoral.examples.manual;
 
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
-import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.Workflow;
 import java.time.Duration;
 import java.util.List;
 
@@ -14,8 +14,8 @@ interface PythonWorkerPage {
       TaskType.of("count-words", Book.class, Integer.class)
           .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
-  default int count(WorkflowContext context, Book book) {
-    int words = context.task(COUNT_WORDS, book).call();
+  default int count(Book book) {
+    int words = Workflow.task(COUNT_WORDS, book).call();
     return words;
   }
 }

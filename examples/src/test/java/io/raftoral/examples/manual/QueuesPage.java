@@ -4,7 +4,6 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.StartOptions;
-import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
@@ -45,12 +44,5 @@ interface QueuesPage {
     private String charge(Order order) {
       return bank.charge(order);
     }
-  }
-
-  default void limitSideEffect(WorkflowContext context, Bank bank, Order order) {
-    context
-        .sideEffect("charge", String.class, call -> bank.charge(order))
-        .withLimit(QueueEntry.in("bank").withKey(order.account()))
-        .call();
   }
 }

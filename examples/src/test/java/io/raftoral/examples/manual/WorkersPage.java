@@ -5,7 +5,8 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Worker;
-import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,17 +25,13 @@ interface WorkersPage {
       TaskType.of("render", Order.class, Pdf.class)
           .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)));
 
-  WorkflowType<Order, Pdf> INVOICE =
-      WorkflowType.of(
-              "invoice",
-              1,
-              Order.class,
-              Pdf.class,
-              (context, order) -> {
-                Pdf pdf = context.task(RENDER, order).withTimeout(Duration.ofMinutes(2)).call();
-                return pdf;
-              })
-          .withEdition(2);
+  @DistributedWorkflow(edition = 2)
+  class Invoice {
+    public Pdf run(Order order) {
+      Pdf pdf = Workflow.task(RENDER, order).withTimeout(Duration.ofMinutes(2)).call();
+      return pdf;
+    }
+  }
 
   default void startWorker(Renderer renderer) {
     RaftoralClient client =
@@ -52,7 +49,7 @@ interface WorkersPage {
     @RegisterExtension
     final SimulatedCluster cluster =
         SimulatedCluster.of(3)
-            .register(INVOICE)
+            .register(Invoice.class)
             .worker(worker -> worker.handle(RENDER, (order, effect) -> new Pdf(order.id())))
             .build();
   }

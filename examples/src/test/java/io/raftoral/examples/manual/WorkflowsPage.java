@@ -1,18 +1,17 @@
 package io.raftoral.examples.manual;
 
+import io.raftoral.examples.manual.Fulfilment.Order;
 import io.raftoral.examples.samples.Cleanup;
 import io.raftoral.workflow.ChildWorkflow;
 import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientOptions;
-import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.InterceptedRun;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
-import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
@@ -22,23 +21,19 @@ import io.raftoral.workflow.Schedules;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.VariableCondition.Comparison;
-import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.Workflow;
-import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowInterceptor;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.annotation.Retry;
+import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
@@ -48,19 +43,8 @@ import org.slf4j.MDC;
 
 /** The examples of docs/workflows.md and its topic pages. */
 interface WorkflowsPage {
-  record Order(String id, int cents) {}
-
-  record Decision(boolean approved) {}
 
   record Parcel(String id) {}
-
-  interface Bank {
-    String charge(String plan, String key);
-
-    String transfer(Order order, String key);
-
-    Optional<String> find(String key);
-  }
 
   /** The methods of Kafka's class that the examples use; the build does not depend on Kafka. */
   interface ConsumerRecord<K, V> {
@@ -81,47 +65,60 @@ interface WorkflowsPage {
     void commitSync();
   }
 
-  WorkflowType<Order, String> CHECKOUT =
-      WorkflowType.of("checkout", 1, Order.class, String.class, (context, order) -> order.id())
-          .withEdition(2);
-  WorkflowType<String, String> TYPE =
-      WorkflowType.of("echo", 1, String.class, String.class, (context, input) -> input)
-          .withEdition(2);
-  WorkflowType<String, String> CART = TYPE;
-  WorkflowType<String, String> REPORT = TYPE;
-  WorkflowType<String, String> POLL = TYPE;
-  WorkflowType<Integer, String> PART =
-      WorkflowType.of("part", 1, Integer.class, String.class, (context, n) -> "part " + n)
-          .withEdition(2);
+  @DistributedWorkflow(edition = 2)
+  class Part {
+    public String run(int number) {
+      return "part " + number;
+    }
+  }
 
-  long copy(Path source, long from, LongConsumer progress);
+  @DistributedWorkflow(edition = 2)
+  class Report {
+    public String run(String region) {
+      return region;
+    }
+  }
 
-  String hotel(WorkflowContext context);
+  @DistributedWorkflow(edition = 2)
+  class Reminders {
+    @Replicated private int sent;
+    @Replicated private boolean stopped;
 
-  String flight(WorkflowContext context);
+    public int run(int sentBefore, Instant due) {
+      sent = sentBefore;
+      while (!Workflow.await(() -> stopped, due)) {
+        remind();
+        sent++;
+        due = due.plus(Duration.ofDays(7));
+        if (sent % 100 == 0 && !stopped) {
+          return Workflow.continueAsNew(sent, due);
+        }
+      }
+      return sent;
+    }
 
-  String bookHotel(WorkflowContext context);
+    @SideEffect
+    void remind() {}
 
-  String bookFlight(WorkflowContext context);
+    @Signal
+    public void stop() {
+      stopped = true;
+    }
+  }
 
-  void cancelHotel(WorkflowContext context);
+  long copy(String source, long from, LongConsumer progress);
 
-  void cancelFlight(WorkflowContext context);
+  String bookHotel();
 
-  String check(WorkflowContext context);
+  String bookFlight();
 
   void use(String result);
-
-  default String start(RaftoralClient client) {
-    String receipt = client.start(CHECKOUT, "order-42", new Order("order-42", 1999)).result();
-    return receipt;
-  }
 
   default void consume(
       RaftoralClient client, KafkaConsumer<String, Order> consumer, boolean running) {
     while (running) {
       for (ConsumerRecord<String, Order> message : consumer.poll(Duration.ofSeconds(1))) {
-        client.start(CHECKOUT, "order-" + message.value().id(), message.value());
+        client.start(Fulfilment::run, "order-" + message.value().id(), message.value());
       }
       consumer.commitSync();
     }
@@ -129,66 +126,23 @@ interface WorkflowsPage {
 
   default void signalWithStart(RaftoralClient client, ConsumerRecord<String, Order> message) {
     String requestId = message.topic() + "-" + message.partition() + "-" + message.offset();
-    client.start(
-        CART,
-        "cart-" + message.key(),
-        message.key(),
-        StartOptions.DEFAULT.withSignal("add", message.value()).withRequestId(requestId));
+    client
+        .with(StartOptions.DEFAULT.withSignal("add", message.value()).withRequestId(requestId))
+        .start(Basket::run, "basket-" + message.key(), message.key());
   }
 
-  default void reportProgress(WorkflowContext context, Path source) {
-    context
-        .sideEffect(
-            "copy",
-            Long.class,
-            effect -> {
-              long from = effect.progress().last(Long.class).orElse(0L);
-              return copy(source, from, done -> effect.progress().report(done));
-            })
-        .withHeartbeatTimeout(Duration.ofSeconds(30))
-        .withRetry(RetryPolicy.exponential(5, Duration.ofSeconds(1)))
-        .call();
+  default long reportProgress() {
+    return copyFile("video.mp4");
   }
 
-  default void verify(WorkflowContext context, Bank bank, Order order) {
-    context
-        .sideEffect(
-            "transfer", String.class, effect -> bank.transfer(order, effect.idempotencyKey()))
-        .withDelivery(Delivery.AT_MOST_ONCE)
-        .withVerify(
-            effect ->
-                bank.find(effect.idempotencyKey())
-                    .map(Verified::happened)
-                    .orElse(Verified.unknown()))
-        .call();
-  }
-
-  default Optional<Decision> receive(WorkflowContext context) {
-    Optional<Decision> decision = context.receive("decision", Decision.class, Duration.ofDays(3));
-    return decision;
-  }
-
-  default void signal(RaftoralClient client) {
-    client.handle("order-42", String.class).signal("decision", "request-7", new Decision(true));
-  }
-
-  default void handleSignal(WorkflowContext context, Bank bank, String plan) {
-    ReplicatedVar<Boolean> cancelled = context.replicated("cancelled", Boolean.class, false);
-    context.onSignal("unsubscribe", Void.class, none -> cancelled.set(true));
-    while (!context.await(() -> cancelled.get(), Duration.ofDays(30))) {
-      context
-          .sideEffect("charge", String.class, effect -> bank.charge(plan, effect.operationKey()))
-          .call();
-    }
-  }
-
-  default void signalAnotherWorkflow(WorkflowContext context, String orderId, Parcel parcel) {
-    context.signal(orderId, "shipped", parcel);
-    context.cancel("reminder-" + orderId, "the order has shipped");
+  @SideEffect(heartbeatTimeout = "30s", retry = @Retry(attempts = 5))
+  private long copyFile(String source) {
+    long from = Workflow.progress().last(Long.class).orElse(0L);
+    return copy(source, from, Workflow.progress()::report);
   }
 
   @DistributedWorkflow(edition = 2)
-  class Shipment {
+  class Dispatch {
     public void run(String orderId, Parcel parcel) {
       Workflow.find(Checkout.class, orderId).signal(Checkout::shipped, parcel);
     }
@@ -240,90 +194,32 @@ interface WorkflowsPage {
     }
   }
 
-  default List<Object> query(WorkflowHandle<String> handle) {
-    Integer sum = handle.query("sum", Integer.class);
-    var type =
-        TYPE.withQuery(
-            "open", Boolean.class, (run, none) -> run.variable("sum", Integer.class, 0) < 3);
-    return List.of(sum, type);
+  default List<String> branches() {
+    List<String> bookings = Workflow.all(List.of(this::bookHotel, this::bookFlight));
+    return bookings;
   }
 
-  default void handleUpdate(WorkflowContext context, ReplicatedVar<Integer> sum) {
-    context.<Integer, Integer>onUpdate(
-        "add",
-        Integer.class,
-        Integer.class,
-        n -> {
-          if (n < 0) throw new IllegalArgumentException("negative");
-        },
-        n -> sum.update(before -> before + n));
-  }
-
-  default int update(WorkflowHandle<String> handle) {
-    int now = handle.update("add", Integer.class, 5);
-    return now;
-  }
-
-  default String branches(WorkflowContext context, Duration minute) {
-    List<String> both = context.all(List.of(() -> hotel(context), () -> flight(context)));
-    String first =
-        context.race(
-            List.of(
-                () -> context.receive("answer", String.class),
-                () -> {
-                  context.sleep(minute);
-                  return "";
-                }));
-    return both + first;
-  }
-
-  default void children(WorkflowContext context) {
+  default void children() {
     List<ChildWorkflow<String>> parts = new ArrayList<>();
     for (int i = 0; i < 1_000; i++)
-      parts.add(context.startChild(PART, context.workflowId() + "-" + i, i));
+      parts.add(Workflow.startChild(Part::run, Workflow.id() + "-" + i, i));
     for (ChildWorkflow<String> part : parts) use(part.result());
   }
 
-  default String saga(WorkflowContext context) {
-    return context.saga(
-        saga -> {
-          saga.compensateWith(() -> cancelHotel(context));
-          String hotel = bookHotel(context);
-          saga.compensateWith(() -> cancelFlight(context));
-          return hotel + bookFlight(context);
-        });
-  }
-
-  default String continueAsNew(WorkflowContext context, String input) {
-    String seen = check(context);
-    if (seen.isEmpty()) {
-      context.sleep(Duration.ofMinutes(5));
-      return context.continueAsNew(input);
-    }
-    return seen;
-  }
-
-  default void schedule(
-      RaftoralClient client,
-      String input,
-      ScheduleTiming timing,
-      ScheduleOptions options,
-      Instant monday,
-      Instant friday) {
+  default void schedule(RaftoralClient client, String input, Instant monday, Instant friday) {
     Schedules schedules = client.schedules();
     schedules.put(
         "report",
         ScheduleTiming.cron("0 6 * * MON-FRI", ZoneId.of("Europe/Paris")),
-        REPORT,
+        Report::run,
         input,
         ScheduleOptions.DEFAULT);
     schedules.put(
-        "poll",
-        ScheduleTiming.every(Duration.ofMinutes(5)),
-        POLL,
-        input,
+        "cleanup",
+        ScheduleTiming.every(Duration.ofHours(6)),
+        Cleanup::run,
+        36,
         ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.BUFFER_ONE));
-    schedules.put("cleanup", timing, Cleanup::run, 36, options);
     schedules.backfill("report", monday, friday);
   }
 
@@ -372,7 +268,7 @@ interface WorkflowsPage {
   default CompletableFuture<String> startAsynchronously(RaftoralClient client, Order order) {
     CompletableFuture<String> receipt =
         client
-            .startAsync(CHECKOUT, "order-42", order)
+            .startAsync(Fulfilment::run, "order-42", order)
             .thenCompose(run -> run.resultAsync(Duration.ofMinutes(5)));
     return receipt;
   }

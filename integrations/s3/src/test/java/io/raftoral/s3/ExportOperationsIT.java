@@ -62,7 +62,10 @@ class ExportOperationsIT {
 
   /** Returns the manual's SQL statement that begins with these words. */
   private static String manual(String start) throws IOException {
-    String page = Files.readString(Path.of(System.getProperty("raftoral.root"), "docs/export.md"));
+    Path docs = Path.of(System.getProperty("raftoral.root"), "docs");
+    String page =
+        Files.readString(docs.resolve("export.md"))
+            + Files.readString(docs.resolve("compatibility.md"));
     int from = page.indexOf("\n" + start);
     return page.substring(from, page.indexOf(';', from));
   }

@@ -1,0 +1,37 @@
+package io.raftoral.examples.manual;
+
+import io.raftoral.examples.manual.Fulfilment.Shop;
+import io.raftoral.raft.BootstrapPolicy;
+import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.Replayer;
+import java.nio.file.Path;
+import java.time.Duration;
+
+/** The examples of docs/production.md. */
+interface ProductionPage {
+  default void start(String name, String listen, String peers, Shop shop) {
+    RaftoralNode node =
+        Raftoral.node(name)
+            .cluster("shop")
+            .listen(listen)
+            .peers(peers)
+            .dataDir(Path.of("/var/lib/shop"))
+            .tls(Path.of("certs"))
+            .bootstrap(BootstrapPolicy.ALL)
+            .owners(Owners.EVERY_NODE)
+            .retention(Duration.ofDays(30))
+            .register(Fulfilment.class, shop)
+            .register(Shipment.class, shop)
+            .start();
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> node.close(Duration.ofSeconds(20))));
+  }
+
+  default void replay(Shop shop) {
+    Replayer.ofBackup(Path.of("production.backup"))
+        .register(Fulfilment.class, shop)
+        .register(Shipment.class, shop)
+        .assertCompatible();
+  }
+}

@@ -1,0 +1,26 @@
+package io.raftoral.examples.manual;
+
+import io.raftoral.examples.manual.Fulfilment.Shop;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
+import io.raftoral.workflow.annotation.SideEffect;
+
+/** The child workflow of {@link Fulfilment}. */
+@DistributedWorkflow(edition = 2)
+public class Shipment {
+  private final Shop shop;
+
+  public Shipment(Shop shop) {
+    this.shop = shop;
+  }
+
+  public String run(String orderId, String address) {
+    return ship(orderId, address);
+  }
+
+  @SideEffect(timeout = "10s", retry = @Retry(attempts = 5))
+  private String ship(String orderId, String address) {
+    return shop.ship(orderId, address, Workflow.operationKey());
+  }
+}
