@@ -27,7 +27,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.time.Duration;
 import java.util.List;
@@ -429,12 +429,13 @@ final class AttemptRunner<T extends @Nullable Object> {
     ArgumentFingerprints fingerprints = attempt.number == 1 ? options.argumentFingerprints() : null;
     RunCounts.AttemptCounts localCounts = counts;
     Map<String, Long> counterValues =
-        localCounts == null || context.services().capabilities().format() < Format.THIRD
+        localCounts == null
+                || !FormatFeature.RUN_COUNTERS.isIn(context.services().capabilities().format())
             ? Map.of()
             : localCounts.own();
     FailureHandling handling =
         result instanceof Result.Failure failure
-                && context.services().capabilities().format() >= Format.FOURTH
+                && FormatFeature.RETRY_DECISIONS.isIn(context.services().capabilities().format())
             ? rules.applyRetryPolicy(attempt, failure, rules.canRebuild(failure))
             : null;
     RemoteBody<T> task = remote;
@@ -446,7 +447,8 @@ final class AttemptRunner<T extends @Nullable Object> {
         recordedInputJson,
         counterValues,
         handling,
-        task == null || context.services().capabilities().format() < Format.FIFTH
+        task == null
+                || !FormatFeature.EXECUTION_RECORDS.isIn(context.services().capabilities().format())
             ? ""
             : task.worker());
   }

@@ -7,7 +7,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -122,7 +122,7 @@ final class ChildWait implements Branch.AwaitedEvent {
         result instanceof Result.Failure failure ? failure.keptIn(parent.format()) : result;
     // A replica of an older release would ignore the status, and its copy of the parent could take
     // another path.
-    return context.services().capabilities().format() < Format.FOURTH
+    return !FormatFeature.CHILD_STATUS.isIn(context.services().capabilities().format())
         ? new Outcome.ChildEnded(id, recordedResult)
         : new Outcome.ChildEnded(id, recordedResult, head.status());
   }

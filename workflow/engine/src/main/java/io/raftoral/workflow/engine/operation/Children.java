@@ -18,9 +18,9 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.TypedValue;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -181,7 +181,10 @@ final class Children {
     if (isStillCompensating(start.workflowId())) {
       return refused(start, "its previous run is cancelled, and has to end first", POSTPONED);
     }
-    String conflict = context.info().format() == Format.FIRST ? null : findConflict(start, input);
+    String conflict =
+        !RunFeature.CHILD_ID_CHECKS.isIn(context.info().format())
+            ? null
+            : findConflict(start, input);
     if (conflict != null) {
       return refused(start, conflict + "; choose another id", ID_IN_USE);
     }
@@ -232,7 +235,8 @@ final class Children {
     if (!requested.isCancelledWithParent()) {
       return requested;
     }
-    if (context.info().format() < Format.FIFTH || context.branch().scope().isCleaningUp()) {
+    if (!RunFeature.CANCEL_WITH_PARENT.isIn(context.info().format())
+        || context.branch().scope().isCleaningUp()) {
       return ChildPolicy.TERMINATE;
     }
     return context.branch().path().equals(BranchPath.MAIN)
@@ -242,7 +246,7 @@ final class Children {
 
   /** Returns why a child cannot be added to the queue, or null if it can. */
   private @Nullable String queueRejectionReason(QueueEntry entry) {
-    if (context.services().capabilities().format() < Format.THIRD) {
+    if (!FormatFeature.QUEUES.isIn(context.services().capabilities().format())) {
       return "a member of the cluster runs a release that does not support queues; try again when all are upgraded";
     }
     return context.services().reader().hasQueue(entry.queue())

@@ -8,7 +8,7 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.function.Consumer;
@@ -195,7 +195,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
               + " TaskType or on this call; RetryPolicy.NONE accepts such failures");
     }
     ArgumentFingerprints fingerprints =
-        arguments != null && context.services().capabilities().format() >= Format.THIRD
+        arguments != null
+                && FormatFeature.EFFECT_INPUTS.isIn(context.services().capabilities().format())
             ? arguments.apply(context.branch().incarnation().host().code().fingerprint())
             : null;
     return new EffectRetries<>(

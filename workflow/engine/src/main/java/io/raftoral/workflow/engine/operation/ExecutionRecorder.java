@@ -7,7 +7,7 @@ import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.task.TaskBoard;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +54,9 @@ final class ExecutionRecorder {
 
   /** Returns the epoch of the records, or none if the cluster's format has no records. */
   Epoch epoch() {
-    return services.capabilities().format() >= Format.FIFTH ? epoch : Epoch.NONE;
+    return FormatFeature.EXECUTION_RECORDS.isIn(services.capabilities().format())
+        ? epoch
+        : Epoch.NONE;
   }
 
   void propose(TaskBoard.Lessee lessee, TaskTimeout timeout) {

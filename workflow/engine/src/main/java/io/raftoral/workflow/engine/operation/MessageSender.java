@@ -20,7 +20,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
@@ -119,7 +119,7 @@ final class MessageSender {
     Branch branch = context.branch();
     // The state must include what this run has done so far, such as starting the target.
     branch.journal().awaitOutputCommit();
-    while (context.services().capabilities().format() < Format.FIFTH) {
+    while (!FormatFeature.WORKFLOW_MESSAGES.isIn(context.services().capabilities().format())) {
       branch.pause(PAUSE_MS);
     }
     StateReader reader = context.services().reader();

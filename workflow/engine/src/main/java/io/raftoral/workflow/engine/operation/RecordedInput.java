@@ -3,7 +3,7 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.state.model.Outcome.EffectDone;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +27,7 @@ record RecordedInput(@Nullable Object value) {
    * cannot be encoded becomes a string with the reason.
    */
   byte[] json(RunEnvironment context, String effect) {
-    if (context.services().capabilities().format() < Format.THIRD) {
+    if (!FormatFeature.EFFECT_INPUTS.isIn(context.services().capabilities().format())) {
       return EffectDone.NO_INPUT;
     }
     return switch (context.encodeResult("the input of effect " + effect, Object.class, value)) {

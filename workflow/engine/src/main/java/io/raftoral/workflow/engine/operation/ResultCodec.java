@@ -3,8 +3,8 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import org.jspecify.annotations.Nullable;
 
@@ -114,7 +114,9 @@ final class ResultCodec<T extends @Nullable Object> {
       return false;
     }
     try {
-      var _ = Payloads.of(Format.FIFTH).decodeResult(() -> name, type, value.json());
+      var _ =
+          Payloads.of(RunFeature.DECLARED_TYPES.since(), false)
+              .decodeResult(() -> name, type, value.json());
       return true;
     } catch (RuntimeException | Error _) {
       return false;
@@ -134,7 +136,7 @@ final class ResultCodec<T extends @Nullable Object> {
       UnreadableHistory history =
           new UnreadableHistory(
               context, "the result of " + kind + " " + name, unreadable.getMessage());
-      if (context.info().format() >= Format.FOURTH) {
+      if (RunFeature.READABLE_RESULTS.isIn(context.info().format())) {
         throw history.block();
       }
       // Releases before 0.4.0 recorded values that they could not decode, and passed this exception

@@ -5,9 +5,9 @@ import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TaskProtocol;
 import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
@@ -60,7 +60,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     String delayMs = failure.origin().fields().get("delayMs");
     return delayMs != null
             && failure.type().equals(RetryLaterException.class.getName())
-            && context.info().format() >= Format.THIRD
+            && RunFeature.REQUESTED_RETRY_DELAYS.isIn(context.info().format())
         ? Long.parseLong(delayMs)
         : GatewayFailures.retryAfterMs(failure);
   }
@@ -84,7 +84,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
    * attempts only repeat the failure.
    */
   private boolean isRetryable(Result.Failure failure) {
-    if (failure.isA(RETURNED) && context.info().format() != Format.FIRST) {
+    if (failure.isA(RETURNED) && RunFeature.FINAL_RESULT_FAILURES.isIn(context.info().format())) {
       return false;
     }
     return options.retry().nonRetryable().stream().noneMatch(failure::isA)

@@ -27,8 +27,9 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.UnknownProperties;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.List;
@@ -179,7 +180,8 @@ public final class RunCode implements RunProgram {
     }
     if (branch.journal().replayNext(operation) == null) {
       Outcome.Ended end = operation.end();
-      if (end.transfersChildren() && services.capabilities().format() < Format.THIRD) {
+      if (end.transfersChildren()
+          && !FormatFeature.RUN_CHAINS.isIn(services.capabilities().format())) {
         end =
             Outcome.Ended.of(
                 Result.Failure.of(new IllegalStateException(CHILD_HANDOVER_UNSUPPORTED)));
@@ -197,9 +199,11 @@ public final class RunCode implements RunProgram {
         branch.pause(ANNOUNCEMENT_POLL_MS);
       }
       String release =
-          services.capabilities().format() < Format.THIRD ? "" : CodeRelease.of(type.code());
+          !FormatFeature.CODE_RELEASES.isIn(services.capabilities().format())
+              ? ""
+              : CodeRelease.of(type.code());
       Map<String, Long> counts =
-          continues && services.capabilities().format() >= Format.THIRD
+          continues && FormatFeature.RUN_COUNTERS.isIn(services.capabilities().format())
               ? context.counts().sums()
               : Map.of();
       Outcome.Reencrypted reencrypted =
@@ -224,7 +228,7 @@ public final class RunCode implements RunProgram {
    * keeps continuing as new would need its first encryption key forever.
    */
   private Outcome.Reencrypted reencrypt(Branch branch, Result.Value nextInput) {
-    if (services.capabilities().format() < Format.FOURTH) {
+    if (!FormatFeature.REENCRYPTION.isIn(services.capabilities().format())) {
       return Outcome.Reencrypted.NONE;
     }
     Reencryption reencryption = new Reencryption(services.config().envelopes());
@@ -309,7 +313,8 @@ public final class RunCode implements RunProgram {
           context.payloads().decode("the input of " + info.workflowId(), inputType, json);
       new StoredValues(context).checkInput(inputType, input, json);
       inputHasUnknownProperties =
-          info.format() >= Format.FOURTH && hasUnknownProperties(json, input, inputType, context);
+          RunFeature.UNKNOWN_INPUT_CHECKS.isIn(info.format())
+              && hasUnknownProperties(json, input, inputType, context);
       return input;
     } catch (PayloadException unreadable) {
       throw new UnreadableHistory(context, "the run's input", unreadable.getMessage()).block();
@@ -412,6 +417,6 @@ public final class RunCode implements RunProgram {
         declared instanceof Payloads.Parts
             ? input instanceof Object[]
             : TypeRef.of(declared).rawClass().isInstance(input);
-    return fits && info.format() != Format.FIRST ? declared : input.getClass();
+    return fits && RunFeature.DECLARED_TYPES.isIn(info.format()) ? declared : input.getClass();
   }
 }

@@ -17,8 +17,8 @@ import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.ValueReference;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Optional;
 import java.util.Set;
@@ -152,7 +152,7 @@ final class SignalDispatcher {
                 handler.result(),
                 handlerResult);
         if (result instanceof Result.Failure encodingFailure
-            && context.info().format() != Format.FIRST) {
+            && RunFeature.MESSAGE_PAYLOAD_ERRORS.isIn(context.info().format())) {
           // Must not be mistaken for a rejection: the handler's changes remain.
           String message = encodingFailure.message() + "; the update was carried out";
           result =
@@ -168,7 +168,7 @@ final class SignalDispatcher {
     } catch (PayloadException malformed) {
       // Client input must not fail the run. In the first format, neither does a value that the
       // handler produces.
-      if (!entry.update() && context.info().format() != Format.FIRST) {
+      if (!entry.update() && RunFeature.MESSAGE_PAYLOAD_ERRORS.isIn(context.info().format())) {
         throw malformed;
       }
       result = context.toFailure(malformed);
@@ -222,7 +222,7 @@ final class SignalDispatcher {
             entry.name(),
             context.info().workflowId(),
             context.services().redact(malformed).getMessage());
-        if (context.info().format() != Format.FIRST) {
+        if (RunFeature.MESSAGE_PAYLOAD_ERRORS.isIn(context.info().format())) {
           return new Outcome.Received(entry, Result.Failure.of(malformed).message());
         }
       } catch (Incarnation.ThreadDiscarded discarded) {
@@ -273,7 +273,7 @@ final class SignalDispatcher {
   /** Decodes a value for the workflow's code, which may keep it. */
   @Nullable Object deliver(InboxEntry entry, Type type) {
     context.branch().incarnation().chargeJsonBytes(ValueReference.sizeOf(entry.value()));
-    if (entry.update() || context.info().format() == Format.FIRST) {
+    if (entry.update() || !RunFeature.MESSAGE_PAYLOAD_ERRORS.isIn(context.info().format())) {
       // The journal does not say whether the writer could decode these.
       return decode(entry, type, entry.strict());
     }

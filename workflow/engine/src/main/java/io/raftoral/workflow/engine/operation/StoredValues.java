@@ -11,8 +11,8 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.TypedValue;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +64,7 @@ record StoredValues(RunEnvironment context) {
             new TypedValue(context.payloads(), type, value), json)) {
       return "a recorded boolean would be read as a string. Restore its type, or register a new version";
     }
-    return context.format() >= Format.FIFTH || changes().hasHistory()
+    return RunFeature.SCHEMA_CHECKS.isIn(context.format()) || changes().hasHistory()
         ? DecodingLoss.find(
             new TypedValue(context.payloads(), type, value), json, DecodingLoss.ALL_DECLARED)
         : null;

@@ -4,7 +4,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.payload.PropertyNames;
 import io.raftoral.workflow.payload.RoundedIntegers;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
 import org.slf4j.Logger;
@@ -56,7 +56,7 @@ final class TaskResults {
    * backoff, and older releases need the wrapper to do so.
    */
   static Result.Failure toRecord(RunEnvironment context, Result.Failure failure) {
-    return context.services().capabilities().format() >= Format.FOURTH
+    return FormatFeature.RETRY_DECISIONS.isIn(context.services().capabilities().format())
         ? GatewayFailures.unwrap(failure, context.services().capabilities().format())
         : failure;
   }

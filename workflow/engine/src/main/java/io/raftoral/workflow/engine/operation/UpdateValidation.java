@@ -2,8 +2,8 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +39,7 @@ final class UpdateValidation {
     }
     Outcome next = context.branch().journal().peekNext();
     if (next == null || next instanceof Outcome.LimitReached) {
-      return validatorFailure == null || context.format() < Format.FIFTH
+      return validatorFailure == null || !RunFeature.MARKED_REJECTIONS.isIn(context.format())
           ? validatorFailure
           : marked(validatorFailure);
     }

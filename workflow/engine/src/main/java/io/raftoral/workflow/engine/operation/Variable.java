@@ -8,8 +8,8 @@ import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.RunProgram;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.payload.TypedValue;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.function.UnaryOperator;
@@ -73,7 +73,7 @@ public final class Variable<T extends @Nullable Object>
    * their encoding.
    */
   Type encodingType() {
-    return context.info().format() == Format.FIRST ? rawClass : type;
+    return !RunFeature.DECLARED_TYPES.isIn(context.info().format()) ? rawClass : type;
   }
 
   /** Replaces the type with one that includes its type arguments. */

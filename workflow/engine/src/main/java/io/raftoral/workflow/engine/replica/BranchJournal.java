@@ -13,7 +13,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.ValueReference;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.Set;
@@ -376,7 +376,8 @@ public final class BranchJournal {
   /** Returns the outcome with references in place of large values, which are durable by then. */
   private Outcome offload(Outcome outcome) {
     Envelopes envelopes = services.config().envelopes();
-    return !envelopes.offloads() || services.capabilities().format() < Format.FIFTH
+    return !envelopes.offloads()
+            || !FormatFeature.PAYLOAD_STORE.isIn(services.capabilities().format())
         ? outcome
         : SealedOutcomes.mapLarge(
             outcome,
@@ -475,7 +476,7 @@ public final class BranchJournal {
    * deployments, so every difference is reported.
    */
   private boolean mayBeWrittenByThisCode() {
-    return services.capabilities().format() < Format.FOURTH
+    return !FormatFeature.DEPLOYMENTS.isIn(services.capabilities().format())
         || services.capabilities().deployments().wasWrittenByThisCode(host.info(), replayedEntryMs);
   }
 

@@ -14,8 +14,8 @@ import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -341,7 +341,7 @@ public final class BranchScope {
    * get none.
    */
   private boolean hasCompensationCapacity() {
-    return isCompensating() && host.info().format() != Format.FIRST;
+    return isCompensating() && RunFeature.COMPENSATION_AT_LIMITS.isIn(host.info().format());
   }
 
   /**

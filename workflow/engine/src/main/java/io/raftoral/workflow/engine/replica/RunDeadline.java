@@ -6,7 +6,8 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.RunFeature;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -115,7 +116,9 @@ final class RunDeadline {
       scheduleCheckAt(deadlineMs);
       return;
     }
-    if (info.format() != Format.FIRST && host.blockage().isBlocked() && mayNeedCompensation()) {
+    if (RunFeature.COMPENSATION_AT_LIMITS.isIn(info.format())
+        && host.blockage().isBlocked()
+        && mayNeedCompensation()) {
       delayedUntilMs = nowMs;
       awaitWorkingCode(nowMs);
       return;
@@ -125,7 +128,8 @@ final class RunDeadline {
       delayedUntilMs = nowMs;
     }
     long endMs = Math.max(deadlineMs, delayedUntilMs) + COMPENSATION_TIMEOUT_MS;
-    boolean skipCompensation = info.format() == Format.FIRST || nowMs >= endMs;
+    boolean skipCompensation =
+        !RunFeature.COMPENSATION_AT_LIMITS.isIn(info.format()) || nowMs >= endMs;
     if (!skipCompensation && host.isTimedOut()) {
       scheduleCheckAt(endMs);
       return;
@@ -184,7 +188,9 @@ final class RunDeadline {
     // If the command is refused or lost, the next check proposes it again. Older releases do not
     // support its epoch.
     Epoch epoch =
-        services.capabilities().format() >= Format.THIRD ? host.activeEpoch() : Epoch.NONE;
+        FormatFeature.OWNERS.isIn(services.capabilities().format())
+            ? host.activeEpoch()
+            : Epoch.NONE;
     services.propose(new Command.Expire(nowMs, info.run(), info.slot(), compensate, epoch));
     scheduleCheckIn(RETRY_MS);
   }

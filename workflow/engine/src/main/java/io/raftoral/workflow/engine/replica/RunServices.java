@@ -22,8 +22,9 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.SealedResults;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -103,7 +104,7 @@ public record RunServices(
    */
   Outcome seal(Outcome outcome) {
     Envelopes envelopes = config.envelopes();
-    return envelopes.areSecret() && capabilities.format() >= Format.THIRD
+    return envelopes.areSecret() && FormatFeature.ENCRYPTION.isIn(capabilities.format())
         ? SealedOutcomes.seal(envelopes, outcome)
         : outcome;
   }
@@ -111,12 +112,16 @@ public record RunServices(
   /** Returns the size limit of a run's values. It must not change when the format is raised. */
   public int maxValueBytes(RunInfo run) {
     int inline = config.limits().maxPayloadBytes();
-    return run.format() >= Format.FIFTH ? config.envelopes().maxValueBytes(inline) : inline;
+    return RunFeature.LARGE_VALUES.isIn(run.format())
+        ? config.envelopes().maxValueBytes(inline)
+        : inline;
   }
 
   /** Seals a value that is stored outside the journal, if the cluster's format allows it. */
   public byte[] seal(byte[] json) {
-    return capabilities.format() >= Format.THIRD ? config.envelopes().seal(json) : json;
+    return FormatFeature.ENCRYPTION.isIn(capabilities.format())
+        ? config.envelopes().seal(json)
+        : json;
   }
 
   /**
@@ -174,7 +179,7 @@ public record RunServices(
   public String operationKey(RunInfo run, BranchPath branch, long position) {
     String id = clusterId.get();
     String cluster =
-        run.format() == Format.FIRST || id.isEmpty()
+        !RunFeature.CLUSTER_ID_IN_KEYS.isIn(run.format()) || id.isEmpty()
             ? config.cluster()
             : config.cluster() + "-" + id;
     return cluster + "/" + run.workflowId() + "/" + run.run() + "/" + branch.label() + position;

@@ -10,7 +10,7 @@ import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.runtime.ThreadStacks;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.LargeValues;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -338,7 +338,7 @@ public final class Watchdog {
   private void reportDivergence(RunInfo info, RunProblem problem) {
     divergenceCount.incrementAndGet();
     // Release 0.1.0 does not support this command.
-    if (services.capabilities().format() != Format.FIRST) {
+    if (FormatFeature.DIVERGENCE_REPORTS.isIn(services.capabilities().format())) {
       Instant now = Instant.ofEpochMilli(services.clock().nowMs());
       RunDivergence divergence = new RunDivergence(services.config().node(), now, problem);
       UUID requestId = new UUID(services.runtime().randomLong(), services.runtime().randomLong());
