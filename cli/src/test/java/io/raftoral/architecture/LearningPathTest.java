@@ -42,7 +42,7 @@ class LearningPathTest {
   void onlyItsReferencePageUsesThePlainApi() throws IOException {
     assertThat(
             pagesWith(
-                "WorkflowType<|WorkflowHandle|withEdition|\\bcontext\\.(?!time|index|requestId)[a-z]\\w*\\(|ctx\\.(sideEffect|replicated)"))
+                "WorkflowType<|WorkflowHandle|withEdition|\\bcontext\\.(?!time|sequence)[a-z]\\w*\\(|ctx\\.(sideEffect|replicated)"))
         .containsExactly("plain-api.md");
   }
 
