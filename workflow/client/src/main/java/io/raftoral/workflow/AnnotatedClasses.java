@@ -2,6 +2,7 @@ package io.raftoral.workflow;
 
 import io.raftoral.workflow.lint.LintPolicy;
 import java.io.Serializable;
+import java.lang.reflect.Type;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -71,21 +72,30 @@ public interface AnnotatedClasses {
     throw new UnsupportedOperationException("this provider does not support asynchronous calls");
   }
 
-  /** Starts a run unless it exists, calls one of its update methods, and returns the result. */
-  @SuppressWarnings("TypeParameterUnusedInFormals") // the reference's type says what it returns
-  default <R extends @Nullable Object> R startAndUpdate(
-      RaftoralClient client,
-      PlainStart start,
-      String id,
-      Serializable update,
-      @Nullable Object... arguments) {
-    throw new UnsupportedOperationException("this provider does not support update-with-start");
+  /** A handler method expressed in the plain API. */
+  interface PlainHandler {
+    /** Returns the name of the signal, update or query. */
+    String name();
+
+    /** Returns the type of the one value that holds all arguments. */
+    Type inputType();
+
+    /** Checks the arguments, and combines them into a value of {@link #inputType}. */
+    @Nullable Object input(@Nullable Object... arguments);
+
+    /** Returns the JSON for a call of this method on the workflow {@code id}. */
+    String encodeArguments(String id, @Nullable Object... arguments);
+
+    /** Decodes what this method returned in the workflow {@code id}. */
+    @SuppressWarnings("TypeParameterUnusedInFormals") // the reference's type says what it returns
+    <R extends @Nullable Object> R decodeResult(String id, String json);
   }
 
-  /** Calls a signal method of another run from workflow code. */
-  default void signal(
-      WorkflowContext sender, String id, Serializable signal, @Nullable Object... arguments) {
-    throw new UnsupportedOperationException(
-        "this provider does not support signals between workflows");
-  }
+  /**
+   * Resolves a method reference to its name and codecs.
+   *
+   * @param kind {@code SIGNAL}, {@code UPDATE} or {@code QUERY}
+   * @throws ConfigurationException if the method is not a handler of that kind
+   */
+  PlainHandler handler(Serializable method, String kind);
 }

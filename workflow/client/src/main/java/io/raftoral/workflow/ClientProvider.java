@@ -30,4 +30,14 @@ public interface ClientProvider {
   default RaftoralClient withPayloadStore(RaftoralClient client, PayloadStore store) {
     throw new UnsupportedOperationException("this provider cannot use " + store);
   }
+
+  /** The calls that typed operations need beyond the public API. */
+  interface JsonCalls {
+    /**
+     * Update-with-start for a specific version of a type, with the update's value and result as
+     * JSON.
+     */
+    <I> String startAndUpdateJson(
+        WorkflowType<I, ?> type, String id, I input, String update, String json);
+  }
 }

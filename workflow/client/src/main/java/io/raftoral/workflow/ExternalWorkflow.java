@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import java.io.Serializable;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,28 +22,37 @@ public final class ExternalWorkflow<W> {
    * Object)}.
    */
   public void signal(Entry.NoneVoid<W> signal) {
-    Providers.annotated().signal(sender, id, signal);
+    send(signal);
   }
 
   /** Calls a signal method with one argument. */
   public <A extends @Nullable Object> void signal(Entry.OneVoid<W, A> signal, A argument) {
-    Providers.annotated().signal(sender, id, signal, argument);
+    send(signal, argument);
   }
 
   /** Calls a signal method with two arguments. */
   public <A extends @Nullable Object, B extends @Nullable Object> void signal(
       Entry.TwoVoid<W, A, B> signal, A first, B second) {
-    Providers.annotated().signal(sender, id, signal, first, second);
+    send(signal, first, second);
   }
 
   /** Calls a signal method with three arguments. */
   public <A extends @Nullable Object, B extends @Nullable Object, C extends @Nullable Object>
       void signal(Entry.ThreeVoid<W, A, B, C> signal, A first, B second, C third) {
-    Providers.annotated().signal(sender, id, signal, first, second, third);
+    send(signal, first, second, third);
   }
 
   /** Requests cancellation of the run; see {@link WorkflowContext#cancel}. */
   public void cancel(String reason) {
     sender.cancel(id, reason);
+  }
+
+  private void send(Serializable signal, @Nullable Object... arguments) {
+    AnnotatedClasses.PlainHandler handler = Providers.annotated().handler(signal, "SIGNAL");
+    sender.<@Nullable Object>signal(
+        id,
+        handler.name(),
+        TypeRef.<@Nullable Object>of(handler.inputType()),
+        handler.input(arguments));
   }
 }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import java.io.Serializable;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -253,22 +254,34 @@ public interface RaftoralClient extends AutoCloseable {
   default <W, I extends @Nullable Object, A extends @Nullable Object, R extends @Nullable Object>
       R startAndUpdate(
           Entry.OneVoid<W, I> entry, String id, I input, Entry.One<W, A, R> update, A argument) {
-    return Providers.annotated()
-        .<R>startAndUpdate(this, Providers.annotated().plain(entry, input), id, update, argument);
+    return this.<R>startAndCall(Providers.annotated().plain(entry, input), id, update, argument);
   }
 
   /** Update-with-start for an entry method without parameters. */
   default <W, A extends @Nullable Object, R extends @Nullable Object> R startAndUpdate(
       Entry.NoneVoid<W> entry, String id, Entry.One<W, A, R> update, A argument) {
-    return Providers.annotated()
-        .<R>startAndUpdate(this, Providers.annotated().plain(entry), id, update, argument);
+    return this.<R>startAndCall(Providers.annotated().plain(entry), id, update, argument);
   }
 
   /** Update-with-start for an update without parameters. */
   default <W, I extends @Nullable Object, R extends @Nullable Object> R startAndUpdate(
       Entry.OneVoid<W, I> entry, String id, I input, Entry.None<W, R> update) {
-    return Providers.annotated()
-        .<R>startAndUpdate(this, Providers.annotated().plain(entry, input), id, update);
+    return this.<R>startAndCall(Providers.annotated().plain(entry, input), id, update);
+  }
+
+  @SuppressWarnings("TypeParameterUnusedInFormals") // the reference's type says what it returns
+  private <R extends @Nullable Object> R startAndCall(
+      AnnotatedClasses.PlainStart start,
+      String id,
+      Serializable update,
+      @Nullable Object... arguments) {
+    AnnotatedClasses.PlainHandler handler = Providers.annotated().handler(update, "UPDATE");
+    if (!(this instanceof ClientProvider.JsonCalls calls)) {
+      throw new UnsupportedOperationException("this client does not support update-with-start");
+    }
+    String json = handler.encodeArguments(id, arguments);
+    return handler.<R>decodeResult(
+        id, calls.startAndUpdateJson(start.type(), id, start.input(), handler.name(), json));
   }
 
   /**

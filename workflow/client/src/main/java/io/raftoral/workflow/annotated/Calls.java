@@ -6,13 +6,11 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.TypedRun;
-import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowRun;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.base.JavaRelease;
-import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.lint.LintPolicy;
 import io.raftoral.workflow.lint.scan.Finding;
 import io.raftoral.workflow.weave.HandlerMethod;
@@ -97,32 +95,8 @@ public final class Calls implements AnnotatedClasses {
   }
 
   @Override
-  @SuppressWarnings("TypeParameterUnusedInFormals") // the signature is inherited
-  public <R extends @Nullable Object> R startAndUpdate(
-      RaftoralClient client,
-      PlainStart start,
-      String id,
-      Serializable update,
-      @Nullable Object... arguments) {
-    TypedHandler handler = Reference.of(update).handler(HandlerMethod.Kind.UPDATE);
-    if (!(client instanceof ProtocolClient protocol)) {
-      throw new UnsupportedOperationException("this client does not support update-with-start");
-    }
-    String json = handler.encodeArguments(id, arguments);
-    return handler.<R>decodeResult(
-        id, protocol.startAndUpdateJson(start.type(), id, start.input(), handler.name(), json));
-  }
-
-  @Override
-  public void signal(
-      WorkflowContext sender, String id, Serializable signal, @Nullable Object... arguments) {
-    TypedHandler handler = Reference.of(signal).handler(HandlerMethod.Kind.SIGNAL);
-    Arguments expected = handler.arguments();
-    sender.<@Nullable Object>signal(
-        id,
-        handler.name(),
-        TypeRef.<@Nullable Object>of(expected.inputType()),
-        expected.encode(arguments));
+  public PlainHandler handler(Serializable method, String kind) {
+    return Reference.of(method).handler(HandlerMethod.Kind.valueOf(kind));
   }
 
   @Override

@@ -1,10 +1,12 @@
 package io.raftoral.workflow.annotated;
 
+import io.raftoral.workflow.AnnotatedClasses;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.weave.HandlerMethod;
 import io.raftoral.workflow.weave.WorkflowShape;
 import java.lang.reflect.Method;
+import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +18,8 @@ record TypedHandler(
     @Nullable Method validator,
     Arguments arguments,
     ReturnValue returned,
-    int edition) {
+    int edition)
+    implements AnnotatedClasses.PlainHandler {
 
   static TypedHandler of(Class<?> type, HandlerMethod handler) {
     Method method = WorkflowClass.method(type, handler.method());
@@ -37,8 +40,18 @@ record TypedHandler(
     return annotation == null ? 1 : Math.max(1, annotation.edition());
   }
 
-  /** Returns the JSON for a call of this method on the workflow {@code id}. */
-  String encodeArguments(String id, @Nullable Object... given) {
+  @Override
+  public Type inputType() {
+    return arguments.inputType();
+  }
+
+  @Override
+  public @Nullable Object input(@Nullable Object... given) {
+    return arguments.encode(given);
+  }
+
+  @Override
+  public String encodeArguments(String id, @Nullable Object... given) {
     String what = "the argument of " + name() + " for \"" + id + "\"";
     return Payloads.text(
         Payloads.ofRequests()
@@ -46,13 +59,13 @@ record TypedHandler(
             .encodeStable(what, arguments().inputType(), arguments().encode(given)));
   }
 
-  /** Decodes what this method returned in the workflow {@code id}. */
+  @Override
   @SuppressWarnings({
     "unchecked",
     "NullAway",
     "TypeParameterUnusedInFormals"
   }) // the reference's type says what it returns
-  <R extends @Nullable Object> R decodeResult(String id, String json) {
+  public <R extends @Nullable Object> R decodeResult(String id, String json) {
     return (R)
         Payloads.ofRequests()
             .decode(

@@ -3,6 +3,7 @@ package io.raftoral.workflow.client;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ClientInterceptor;
+import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.HistoryDetails;
@@ -77,7 +78,7 @@ import org.jspecify.annotations.Nullable;
  * Implements the client API over the client protocol. The embedded and the remote client differ in
  * their {@link Requester} alone.
  */
-public final class ProtocolClient implements RaftoralClient {
+public final class ProtocolClient implements RaftoralClient, ClientProvider.JsonCalls {
   static final Payloads PAYLOADS = Payloads.ofRequests();
 
   private final Requester requester;
@@ -354,9 +355,7 @@ public final class ProtocolClient implements RaftoralClient {
             bytes(result));
   }
 
-  /**
-   * Update-with-start for a specific version of a type, with the update's value and result as JSON.
-   */
+  @Override
   public <I> String startAndUpdateJson(
       WorkflowType<I, ?> type, String id, I input, String update, String json) {
     byte[] inputJson =
