@@ -14,6 +14,14 @@ public interface WorkflowHandle<O extends @Nullable Object> {
   String id();
 
   /**
+   * Returns the {@linkplain RunSummary#run number} of the run that the start returned; 0 if this
+   * handle did not come from a start.
+   */
+  default long startedRun() {
+    return 0;
+  }
+
+  /**
    * Waits for the run to end, up to the client's default timeout, and returns its result.
    *
    * @throws WorkflowFailedException if the run failed

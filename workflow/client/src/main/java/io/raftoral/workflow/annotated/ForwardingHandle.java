@@ -22,6 +22,11 @@ public interface ForwardingHandle<O extends @Nullable Object> extends WorkflowHa
   }
 
   @Override
+  default long startedRun() {
+    return plain().startedRun();
+  }
+
+  @Override
   @SuppressWarnings({"unchecked", "NullAway"}) // the delegate's result has type O
   default O result() {
     return (O) plain().result();

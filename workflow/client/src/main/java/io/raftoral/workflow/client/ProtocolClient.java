@@ -916,6 +916,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         edition,
         timeout,
         id,
+        run,
         wait -> intercepted(request, () -> result(request, wait, resultType, decoder)),
         wait -> submit(request, sent -> result(sent, wait, resultType, decoder)));
   }

@@ -20,6 +20,7 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
 
   private final Duration timeout;
   private final String id;
+  private final long run;
   private final Function<Duration, O> results;
   private final Function<Duration, CompletableFuture<O>> asyncResults;
 
@@ -34,12 +35,14 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
       int edition,
       Duration timeout,
       String id,
+      long run,
       Function<Duration, O> results,
       Function<Duration, CompletableFuture<O>> asyncResults) {
     this.client = client;
     this.edition = edition;
     this.timeout = timeout;
     this.id = id;
+    this.run = run;
     this.results = results;
     this.asyncResults = asyncResults;
   }
@@ -47,6 +50,11 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
   @Override
   public String id() {
     return id;
+  }
+
+  @Override
+  public long startedRun() {
+    return run;
   }
 
   @Override
