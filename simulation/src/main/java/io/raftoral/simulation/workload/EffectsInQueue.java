@@ -121,7 +121,7 @@ final class EffectsInQueue {
    */
   private void request(WorkflowProto.Command command, List<Applied> events, long nowMs) {
     if (command.hasAskPlace()) {
-      WorkflowProto.AskPlace ask = command.getAskPlace();
+      WorkflowProto.RequestPermit ask = command.getAskPlace();
       Holder holder = Holder.decode(ask.getHolder());
       onReleased(holder, ask.getReturnedList());
       ModeledRequest permitRequest =
@@ -234,7 +234,7 @@ final class EffectsInQueue {
     }
   }
 
-  private void onSuspended(RunInfo run, WorkflowProto.Rest rest) {
+  private void onSuspended(RunInfo run, WorkflowProto.Sleep rest) {
     suspendedRuns.add(run.run());
     releaseParkedRequests(candidate -> candidate.run == run.run());
     Holder holder = Holder.decode(rest.getHolder());

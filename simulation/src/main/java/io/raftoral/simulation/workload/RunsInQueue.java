@@ -137,7 +137,7 @@ final class RunsInQueue {
     String id = suspension.info().workflowId();
     suspendedIds.add(id);
     if (command.hasRest()) {
-      WorkflowProto.Rest rest = command.getRest();
+      WorkflowProto.Sleep rest = command.getRest();
       long sinceMs =
           rest.getActivitiesList().stream()
               .mapToLong(activity -> activity.getSinceMs())

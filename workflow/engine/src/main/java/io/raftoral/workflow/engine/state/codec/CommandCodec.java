@@ -109,8 +109,8 @@ public final class CommandCodec {
                   .setBase(i.base())
                   .setPosition(i.position()));
       case Command.Sleep r -> {
-        WorkflowProto.Rest.Builder sleep =
-            WorkflowProto.Rest.newBuilder()
+        WorkflowProto.Sleep.Builder sleep =
+            WorkflowProto.Sleep.newBuilder()
                 .setRun(ref(r.run(), r.slot()))
                 .setTerm(r.epoch().value())
                 .setRevision(r.revision())
@@ -180,8 +180,8 @@ public final class CommandCodec {
       case Command.Announce a ->
           builder.setAnnounce(RecordCodec.node(a.node()).setRequestId(a.requestId()));
       case Command.StartWithOptions options -> {
-        WorkflowProto.StartAgain.Builder start =
-            WorkflowProto.StartAgain.newBuilder()
+        WorkflowProto.StartWithOptions.Builder start =
+            WorkflowProto.StartWithOptions.newBuilder()
                 .setStart(start(options.start()))
                 .setRequestId(options.requestId())
                 .setReuse(WireCodec.encode(options.reuse()))
@@ -422,7 +422,7 @@ public final class CommandCodec {
             i.getPosition());
       }
       case REST -> {
-        WorkflowProto.Rest r = command.getRest();
+        WorkflowProto.Sleep r = command.getRest();
         yield new Command.Sleep(
             timeMs,
             r.getRun().getRun(),
@@ -503,7 +503,7 @@ public final class CommandCodec {
         yield new Command.Announce(timeMs, RecordCodec.node(a), a.getRequestId());
       }
       case START_AGAIN -> {
-        WorkflowProto.StartAgain s = command.getStartAgain();
+        WorkflowProto.StartWithOptions s = command.getStartAgain();
         yield new Command.StartWithOptions(
             start(timeMs, s.getStart()),
             s.getRequestId(),
@@ -557,7 +557,7 @@ public final class CommandCodec {
       case CHANGE_QUEUE ->
           new Command.ChangeQueue(timeMs, QueueCodec.decode(command.getChangeQueue()));
       case ASK_PLACE -> {
-        WorkflowProto.AskPlace a = command.getAskPlace();
+        WorkflowProto.RequestPermit a = command.getAskPlace();
         yield new Command.RequestPermit(
             timeMs,
             Holder.decode(a.getHolder()),

@@ -2,7 +2,7 @@ package io.raftoral.workflow.engine.state.codec;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto;
-import io.raftoral.proto.v1.WorkflowProto.AskPlace;
+import io.raftoral.proto.v1.WorkflowProto.RequestPermit;
 import io.raftoral.proto.v1.WorkflowProto.Assigned;
 import io.raftoral.proto.v1.WorkflowProto.By;
 import io.raftoral.proto.v1.WorkflowProto.Checkpoint;
@@ -56,12 +56,12 @@ public final class StepCodec {
           int commandToken =
               beginCommand(
                   out, version, request.timeMs(), WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
-          int holder = out.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
+          int holder = out.beginMessage(RequestPermit.HOLDER_FIELD_NUMBER);
           out.writeNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER, request.holder().node());
           out.writeNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER, request.holder().life());
           out.endMessage(holder);
-          out.writeNumber(AskPlace.NUMBER_FIELD_NUMBER, request.number());
-          int entry = out.beginMessage(AskPlace.ENTRY_FIELD_NUMBER);
+          out.writeNumber(RequestPermit.NUMBER_FIELD_NUMBER, request.number());
+          int entry = out.beginMessage(RequestPermit.ENTRY_FIELD_NUMBER);
           out.writeString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER, request.entry().queue());
           out.writeString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER, request.entry().key());
           out.writeNumber(
@@ -70,10 +70,10 @@ public final class StepCodec {
               WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER,
               request.entry().deduplicationKey());
           out.endMessage(entry);
-          writeRunRef(out, AskPlace.RUN_FIELD_NUMBER, request.run().run(), request.run().slot());
-          out.writeString(AskPlace.EFFECT_FIELD_NUMBER, request.effect());
+          writeRunRef(out, RequestPermit.RUN_FIELD_NUMBER, request.run().run(), request.run().slot());
+          out.writeString(RequestPermit.EFFECT_FIELD_NUMBER, request.effect());
           for (int i = 0; i < request.released().size(); i++) {
-            out.writeElement(AskPlace.RETURNED_FIELD_NUMBER, request.released().get(i));
+            out.writeElement(RequestPermit.RETURNED_FIELD_NUMBER, request.released().get(i));
           }
           out.endMessage(commandToken);
         });
@@ -132,21 +132,21 @@ public final class StepCodec {
   private static @Nullable Command decodePermitRequest(OrderedFieldReader in, long timeMs)
       throws IOException {
     int outer = in.beginMessage(WorkflowProto.Command.ASK_PLACE_FIELD_NUMBER);
-    int nestedToken = in.beginMessage(AskPlace.HOLDER_FIELD_NUMBER);
+    int nestedToken = in.beginMessage(RequestPermit.HOLDER_FIELD_NUMBER);
     long node = in.readNumber(WorkflowProto.Holder.NODE_FIELD_NUMBER);
     long generation = in.readNumber(WorkflowProto.Holder.LIFE_FIELD_NUMBER);
     in.endMessage(nestedToken);
-    long number = in.readNumber(AskPlace.NUMBER_FIELD_NUMBER);
-    nestedToken = in.beginMessage(AskPlace.ENTRY_FIELD_NUMBER);
+    long number = in.readNumber(RequestPermit.NUMBER_FIELD_NUMBER);
+    nestedToken = in.beginMessage(RequestPermit.ENTRY_FIELD_NUMBER);
     String queue = in.readString(WorkflowProto.QueueEntry.QUEUE_FIELD_NUMBER);
     String key = in.readString(WorkflowProto.QueueEntry.KEY_FIELD_NUMBER);
     int priority = (int) in.readNumber(WorkflowProto.QueueEntry.PRIORITY_FIELD_NUMBER);
     in.endMessage(nestedToken);
-    Command.RunRef run = readRunRef(in, AskPlace.RUN_FIELD_NUMBER);
-    String effect = in.readString(AskPlace.EFFECT_FIELD_NUMBER);
+    Command.RunRef run = readRunRef(in, RequestPermit.RUN_FIELD_NUMBER);
+    String effect = in.readString(RequestPermit.EFFECT_FIELD_NUMBER);
     List<Long> releasedPermits = new ArrayList<>(1);
-    while (in.hasNumber(AskPlace.RETURNED_FIELD_NUMBER)) {
-      releasedPermits.add(in.readNumber(AskPlace.RETURNED_FIELD_NUMBER));
+    while (in.hasNumber(RequestPermit.RETURNED_FIELD_NUMBER)) {
+      releasedPermits.add(in.readNumber(RequestPermit.RETURNED_FIELD_NUMBER));
     }
     in.endMessage(outer);
     return in.isFullyRead()
