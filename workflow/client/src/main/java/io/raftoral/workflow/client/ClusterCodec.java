@@ -177,7 +177,7 @@ final class ClusterCodec {
   static ClientProto.Schedules encode(Answer.Schedules schedules) {
     ClientProto.Schedules.Builder out = ClientProto.Schedules.newBuilder();
     schedules.schedules().forEach(schedule -> out.addSchedules(schedule.encode()));
-    return out.build();
+    return out.setRetainedSinceMs(schedules.retainedSinceMs()).build();
   }
 
   static Answer.Schedules decode(ClientProto.Schedules in) throws InvalidProtocolBufferException {
@@ -187,7 +187,7 @@ final class ClusterCodec {
       boolean known = schedule.getOverlap() != WorkflowProto.Overlap.UNRECOGNIZED;
       schedules.add(schedule(known ? schedule : schedule.toBuilder().clearOverlap().build()));
     }
-    return new Answer.Schedules(schedules);
+    return new Answer.Schedules(schedules, in.getRetainedSinceMs());
   }
 
   private static Schedule schedule(WorkflowProto.Schedule in)

@@ -456,7 +456,7 @@ final class RunCodec {
     ClientProto.HistoryPage.Builder out =
         ClientProto.HistoryPage.newBuilder().setNextPageToken(page.nextPageToken());
     for (HistoryEntry entry : page.entries()) {
-      out.addEntries(
+      ClientProto.HistoryEntry.Builder encoded =
           ClientProto.HistoryEntry.newBuilder()
               .setBranch(entry.branch())
               .setPosition(entry.position())
@@ -467,13 +467,16 @@ final class RunCodec {
               .setTerm(entry.term())
               .setKey(entry.key())
               .setInput(entry.input())
-              .setWorker(history.worker(entry).orElse("")));
+              .setWorker(history.worker(entry).orElse(""));
+      ClientProto.RestartFacts facts = history.restartFacts().get(Answer.History.key(entry));
+      out.addEntries(facts == null ? encoded : encoded.setRestartFacts(facts));
     }
     return out.build();
   }
 
   static Answer.History decode(ClientProto.HistoryPage in) {
     Map<String, String> workers = new TreeMap<>();
+    Map<String, ClientProto.RestartFacts> facts = new TreeMap<>();
     List<HistoryEntry> entries = new ArrayList<>(in.getEntriesCount());
     for (ClientProto.HistoryEntry entry : in.getEntriesList()) {
       entries.add(
@@ -490,8 +493,11 @@ final class RunCodec {
       if (!entry.getWorker().isEmpty()) {
         workers.put(Answer.History.key(entries.getLast()), entry.getWorker());
       }
+      if (entry.hasRestartFacts()) {
+        facts.put(Answer.History.key(entries.getLast()), entry.getRestartFacts());
+      }
     }
-    return new Answer.History(new HistoryPage(entries, in.getNextPageToken()), workers);
+    return new Answer.History(new HistoryPage(entries, in.getNextPageToken()), workers, facts);
   }
 
   static ClientProto.RunReplicas encode(List<RunReplica> replicas) {

@@ -191,7 +191,8 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
       }
       case Answer.Described described ->
           described.withDescription(shown(envelopes, described.description()));
-      case Answer.History history -> new Answer.History(shown(history.page()), history.workers());
+      case Answer.History history ->
+          new Answer.History(shown(history.page()), history.workers(), history.restartFacts());
       case Answer.Listed listed ->
           new Answer.Listed(
               new RunPage(
@@ -212,7 +213,9 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
                               replica.position()))
                   .toList());
       case Answer.Schedules schedules ->
-          new Answer.Schedules(schedules.schedules().stream().map(this::shown).toList());
+          new Answer.Schedules(
+              schedules.schedules().stream().map(this::shown).toList(),
+              schedules.retainedSinceMs());
       default -> answer;
     };
   }

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.wire;
 
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.workflow.BranchFailedException;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
@@ -30,6 +31,7 @@ import io.raftoral.workflow.TypeDescription;
 import io.raftoral.workflow.UpdateFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.base.HistoryFacts;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
@@ -260,7 +262,14 @@ public sealed interface Answer {
   record Statistics(RunStatistics statistics) implements Answer {}
 
   /** Answers {@link Request.History}. */
-  record History(HistoryPage page, Map<String, String> workers) implements Answer, HistoryDetails {
+  record History(
+      HistoryPage page, Map<String, String> workers, Map<String, RestartFacts> restartFacts)
+      implements Answer, HistoryDetails, HistoryFacts {
+    /** Creates a page without failures or compensations. */
+    public History(HistoryPage page, Map<String, String> workers) {
+      this(page, workers, Map.of());
+    }
+
     /** Creates a page without tasks. */
     public History(HistoryPage page) {
       this(page, Map.of());
@@ -283,7 +292,12 @@ public sealed interface Answer {
   record Replicas(List<RunReplica> replicas) implements Answer {}
 
   /** Answers {@link Request.AskSchedules}. */
-  record Schedules(List<Schedule> schedules) implements Answer {}
+  record Schedules(List<Schedule> schedules, long retainedSinceMs) implements Answer {
+    /** Creates a response that reports no retention limit. */
+    public Schedules(List<Schedule> schedules) {
+      this(schedules, 0);
+    }
+  }
 
   /** Answers {@link Request.AskQueues}. */
   record Queues(List<QueueDescription> queues) implements Answer {}
