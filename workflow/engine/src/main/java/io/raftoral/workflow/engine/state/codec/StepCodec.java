@@ -2,12 +2,12 @@ package io.raftoral.workflow.engine.state.codec;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto;
-import io.raftoral.proto.v1.WorkflowProto.RequestPermit;
 import io.raftoral.proto.v1.WorkflowProto.Assigned;
 import io.raftoral.proto.v1.WorkflowProto.By;
 import io.raftoral.proto.v1.WorkflowProto.Checkpoint;
 import io.raftoral.proto.v1.WorkflowProto.EffectDone;
 import io.raftoral.proto.v1.WorkflowProto.JournalRecord;
+import io.raftoral.proto.v1.WorkflowProto.RequestPermit;
 import io.raftoral.proto.v1.WorkflowProto.RunRef;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -70,7 +70,8 @@ public final class StepCodec {
               WorkflowProto.QueueEntry.DEDUPLICATION_KEY_FIELD_NUMBER,
               request.entry().deduplicationKey());
           out.endMessage(entry);
-          writeRunRef(out, RequestPermit.RUN_FIELD_NUMBER, request.run().run(), request.run().slot());
+          writeRunRef(
+              out, RequestPermit.RUN_FIELD_NUMBER, request.run().run(), request.run().slot());
           out.writeString(RequestPermit.EFFECT_FIELD_NUMBER, request.effect());
           for (int i = 0; i < request.released().size(); i++) {
             out.writeElement(RequestPermit.RETURNED_FIELD_NUMBER, request.released().get(i));
