@@ -517,7 +517,7 @@ public final class BranchJournal {
 
   private void produce(
       Outcome outcome, long keyPosition, @Nullable Supplier<@Nullable EndGuard> endGuard) {
-    lastNotes = branch.incarnation().warnings().moveTo(nextNotes);
+    lastNotes = branch.incarnation().warnings().moveTo(branch.scope().withCompensation(nextNotes));
     nextNotes = EntryNotes.getDefaultInstance();
     long next = position() + 1;
     BranchTurn turn = branch.turn();

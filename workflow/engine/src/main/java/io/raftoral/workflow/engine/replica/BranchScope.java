@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.proto.v1.WorkflowProto.Compensation;
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.LimitExceededException;
@@ -21,6 +23,7 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -153,6 +156,9 @@ public final class BranchScope {
   /** Whether this branch was forked by a compensation in an ancestor. */
   private final boolean forkedByCompensation;
 
+  /** The outermost compensation that this branch is executing or was forked by, or null. */
+  private @Nullable Compensation compensation;
+
   /** Why this branch was cancelled, or null. Written by the parent's thread. */
   private volatile @Nullable String ownCancelReason;
 
@@ -191,6 +197,7 @@ public final class BranchScope {
       handledByAncestors.addAll(parent.handledNames());
     }
     forkedByCompensation = parent != null && parent.isCompensating();
+    compensation = parent == null || kind == Kind.HANDLER ? null : parent.compensation;
     // In edition 2, a handler is not part of the cleanup during which its message arrives.
     BranchScope enclosing =
         kind == Kind.HANDLER && host.info().rules().isEdition2() ? null : parent;
@@ -506,7 +513,8 @@ public final class BranchScope {
     ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
     branch.incarnation().openSaga(branch);
     try {
-      return steps.run(compensations::push);
+      String saga = location();
+      return steps.run(code -> compensations.push(marked(code, saga, compensations.size())));
     } catch (Incarnation.ThreadDiscarded | ContinueAsNew engine) {
       throw engine;
     } catch (Throwable failed) {
@@ -524,6 +532,33 @@ public final class BranchScope {
     } finally {
       branch.incarnation().closeSaga();
     }
+  }
+
+  /** Has a compensation mark its entries, so that a restart can tell which steps were undone. */
+  private Saga.Compensation marked(Saga.Compensation code, String saga, int index) {
+    Objects.requireNonNull(code);
+    if (compensation != null || !host.info().rules().hasCorrections()) {
+      return code;
+    }
+    String registered = Objects.requireNonNullElse(Branch.current(), branch).scope().location();
+    return () -> {
+      compensation =
+          Compensation.newBuilder().setSaga(saga).setRegistered(registered).setIndex(index).build();
+      try {
+        code.run();
+      } finally {
+        compensation = null;
+      }
+    };
+  }
+
+  private String location() {
+    return branch.path().label() + branch.journal().position();
+  }
+
+  /** Adds the running compensation, if there is one, to the notes of a new entry. */
+  EntryNotes withCompensation(EntryNotes notes) {
+    return compensation == null ? notes : notes.toBuilder().setCompensation(compensation).build();
   }
 
   @SuppressWarnings("ReferenceEquality") // an exception cannot suppress itself
