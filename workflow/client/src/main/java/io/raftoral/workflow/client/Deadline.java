@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.random.RandomGenerator;
 
 /**
  * A deadline on the monotonic clock, and the retry backoff that it bounds.
@@ -25,8 +26,13 @@ public record Deadline(long atNanos, LongSupplier clock) {
 
   /** A deadline that is {@code timeout} from now. */
   public static Deadline after(Duration timeout) {
+    return after(timeout, System::nanoTime);
+  }
+
+  /** A deadline that is {@code timeout} from now on {@code clock}. */
+  public static Deadline after(Duration timeout, LongSupplier clock) {
     Duration bounded = timeout.compareTo(FOREVER) < 0 ? timeout : FOREVER;
-    return new Deadline(System.nanoTime() + bounded.toNanos(), System::nanoTime);
+    return new Deadline(clock.getAsLong() + bounded.toNanos(), clock);
   }
 
   /** Returns a deadline that is {@code timeoutMs} from now. */
@@ -57,7 +63,12 @@ public record Deadline(long atNanos, LongSupplier clock) {
    * @param pauses the number of earlier backoffs
    */
   public static long pauseMs(int pauses) {
+    return pauseMs(pauses, ThreadLocalRandom.current());
+  }
+
+  /** Returns the {@linkplain #pauseMs(int) backoff} with the given source of jitter. */
+  public static long pauseMs(int pauses, RandomGenerator jitter) {
     long upper = Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS << Math.min(pauses, MAX_DOUBLINGS));
-    return ThreadLocalRandom.current().nextLong(upper / 2, upper + 1);
+    return jitter.nextLong(upper / 2, upper + 1);
   }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.raft.message.Message;
 import io.raftoral.transport.RequestFailedException;
 import io.raftoral.workflow.NodeStoppedException;
+import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.wire.Answer;
@@ -176,7 +177,7 @@ final class CommandRouter {
             onForwardFailure(name, failure, previouslyMaybeExecuted);
           }
         });
-    if (request.isForOwner()) {
+    if (RequestKind.isForOwner(request)) {
       scheduleOwnerCheck(destination, name, response, settled);
     }
   }
@@ -267,7 +268,7 @@ final class CommandRouter {
 
   @SuppressWarnings("NonAtomicVolatileUpdate") // attempts are sequential
   private void scheduleRetry() {
-    threads.schedule(deadline.pauseLeftMs(retries++), this::attempt);
+    threads.schedule(Math.min(threads.backoffMs(retries++), deadline.leftMs()), this::attempt);
   }
 
   private void refuseForwarded() {

@@ -5,25 +5,16 @@ import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.Group;
-import io.raftoral.raft.driver.StateMachine.RoleChange;
-import io.raftoral.raft.driver.StateMachine.SnapshotView;
-import io.raftoral.raft.message.Message;
 import io.raftoral.storage.Identity;
 import io.raftoral.transport.NettyTransport;
-import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.NodeProblem;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunReplica;
-import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.owners.Ownership;
-import io.raftoral.workflow.engine.read.QueryTask;
-import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
 import java.util.Set;
@@ -35,7 +26,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The production {@link Replica}, backed by the workflow engine and its Raft group. */
-final class EngineReplica implements Replica {
+final class EngineReplica extends AbstractEngineReplica {
   /**
    * How many times a request for a run's replica checks whether its replay has finished. That takes
    * up to a second, well within the three seconds that other nodes wait for the response.
@@ -65,16 +56,11 @@ final class EngineReplica implements Replica {
    */
   private static final long LOG_STALL_WARNING_SECONDS = 5;
 
-  private final WorkflowEngine engine;
-  private final boolean needsResultConversion;
-
   /** When the first workflow start was requested in a new cluster. */
   private volatile long firstStartNanos;
 
   /** Whether workflow starts are no longer delayed. */
   private volatile boolean startsAdmitted;
-
-  private volatile boolean announced;
 
   /** When a start was first delayed by the initial slot assignment. */
   private volatile long slotWaitStartNanos;
@@ -90,7 +76,6 @@ final class EngineReplica implements Replica {
   private final NettyTransport transport;
   private final @Nullable String console;
   private final List<String> labels;
-  private final Executor workers;
 
   /**
    * Creates the replica.
@@ -113,8 +98,7 @@ final class EngineReplica implements Replica {
       @Nullable String console,
       Set<String> labels,
       Executor workers) {
-    this.engine = engine;
-    needsResultConversion = engine.views().needsResultConversion();
+    super(engine, workers);
     this.group = group;
     this.members = members;
     this.changes = changes;
@@ -126,13 +110,7 @@ final class EngineReplica implements Replica {
     this.transport = transport;
     this.console = console;
     this.labels = labels.stream().sorted().toList();
-    this.workers = workers;
     engine.setReachability(this::isUp);
-  }
-
-  @Override
-  public RoleChange role() {
-    return engine.leadership().role();
   }
 
   @Override
@@ -161,72 +139,11 @@ final class EngineReplica implements Replica {
         : CompletableFuture.failedFuture(refusal);
   }
 
-  @Override
-  public boolean isAnnounced() {
-    if (!announced && engine.views().deployments().isAnnounced()) {
-      announced = true;
-    }
-    return announced;
-  }
-
   private static boolean canStartRuns(Request.Command command) {
     return command instanceof Request.Start
         || command instanceof Request.StartAgain
         || command instanceof Request.CreateSchedule
         || command instanceof Request.PutQueue;
-  }
-
-  @Override
-  public long owner(String workflowId) {
-    return owner(engine.requests().ownerSlot(workflowId));
-  }
-
-  @Override
-  public long destination(Request.Command command) {
-    return engine.requests().isForOwner(command)
-        ? owner(engine.requests().ownerSlot(command))
-        : role().leader();
-  }
-
-  @Override
-  public boolean needsDiskToRoute(Request.Command command) {
-    return command.isForOwner() && !engine.ownership().owners().types().isEmpty();
-  }
-
-  @Override
-  public @Nullable String noDestinationReason(Request.Command command) {
-    return engine.requests().noOwnerReason(command);
-  }
-
-  @Override
-  public boolean lacksCode(String workflowId) {
-    return !engine.ownership().owners().types().isEmpty() && engine.views().lacksCode(workflowId);
-  }
-
-  @Override
-  public String workflowType(String workflowId) {
-    return engine.views().workflowType(workflowId);
-  }
-
-  private long owner(int slot) {
-    Ownership ownership = engine.ownership();
-    Holder owner = ownership.owners().owner(slot);
-    if (owner == null) {
-      return role().leader();
-    }
-    boolean ownedByOtherGeneration =
-        owner.node() == ownership.self().node() && !owner.equals(ownership.self());
-    return ownedByOtherGeneration ? Message.NOBODY : owner.node();
-  }
-
-  @Override
-  public CompletableFuture<Answer> serve(Request.OfOwner request) {
-    return engine.serve(request);
-  }
-
-  @Override
-  public CompletableFuture<Answer> serve(Request.OfWorker request) {
-    return engine.requests().tasks().serve(request);
   }
 
   /**
@@ -285,11 +202,6 @@ final class EngineReplica implements Replica {
   }
 
   @Override
-  public void checkFields(Request request) {
-    engine.views().strictJson().check(request);
-  }
-
-  @Override
   public Answer read(Request.Read request) {
     Answer answer = engine.views().answer(request);
     return answer instanceof Answer.Described described
@@ -299,11 +211,6 @@ final class EngineReplica implements Replica {
                 .description()
                 .withOwner(members.nameOf(owner(described.description().summary().workflowId()))))
         : answer;
-  }
-
-  @Override
-  public QueryTask beginQuery(Request.Query query) {
-    return engine.views().beginQuery(query);
   }
 
   @Override
@@ -318,19 +225,6 @@ final class EngineReplica implements Replica {
   }
 
   @Override
-  public CompletableFuture<Answer> await(Request.Wait wait) {
-    if (!needsResultConversion || !(wait instanceof Request.AwaitEnd await)) {
-      return engine.waits().await(wait);
-    }
-    CompletableFuture<RunEnd> end = engine.waits().awaitEnd(await.workflowId(), await.run());
-    CompletableFuture<Answer> convertedResult =
-        end.thenApplyAsync(found -> engine.views().toClientEncoding(found).answer(), workers);
-    // An abandoned wait is removed from the engine.
-    Futures.whenEnded(convertedResult, () -> end.cancel(false));
-    return convertedResult;
-  }
-
-  @Override
   public CompletableFuture<@Nullable Void> readBarrier() {
     return engine.readBarrier();
   }
@@ -340,11 +234,6 @@ final class EngineReplica implements Replica {
     CompletableFuture<Status> raft = new CompletableFuture<>();
     group.status(raft::complete);
     return raft.thenCompose(status -> engine.waits().awaitIndex(status.commit()));
-  }
-
-  @Override
-  public boolean exists(String id, long run) {
-    return engine.isAwake(id, run) || engine.views().exists(id);
   }
 
   @Override
@@ -369,46 +258,6 @@ final class EngineReplica implements Replica {
     for (int checks = 0; checks < MAX_REPLAY_CHECKS && engine.views().isReplaying(id); checks++) {
       LockSupport.parkNanos(REPLAY_CHECK_NANOS);
     }
-  }
-
-  @Override
-  public void acceptBuild() {
-    engine.replayGate().accept();
-  }
-
-  @Override
-  public boolean isGated() {
-    return engine.replayGate().status().gated();
-  }
-
-  @Override
-  public long substitute() {
-    return engine.replayGate().substitute();
-  }
-
-  @Override
-  public boolean isCheckingBuild() {
-    return engine.replayGate().status().replayCheck().equals(BuildStatus.CHECKING);
-  }
-
-  @Override
-  public @Nullable String clientMismatch() {
-    return isGated() ? engine.replayGate().definitions().findReorderedParameters() : null;
-  }
-
-  @Override
-  public SnapshotView openSnapshotView() {
-    return engine.backupView();
-  }
-
-  @Override
-  public String clusterId() {
-    return engine.clusterId();
-  }
-
-  @Override
-  public StateImage.Digest digest() {
-    return engine.stateDigest();
   }
 
   @Override

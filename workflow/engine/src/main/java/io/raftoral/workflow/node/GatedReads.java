@@ -2,7 +2,6 @@ package io.raftoral.workflow.node;
 
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.SearchConditions;
@@ -61,7 +60,7 @@ record GatedReads(Replica replica, Members members, RequestThreads threads, Read
     Runnable retry =
         () ->
             threads.schedule(
-                Deadline.pauseMs(retries), pending.answer(), () -> attempt(pending, retries + 1));
+                threads.backoffMs(retries), pending.answer(), () -> attempt(pending, retries + 1));
     // Only the owner is certain to have the code of a type that runs on some nodes.
     long owner =
         !pending.forwarded() && pending.request() instanceof Request.Query query

@@ -8,6 +8,7 @@ import io.raftoral.transport.NetworkAddress;
 import io.raftoral.transport.RequestChannel;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.workflow.HostPort;
+import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.wire.Answer;
@@ -29,6 +30,7 @@ final class Members extends MemberTable {
   private final LongFunction<RequestChannel> controlChannels;
   private final Reachability reachability = new Reachability();
   private volatile LongSupplier leader = () -> Message.NOBODY;
+  private volatile LongSupplier clock = System::nanoTime;
 
   /**
    * Creates the table; {@code channels} and {@code controlChannels} return the two channels to a
@@ -70,21 +72,16 @@ final class Members extends MemberTable {
   }
 
   /**
-   * Whether members send this request to keep the cluster working. Such requests do not share the
-   * limits of clients.
-   */
-  static boolean isControl(Request request) {
-    return request instanceof Request.OfOwner
-        || request instanceof Request.Announce
-        || request instanceof Request.Diverged;
-  }
-
-  /**
    * From now on, requests for an unreachable owner are relayed through the node that {@code
    * current} returns.
    */
   void relayThroughLeader(LongSupplier current) {
     leader = current;
+  }
+
+  /** Replaces the monotonic clock. Call this before sending requests. */
+  void setClock(LongSupplier nanoTime) {
+    clock = nanoTime;
   }
 
   /**
@@ -101,10 +98,10 @@ final class Members extends MemberTable {
     if (reachability.isUnreachable(node) && canRelay(node, request)) {
       return relay(node, request, timeoutMs);
     }
-    if (!isOwnerRead(request)) {
+    if (request.plain() instanceof Request.Command || !RequestKind.isForOwner(request)) {
       return send(node, new ClientCodec.Call(request, true), timeoutMs);
     }
-    Deadline deadline = Deadline.afterMs(Math.max(1, timeoutMs));
+    Deadline deadline = Deadline.after(Duration.ofMillis(Math.max(1, timeoutMs)), clock);
     return send(node, new ClientCodec.Call(request, true), timeoutMs)
         .exceptionallyCompose(
             failure ->
@@ -115,16 +112,9 @@ final class Members extends MemberTable {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  private static boolean isOwnerRead(Request request) {
-    return request.plain() instanceof Request.Query || request.plain() instanceof Request.Describe;
-  }
-
   private boolean canRelay(long node, Request request) {
     long via = leader.getAsLong();
-    boolean forOwner =
-        isOwnerRead(request)
-            || request.plain() instanceof Request.Command command && command.isForOwner();
-    return forOwner
+    return RequestKind.isForOwner(request)
         && via != Message.NOBODY
         && via != node
         && via != self().id()
@@ -132,7 +122,7 @@ final class Members extends MemberTable {
   }
 
   private CompletableFuture<Answer> relay(long node, Request request, long timeoutMs) {
-    if (reachability.claimProbe(node)) {
+    if (reachability.claimProbe(node, clock.getAsLong())) {
       var _ =
           send(
               node,
@@ -143,7 +133,8 @@ final class Members extends MemberTable {
   }
 
   private CompletableFuture<Answer> send(long node, ClientCodec.Call call, long timeoutMs) {
-    return (isControl(call.request()) ? controlChannels : channels)
+    boolean control = RequestKind.of(call.request()).quota() == RequestKind.Quota.CONTROL;
+    return (control ? controlChannels : channels)
         .apply(node)
         .request(ClientCodec.encode(call), Duration.ofMillis(Math.max(1, timeoutMs)))
         .whenComplete(
@@ -151,7 +142,7 @@ final class Members extends MemberTable {
               if (failure == null) {
                 reachability.responded(node);
               } else {
-                reachability.failed(node, failure);
+                reachability.failed(node, failure, clock.getAsLong());
               }
             })
         .thenApply(Members::decodeAnswer);

@@ -2,7 +2,6 @@ package io.raftoral.workflow.node;
 
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.base.Futures;
-import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -74,7 +73,7 @@ final class PendingQuery {
       task.onOwnerResponse(response);
       if (response instanceof Answer.Refused refused
           && refused.refusal() != Answer.Refusal.BAD_REQUEST) {
-        stepAfter(task, Deadline.pauseMs(refusals++));
+        stepAfter(task, threads.backoffMs(refusals++));
         return;
       }
     }
@@ -99,7 +98,7 @@ final class PendingQuery {
     }
     long owner = replica.owner(query.workflowId());
     if (owner == Message.NOBODY || owner == members.self().id()) {
-      stepAfter(task, Deadline.pauseMs(refusals++));
+      stepAfter(task, threads.backoffMs(refusals++));
       return;
     }
     CompletableFuture<Answer> response = ownerResponse;

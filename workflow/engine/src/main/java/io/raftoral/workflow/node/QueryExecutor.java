@@ -16,8 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -49,7 +48,7 @@ final class QueryExecutor implements AutoCloseable {
 
   private final String node;
   private final RequestThreads timers;
-  private final ExecutorService pool;
+  private final Executor pool;
 
   @GuardedBy("this")
   private final Deque<QueryCall> waiting = new ArrayDeque<>();
@@ -63,12 +62,10 @@ final class QueryExecutor implements AutoCloseable {
   /** Read without the monitor: health checks may run on virtual threads. */
   private volatile @Nullable String problem;
 
-  QueryExecutor(String node, RequestThreads timers) {
+  QueryExecutor(String node, RequestThreads timers, Executor pool) {
     this.node = node;
     this.timers = timers;
-    pool =
-        Executors.newCachedThreadPool(
-            Thread.ofPlatform().daemon().name(node + "-queries-", 1).factory());
+    this.pool = pool;
   }
 
   /** One request for a query. */
@@ -120,7 +117,7 @@ final class QueryExecutor implements AutoCloseable {
     }
 
     private long ranMs() {
-      return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedNanos);
+      return TimeUnit.NANOSECONDS.toMillis(timers.nanoTime() - startedNanos);
     }
 
     private Answer timeoutRefusal() {
@@ -226,7 +223,7 @@ final class QueryExecutor implements AutoCloseable {
       Supplier<Answer> code;
       synchronized (this) {
         call.thread = Thread.currentThread();
-        call.startedNanos = System.nanoTime();
+        call.startedNanos = timers.nanoTime();
         code = Objects.requireNonNull(call.code);
       }
       timers.schedule(
@@ -317,6 +314,5 @@ final class QueryExecutor implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     waiting.clear();
-    pool.shutdownNow();
   }
 }

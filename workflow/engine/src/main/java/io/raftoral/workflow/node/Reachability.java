@@ -7,7 +7,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks which members this node's latest request failed to reach. A routing hint: a wrong entry costs one extra hop. Thread-safe.
+ * Tracks which members this node's latest request failed to reach. A routing hint: a wrong entry
+ * costs one extra hop. Thread-safe.
  */
 final class Reachability {
   /** How often an unreachable member is probed while requests avoid it. */
@@ -26,19 +27,19 @@ final class Reachability {
     }
   }
 
-  void failed(long node, Throwable failure) {
+  void failed(long node, Throwable failure, long nowNanos) {
     if (isNetworkFailure(failure)) {
-      nextProbeNanos.putIfAbsent(node, System.nanoTime());
+      nextProbeNanos.putIfAbsent(node, nowNanos);
     }
   }
 
   /** Returns true if the caller should probe the member now; at most once per {@link #PROBE_MS}. */
-  boolean claimProbe(long node) {
+  boolean claimProbe(long node, long nowNanos) {
     Long dueNanos = nextProbeNanos.get(node);
-    long nowNanos = System.nanoTime();
     return dueNanos != null
         && nowNanos - dueNanos >= 0
-        && nextProbeNanos.replace(node, dueNanos, nowNanos + TimeUnit.MILLISECONDS.toNanos(PROBE_MS));
+        && nextProbeNanos.replace(
+            node, dueNanos, nowNanos + TimeUnit.MILLISECONDS.toNanos(PROBE_MS));
   }
 
   /** Whether another route might have succeeded. */

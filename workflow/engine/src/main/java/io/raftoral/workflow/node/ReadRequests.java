@@ -282,7 +282,7 @@ final class ReadRequests {
         confirmed -> threads.submit(pending.answer(), reading),
         failure ->
             threads.schedule(
-                pending.deadline().pauseLeftMs(retries),
+                Math.min(threads.backoffMs(retries), pending.deadline().leftMs()),
                 () -> afterBarrier(pending, reading, retries + 1)));
   }
 

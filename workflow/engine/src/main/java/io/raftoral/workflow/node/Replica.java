@@ -4,6 +4,7 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
@@ -43,7 +44,7 @@ interface Replica {
    * Returns the node that executes a command; {@code Message.NOBODY} if there is none at present.
    */
   default long destination(Request.Command command) {
-    return command.isForOwner() ? owner(command.workflowId()) : role().leader();
+    return RequestKind.isForOwner(command) ? owner(command.workflowId()) : role().leader();
   }
 
   /** Whether {@link #destination} and {@link #noDestinationReason} read the disk for a command. */

@@ -7,6 +7,7 @@ import io.raftoral.transport.RequestHandler;
 import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
+import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.ClientCodec;
 import io.raftoral.workflow.client.Deadline;
@@ -175,7 +176,7 @@ final class RequestServer implements RequestHandler {
     }
     long boundedMs = Math.min(timeoutMs, MAX_TIMEOUT_MS);
     long marginMs = Math.min(boundedMs / REPLY_MARGIN_DIVISOR, MAX_REPLY_MARGIN_MS);
-    Deadline deadline = Deadline.afterMs(Math.max(1, boundedMs - marginMs));
+    Deadline deadline = threads.deadlineAfter(Math.max(1, boundedMs - marginMs));
     Futures.whenDone(
         access.serve(
             reply.asker(),
@@ -198,13 +199,13 @@ final class RequestServer implements RequestHandler {
    * @return a future that completes by the deadline, never exceptionally
    */
   CompletableFuture<Answer> serve(Request request, boolean forwarded, Deadline deadline) {
-    long beganNanos = System.nanoTime();
+    long beganNanos = threads.nanoTime();
     CompletableFuture<Answer> answer = admit(request, forwarded, deadline);
     // The waits of a session are counted individually.
     if (!forwarded && !(request instanceof Request.OfWaitSession)) {
       Futures.whenDone(
           answer,
-          done -> recordMetrics(request.plain(), done, System.nanoTime() - beganNanos),
+          done -> recordMetrics(request.plain(), done, threads.nanoTime() - beganNanos),
           failure -> {});
     }
     return answer;
@@ -233,39 +234,12 @@ final class RequestServer implements RequestHandler {
   }
 
   private void recordMetrics(Request request, Answer answer, long nanos) {
-    latencies.requestEnded(operation(request), outcome(answer), nanos);
+    latencies.requestEnded(RequestKind.of(request).operation(), outcome(answer), nanos);
     if ((request instanceof Request.Start || request instanceof Request.StartAgain)
         && answer instanceof Answer.Refused refused) {
       Objects.requireNonNull(refusedStarts.get(Measurements.causeTag(refused.refusal())))
           .increment();
     }
-  }
-
-  /** Returns the value of the {@code operation} tag. The values are few and contain no IDs. */
-  private static String operation(Request request) {
-    return switch (request) {
-      case Request.Start _, Request.StartAgain _ -> "start";
-      case Request.Signal signal -> signal.update() ? "update" : "signal";
-      case Request.AwaitUpdate _ -> "update_answer";
-      case Request.AwaitEnd _ -> "result";
-      case Request.Query _ -> "query";
-      case Request.Cancel cancel -> cancel.terminate() ? "terminate" : "cancel";
-      case Request.Restart _ -> "restart";
-      case Request.ChangeExporter _ -> "exporters";
-      case Request.Delete _ -> "delete";
-      case Request.Describe _ -> "describe";
-      case Request.ListRuns _ -> "list";
-      case Request.History _ -> "history";
-      case Request.TakeBackup _ -> "backup";
-      case Request.AskSchedules _, Request.CreateSchedule _, Request.ChangeSchedule _ ->
-          "schedules";
-      case Request.AskQueues _, Request.PutQueue _, Request.ChangeQueue _ -> "queues";
-      case Request.AskCluster _, Request.AskNode _, Request.AskTasks _ -> "status";
-      case Request.AwaitTasks _ -> "task_poll";
-      case Request.ExchangeTasks _, Request.ReportAbandoned _ -> "tasks";
-      // Administrative requests and requests from other nodes.
-      default -> "other";
-    };
   }
 
   private static String outcome(Answer answer) {
@@ -293,15 +267,13 @@ final class RequestServer implements RequestHandler {
   private record Quota(AtomicInteger inFlight, int limit) {}
 
   private Quota quotaOf(Request request) {
-    return switch (request) {
-      case Request.Wait _ -> new Quota(waits, maxWaits);
-      case Request.OfWaitSession _ -> new Quota(sessionRequests, MAX_SESSION_REQUESTS);
-      case Request.AwaitTasks _ -> new Quota(workerPolls, MAX_WORKER_REQUESTS);
-      case Request.OfWorker _ -> new Quota(workerRequests, MAX_WORKER_REQUESTS);
-      default ->
-          Members.isControl(request)
-              ? new Quota(controlRequests, MAX_CONTROL_REQUESTS)
-              : new Quota(requests, maxRequests);
+    return switch (RequestKind.of(request).quota()) {
+      case GENERAL -> new Quota(requests, maxRequests);
+      case WAITS -> new Quota(waits, maxWaits);
+      case SESSIONS -> new Quota(sessionRequests, MAX_SESSION_REQUESTS);
+      case WORKER_POLLS -> new Quota(workerPolls, MAX_WORKER_REQUESTS);
+      case WORKERS -> new Quota(workerRequests, MAX_WORKER_REQUESTS);
+      case CONTROL -> new Quota(controlRequests, MAX_CONTROL_REQUESTS);
     };
   }
 
@@ -450,7 +422,10 @@ final class RequestServer implements RequestHandler {
     }
     PendingRequest call =
         new PendingRequest(
-            command, false, Deadline.after(LEADER_COMMAND_TIMEOUT), new CompletableFuture<>());
+            command,
+            false,
+            threads.deadlineAfter(LEADER_COMMAND_TIMEOUT.toMillis()),
+            new CompletableFuture<>());
     new CommandRouter(command, call, replica, members, threads).run();
     return call.answer();
   }
@@ -472,7 +447,7 @@ final class RequestServer implements RequestHandler {
 
       @Override
       public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
-        return serveInProcess(request, Deadline.afterMs(timeoutMs));
+        return serveInProcess(request, threads.deadlineAfter(timeoutMs));
       }
 
       @Override
@@ -549,7 +524,8 @@ final class RequestServer implements RequestHandler {
       answer.cancel(false);
       throw interrupted(request, e);
     } catch (ExecutionException | TimeoutException e) {
-      throw new RequestOutcomeUnknownException("the node did not respond: " + describe(request), e);
+      throw new RequestOutcomeUnknownException(
+          "the node did not respond: " + RequestKind.describe(request), e);
     }
   }
 
@@ -564,36 +540,6 @@ final class RequestServer implements RequestHandler {
   private static RaftoralException interrupted(Request request, InterruptedException e) {
     Thread.currentThread().interrupt();
     return new RequestOutcomeUnknownException(
-        "the thread was interrupted while it waited for " + describe(request), e);
-  }
-
-  static String describe(Request request) {
-    return switch (request) {
-      case Request.Strict strict -> describe(strict.asked());
-      case Request.Command command -> command.shown();
-      case Request.AwaitUpdate update ->
-          "the result of an update of \"" + update.workflowId() + "\"";
-      case Request.Query query ->
-          "the query \"" + query.name() + "\" of \"" + query.workflowId() + "\"";
-      case Request.AwaitEnd await -> "the result of \"" + await.workflowId() + "\"";
-      case Request.Describe describe -> "the description of \"" + describe.workflowId() + "\"";
-      case Request.History history -> "the history of \"" + history.workflowId() + "\"";
-      case Request.Replicas replicas -> "the replicas of \"" + replicas.workflowId() + "\"";
-      case Request.OfWaitSession _ -> "results";
-      case Request.TakeBackup _ -> "a backup";
-      case Request.EraseValues erase -> "the erasure of \"" + erase.workflowId() + "\"";
-      case Request.OfStore _ -> "the transfer of a large value";
-      case Request.ReadExport read -> "the exported run of \"" + read.workflowId() + "\"";
-      case Request.ListRuns _ -> "a list of runs";
-      case Request.Search _ -> "a search for runs";
-      case Request.AskTypes _ -> "the workflow types";
-      case Request.AskStatistics _ -> "the counts of runs";
-      case Request.AskSchedules _ -> "the schedules";
-      case Request.AskQueues _ -> "the queues";
-      case Request.OfWorker worker -> "the tasks of " + worker.node();
-      case Request.AskCluster _, Request.AskNode _, Request.AskMembers _ -> "the status";
-      case Request.AcceptBuild accept -> "the acceptance of the build of " + accept.node();
-      case Request.OfOwner owner -> "owner " + owner.holder() + "'s request";
-    };
+        "the thread was interrupted while it waited for " + RequestKind.describe(request), e);
   }
 }

@@ -10,9 +10,12 @@ import io.raftoral.workflow.engine.runtime.TimerThread;
 import io.raftoral.workflow.payload.TransferScope;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
+import java.time.Duration;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +25,9 @@ import org.slf4j.Logger;
  * The threads that serve requests: one timer thread and a few workers that may block on the disk.
  * They are platform threads because a RocksDB call pins its thread, and so that requests are served
  * even if workflows occupy all carrier threads.
+ *
+ * <p>Request handlers also get their deadlines and backoffs here, so that they are deterministic in
+ * the simulator.
  */
 final class RequestThreads implements AutoCloseable {
   private static final Logger log = QueuedLog.of(RequestThreads.class);
@@ -48,14 +54,18 @@ final class RequestThreads implements AutoCloseable {
       new Answer.Refused(
           Refusal.OVERLOADED, "too many requests are queued on this node: try again later");
 
-  private final TimerThread timer;
-  private final Workers workers;
+  static final String INTERNAL_ERROR = "the node failed unexpectedly, see its log: ";
+
+  private final RequestClock clock;
+  private final Executor workers;
 
   /** Serves the requests that need the payload store, so that a slow store delays only these. */
-  private final Workers transferWorkers;
+  private final Executor transferWorkers;
 
   private final StuckWorkers stuckWorkers;
   private final QueryExecutor queries;
+  private final Runnable stopThreads;
+  private volatile boolean closed;
 
   /**
    * Creates the threads.
@@ -64,25 +74,61 @@ final class RequestThreads implements AutoCloseable {
    * @param maxWaiting the limit on requests that wait for a worker
    */
   RequestThreads(String name, int maxWaiting) {
-    timer = new TimerThread(name + "-request-timer");
-    workers =
+    TimerThread timer = new TimerThread(name + "-request-timer");
+    Workers pool =
         new Workers(
             WORKERS,
             maxWaiting,
             Thread.ofPlatform().daemon().name(name + "-requests-", 1).factory());
-    transferWorkers =
+    Workers transferPool =
         new Workers(
             WORKERS,
             MAX_WAITING_TRANSFERS,
             Thread.ofPlatform().daemon().name(name + "-payloads-", 1).factory());
-    stuckWorkers = new StuckWorkers(workers);
-    queries = new QueryExecutor(name, this);
-    timer.schedule(StuckWorkers.CHECK_MS, this::checkWorkers);
+    ExecutorService queryPool =
+        Executors.newCachedThreadPool(
+            Thread.ofPlatform().daemon().name(name + "-queries-", 1).factory());
+    clock = timer::schedule;
+    workers = pool;
+    transferWorkers = transferPool;
+    stopThreads =
+        () -> {
+          timer.close();
+          pool.shutdown();
+          transferPool.shutdown();
+          queryPool.shutdownNow();
+        };
+    stuckWorkers = new StuckWorkers(pool);
+    queries = new QueryExecutor(name, this, queryPool);
+    clock.schedule(StuckWorkers.CHECK_MS, this::checkWorkers);
+  }
+
+  /** Starts no threads, and runs all tasks on {@code executor}, which must not nest them. */
+  RequestThreads(String name, RequestClock clock, Executor executor) {
+    this.clock = clock;
+    workers = executor;
+    transferWorkers = executor;
+    stopThreads = () -> {};
+    stuckWorkers = new StuckWorkers(null);
+    queries = new QueryExecutor(name, this, executor);
+  }
+
+  long nanoTime() {
+    return clock.nanoTime();
+  }
+
+  Deadline deadlineAfter(long timeoutMs) {
+    return Deadline.after(Duration.ofMillis(timeoutMs), clock::nanoTime);
+  }
+
+  /** Returns the delay before a retry, given the number of earlier retries. */
+  long backoffMs(int retries) {
+    return Deadline.pauseMs(retries, clock.jitter());
   }
 
   private void checkWorkers() {
     stuckWorkers.check();
-    timer.schedule(StuckWorkers.CHECK_MS, this::checkWorkers);
+    clock.schedule(StuckWorkers.CHECK_MS, this::checkWorkers);
   }
 
   /**
@@ -180,12 +226,12 @@ final class RequestThreads implements AutoCloseable {
 
   /** Schedules a short, non-blocking task. It does not run if the node stops first. */
   void schedule(long delayMs, Runnable task) {
-    timer.schedule(delayMs, task);
+    clock.schedule(delayMs, task);
   }
 
   /** Schedules a short, non-blocking task that is cancelled when {@code answer} completes. */
   void schedule(long delayMs, CompletableFuture<?> answer, Runnable task) {
-    Futures.whenEnded(answer, timer.schedule(delayMs, task)::cancel);
+    Futures.whenEnded(answer, clock.schedule(delayMs, task)::cancel);
   }
 
   /**
@@ -195,7 +241,7 @@ final class RequestThreads implements AutoCloseable {
   void completeAtDeadline(
       Deadline deadline, CompletableFuture<Answer> answer, Supplier<Answer> fallback) {
     schedule(deadline.leftMs(), answer, () -> answer.complete(fallback.get()));
-    if (timer.isClosed()) {
+    if (closed) {
       answer.complete(new Answer.Refused(Refusal.UNAVAILABLE, "the node is being stopped"));
     }
   }
@@ -215,15 +261,13 @@ final class RequestThreads implements AutoCloseable {
     }
     // A bug in Raftoral. The request may have been executed, and the client cannot fix the cause.
     log.error("A request failed in an unexpected way", cause);
-    return new Answer.Refused(
-        Refusal.OUTCOME_UNKNOWN, "the node failed unexpectedly, see its log: " + cause);
+    return new Answer.Refused(Refusal.OUTCOME_UNKNOWN, INTERNAL_ERROR + cause);
   }
 
   @Override
   public void close() {
-    timer.close();
-    workers.shutdown();
-    transferWorkers.shutdown();
+    closed = true;
     queries.close();
+    stopThreads.run();
   }
 }

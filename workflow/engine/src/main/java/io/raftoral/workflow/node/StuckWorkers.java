@@ -24,7 +24,7 @@ final class StuckWorkers {
 
   private static final Logger LOG = QueuedLog.of(StuckWorkers.class);
 
-  private final ThreadPoolExecutor pool;
+  private final @Nullable ThreadPoolExecutor pool;
   private final int basePoolSize;
   private final Map<Thread, WorkerTask> running = new ConcurrentHashMap<>();
   private volatile Map<Thread, WorkerTask> stuck = Map.of();
@@ -42,9 +42,10 @@ final class StuckWorkers {
     }
   }
 
-  StuckWorkers(ThreadPoolExecutor pool) {
+  /** Watches the threads of {@code pool}, which is null in the simulator. */
+  StuckWorkers(@Nullable ThreadPoolExecutor pool) {
     this.pool = pool;
-    basePoolSize = pool.getCorePoolSize();
+    basePoolSize = pool == null ? 0 : pool.getCorePoolSize();
   }
 
   /**
@@ -129,6 +130,9 @@ final class StuckWorkers {
   }
 
   private void resize(int threads) {
+    if (pool == null) {
+      return;
+    }
     if (threads > pool.getCorePoolSize()) {
       pool.setMaximumPoolSize(threads);
       pool.setCorePoolSize(threads);

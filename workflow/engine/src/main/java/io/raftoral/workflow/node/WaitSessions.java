@@ -165,7 +165,7 @@ final class WaitSessions {
       }
       long number = added.number();
       CompletableFuture<Answer> wait =
-          server.apply(added.request(), Deadline.afterMs(added.timeoutMs()));
+          server.apply(added.request(), threads.deadlineAfter(added.timeoutMs()));
       boolean accepted;
       synchronized (this) {
         accepted = !closed && waits.putIfAbsent(number, wait) == null;

@@ -5,6 +5,7 @@ import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.cluster.GroupClock;
@@ -236,7 +237,7 @@ public final class EngineRequests {
    * schedule for a type that only some nodes run, because the leader may not have the type.
    */
   public boolean isForOwner(Request.Command request) {
-    return request.isForOwner() && !isForUnownedRun(request)
+    return RequestKind.isForOwner(request) && !isForUnownedRun(request)
         || request instanceof Request.CreateSchedule && ownerSlot(request) >= OwnerTable.SLOTS;
   }
 
@@ -504,7 +505,7 @@ public final class EngineRequests {
   private boolean confirmOwnerOrFail(Proposal proposal) {
     Request.Command request = proposal.request;
     boolean isOwner =
-        !request.isForOwner()
+        !RequestKind.isForOwner(request)
             || ownership == null
             || ownership.execution().followsLeadership()
             || ownsSlotOf(request)
