@@ -14,6 +14,9 @@ import io.raftoral.simulation.mutation.Patch.Skips;
 import io.raftoral.simulation.mutation.Patch.VariableAsks;
 import io.raftoral.simulation.mutation.Patch.VariableReads;
 import io.raftoral.simulation.plan.SimPlan.Profile;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDescs;
+import java.lang.constant.MethodTypeDesc;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
@@ -58,6 +61,22 @@ public enum PlantedBug {
   QUERY_BEFORE_SIGNAL(
       "a query does not wait for earlier signals that are still in the inbox",
       new Returns(Names.REPLICA + "Settlement", "hasEarlierMessage", 0)),
+  UNKNOWN_OUTCOME_REPORTED_AS_REFUSAL(
+      "a node reports a command as not executed although its destination reported an unknown outcome",
+      new Returns(Names.ROUTING + "CommandRouter", "isOutcomeUnknown", 0)),
+  READ_WITHOUT_BARRIER(
+      "a node serves a read before it has applied all acknowledged commands",
+      new Patch.Rewrites(
+          Names.ROUTING + "ReadRequests",
+          "afterBarrier",
+          "readBarrier",
+          (code, _) -> {
+            ClassDesc future = ClassDesc.of("java.util.concurrent.CompletableFuture");
+            code.pop()
+                .aconst_null()
+                .invokestatic(
+                    future, "completedFuture", MethodTypeDesc.of(future, ConstantDescs.CD_Object));
+          })),
   NO_OUTPUT_COMMIT(
       "effects begin before what they rest on is committed",
       new Skips(Names.REPLICA + "BranchJournal", "awaitOutputCommit")),
@@ -893,6 +912,7 @@ public enum PlantedBug {
     static final String REMOTE_BODY = OPERATION + "RemoteBody";
     static final String TASK_BOARD = ENGINE + "task.TaskBoard";
     static final String TASK_LEASES = ENGINE + "task.TaskLeases";
+    static final String ROUTING = "io.raftoral.workflow.node.";
     static final String WORKER = "io.raftoral.workflow.worker.";
     static final String LIFECYCLE = ENGINE + "lifecycle.";
     static final String HOLDER = "io.raftoral.workflow.wire.Holder";

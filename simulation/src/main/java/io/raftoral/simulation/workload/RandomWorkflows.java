@@ -31,7 +31,7 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
-import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Holder;
 import java.net.ConnectException;
 import java.util.ArrayList;
@@ -89,6 +89,7 @@ public final class RandomWorkflows implements EngineWorkload {
       FinishedRunLedger finishedRuns,
       LogOrder order,
       ScheduleModel scheduleModel,
+      RoutedCommands commands,
       boolean busy) {}
 
   private final World world;
@@ -208,7 +209,15 @@ public final class RandomWorkflows implements EngineWorkload {
     this.scheduleModel = new ScheduleModel(cluster::violated, marks);
     this.shared =
         new WorkloadContext(
-            world, cluster, marks, ledger, finishedRuns, order, scheduleModel, isOwnersProfile);
+            world,
+            cluster,
+            marks,
+            ledger,
+            finishedRuns,
+            order,
+            scheduleModel,
+            new RoutedCommands(world, cluster, order, finishedRuns.hasRetention(), leasesHold),
+            isOwnersProfile);
     this.random = world.random("outside");
     this.sharedState = new SharedStateWorkload(shared);
   }
@@ -499,7 +508,7 @@ public final class RandomWorkflows implements EngineWorkload {
 
   /** Returns the keys that a node has left behind for deleted schedules and runs. */
   private List<StateKey> leftoverKeys(int node, WorkflowEngine engine) {
-    boolean timers = engine.views().format() == Format.FIRST;
+    boolean timers = !FormatFeature.UNINDEXED_TIMERS.isIn(engine.views().format());
     return cluster.keysOfWork(node).stream()
         .filter(
             key -> key.isOfSchedule() || finishedRuns.hasRetention() && !(timers && key.isTimer()))

@@ -283,9 +283,9 @@ final class WorkflowClient {
             timeoutMs == 0 ? Request.Start.NO_TIMEOUT : timeoutMs,
             Map.of(Program.HEADER, id));
     var _ =
-        engine
-            .requests()
-            .execute(start)
+        shared
+            .commands()
+            .execute(engine, start)
             .whenComplete(
                 (answer, refused) ->
                     later(
@@ -355,9 +355,9 @@ final class WorkflowClient {
 
   private void restart(WorkflowEngine engine, int attemptNumber) {
     var _ =
-        engine
-            .requests()
-            .execute(new Request.Restart(id, generations.origin().position(), 0, "restart"))
+        shared
+            .commands()
+            .execute(engine, new Request.Restart(id, generations.origin().position(), 0, "restart"))
             .whenComplete(
                 (response, refused) ->
                     later(

@@ -35,6 +35,7 @@ final class WorkflowRequests {
   private final SimRandom random;
   private final String id;
   private final EffectLedger ledger;
+  private final RoutedCommands commands;
   private final Map<Long, String> answers = new HashMap<>();
   private int remainingSignals;
   private int remainingUpdates;
@@ -78,6 +79,7 @@ final class WorkflowRequests {
     this.cluster = shared.cluster();
     this.marks = shared.marks();
     this.ledger = shared.ledger();
+    this.commands = shared.commands();
     this.busy = shared.busy();
     this.random = random;
     this.id = id;
@@ -196,9 +198,9 @@ final class WorkflowRequests {
     var _ =
         switch (step) {
           case SIGNAL ->
-              engine
-                  .requests()
+              commands
                   .execute(
+                      engine,
                       new Request.Signal(
                           id,
                           signalId(acceptedSignals + 1),
@@ -208,9 +210,9 @@ final class WorkflowRequests {
                   .whenComplete(
                       (response, refusal) -> onResponse(step, thisAttempt, refusal, null));
           case NOTE ->
-              engine
-                  .requests()
+              commands
                   .execute(
+                      engine,
                       new Request.Signal(
                           id,
                           noteId(acceptedNotes + 1),
@@ -220,9 +222,9 @@ final class WorkflowRequests {
                   .whenComplete(
                       (response, refusal) -> onResponse(step, thisAttempt, refusal, null));
           case UPDATE ->
-              engine
-                  .requests()
+              commands
                   .execute(
+                      engine,
                       new Request.Signal(
                           id,
                           updateId(acceptedUpdates + 1),
@@ -238,9 +240,8 @@ final class WorkflowRequests {
                   .whenComplete(
                       (answer, refusal) -> onResponse(step, thisAttempt, refusal, answer));
           case END ->
-              engine
-                  .requests()
-                  .execute(new Request.Cancel(id, END, "the client wants it", terminates))
+              commands
+                  .execute(engine, new Request.Cancel(id, END, "the client wants it", terminates))
                   .whenComplete(
                       (response, refusal) -> {
                         if (refusal == null && terminates) {

@@ -5,8 +5,12 @@ import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Request;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -149,6 +153,17 @@ public final class ClusterControl {
   public @Nullable WorkflowEngine engine(int node) {
     EngineMachine machine = machine(node);
     return machine == null ? null : machine.engine();
+  }
+
+  /**
+   * Passes a request to the production request server of a running node.
+   *
+   * @param local whether the node must respond without forwarding the request
+   */
+  public CompletableFuture<Answer> serve(int node, Request request, boolean local, long timeoutMs) {
+    return Objects.requireNonNull(cluster.node(node).process)
+        .requests()
+        .serve(request, local, timeoutMs);
   }
 
   private @Nullable EngineMachine machine(int node) {

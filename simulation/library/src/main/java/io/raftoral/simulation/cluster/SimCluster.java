@@ -24,9 +24,13 @@ import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.storage.LogLayout;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -252,6 +256,11 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     if (process != null) {
       process.withEngine(action);
     }
+  }
+
+  @Override
+  public CompletableFuture<Answer> serve(int node, Request request, long timeoutMs) {
+    return Objects.requireNonNull(nodes[node].process).requests().serve(request, false, timeoutMs);
   }
 
   @Override

@@ -16,8 +16,10 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One process of a simulated node, from its start until it exits: the production Raft driver and
@@ -46,6 +48,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
   private final boolean opened;
 
   private boolean pumping;
+  private @Nullable SimRequestHost requests;
 
   /** The driver's earliest requested wake-up time. */
   private long wakeUpNanos = Long.MAX_VALUE;
@@ -95,7 +98,7 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
 
   /** Whether the driver has something to do. */
   boolean pumping() {
-    boolean busy = pumping;
+    boolean busy = pumping || requests != null && requests.isBusy();
     for (SimGroup group : groups) {
       busy |= !group.applying.isEmpty() || !group.background.isEmpty();
     }
@@ -409,6 +412,16 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     if (server != null) {
       run(EventKind.CLIENT, () -> server.requests.request(call, answer));
     }
+  }
+
+  /** Returns the request server of this process, which must run a workflow engine. */
+  SimRequestHost requests() {
+    if (requests == null) {
+      requests =
+          new SimRequestHost(
+              cluster, world, this, Objects.requireNonNull(groups[0].engine()).engine());
+    }
+    return requests;
   }
 
   void withEngine(Consumer<WorkflowEngine> action) {

@@ -1,24 +1,22 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.simulation.cluster.ClusterControl;
 import io.raftoral.simulation.workflow.SimWorker;
-import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.Requester;
-import io.raftoral.workflow.engine.WorkflowEngine;
-import io.raftoral.workflow.engine.read.QueryTask;
+import io.raftoral.workflow.node.HostedRequestServer;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.Replicas.Decision;
 import io.raftoral.workflow.worker.WorkerRuntime;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /**
- * Sends client requests to the workflow's owner or to the leader, and advances virtual time until
- * the response arrives.
+ * The client's side of a request: picks a node, passes the request to its production request
+ * server, and advances virtual time until the response arrives.
  */
 final class SimulatedRequester implements Requester {
   /** The default client timeout. It is effectively infinite, so the session's timeout applies. */
@@ -26,7 +24,6 @@ final class SimulatedRequester implements Requester {
 
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration RETRY_DELAY = Duration.ofMillis(50);
-  private static final Duration QUERY_POLL = Duration.ofMillis(1);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
 
   private final VirtualCluster cluster;
@@ -37,95 +34,71 @@ final class SimulatedRequester implements Requester {
 
   @Override
   public Answer ask(Request request, Deadline deadline) {
-    Answer response = dispatch(request, deadline);
+    Answer response =
+        switch (request.plain()) {
+          case Request.Command command -> send(request, command);
+          case Request.Wait wait -> await(wait, deadline);
+          case Request.Read _ -> read(request);
+          case Request.Replicas replicas when replicas.decision() == Decision.NONE -> read(request);
+          // Discovery works even if all nodes are down.
+          case Request.AskMembers _ -> SimWorker.members(cluster.session().size());
+          default ->
+              throw new UnsupportedOperationException(
+                  "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
+        };
     if (response instanceof Answer.Refused refused) {
       throw refused.refusal().toException(refused.message());
     }
     return response;
   }
 
-  private Answer dispatch(Request request, Deadline deadline) {
-    return switch (request) {
-      case Request.Strict strict -> {
-        leaderEngine().views().strictJson().check(strict.asked());
-        yield ask(
-            strict.asked() instanceof Request.Command command ? command.strictly() : strict.asked(),
-            deadline);
-      }
-      case Request.Command command -> execute(command);
-      case Request.AskMembers ignored -> SimWorker.members(cluster.session().size());
-      case Request.Wait wait -> await(wait, deadline);
-      case Request.Query query -> query(query);
-      case Request.Describe describe ->
-          upToDateOwner(describe.workflowId()).views().answer(describe);
-      case Request.History history -> upToDateOwner(history.workflowId()).views().answer(history);
-      case Request.Read read -> answer(this::leaderEngine, read);
-      case Request.Replicas replicas when replicas.decision() == Decision.NONE ->
-          new Answer.Replicas(
-              List.of(upToDateOwner(replicas.workflowId()).views().replica(replicas.workflowId())));
-      default ->
-          throw new UnsupportedOperationException(
-              "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
-    };
-  }
-
   /**
-   * Queries the workflow's owner, and lets time pass until the run has processed earlier requests
-   * and the query can execute.
+   * Sends a command to the leader, which routes it, and retries until there is a final response.
    */
-  private Answer query(Request.Query query) {
+  private Answer send(Request request, Request.Command command) {
     Session session = cluster.session();
-    WorkflowEngine node = upToDateOwner(query.workflowId());
-    QueryTask task = node.views().beginQuery(query);
-    long untilMs = session.nowMs() + QUERY_TIMEOUT.toMillis();
     while (true) {
-      try {
-        if (task.advance() == QueryTask.Step.READY) {
-          return task.execute();
-        }
-        if (session.nowMs() >= untilMs) {
-          task.close();
-          return task.timeoutResponse();
-        }
-        session.runFor(QUERY_POLL, () -> false);
-      } catch (RefusedException refused) {
-        if (refused.code() != RefusedException.Code.UNAVAILABLE || session.nowMs() >= untilMs) {
-          throw refused;
-        }
-        session.runFor(RETRY_DELAY, () -> false);
+      if (RequestKind.isForOwner(command)) {
+        // Fails the test if no node ever takes over.
+        cluster.ownerOf(command.workflowId());
       }
-      WorkflowEngine owner = upToDateOwner(query.workflowId());
-      if (owner != node) {
-        task.close();
-        node = owner;
-        task = node.views().beginQuery(query);
+      int node = leader();
+      CompletableFuture<Answer> response = serve(node, request, ATTEMPT_TIMEOUT);
+      session.runFor(
+          ATTEMPT_TIMEOUT.plus(RETRY_DELAY),
+          () -> response.isDone() || !session.control().isUp(node));
+      if (isFinal(response)) {
+        return response.join();
       }
+      session.runFor(RETRY_DELAY, () -> false);
     }
   }
 
-  private Answer answer(Supplier<WorkflowEngine> node, Request.Read readRequest) {
-    while (true) {
-      try {
-        return node.get().views().answer(readRequest);
-      } catch (RefusedException refused) {
-        if (refused.code() != RefusedException.Code.UNAVAILABLE) {
-          throw refused;
-        }
-        cluster.session().runFor(RETRY_DELAY, () -> false);
-      }
-    }
-  }
-
-  /** Sends a command to the responsible node, and retries until it is executed. */
-  private Answer execute(Request.Command command) {
+  /** Reads on a run's owner or on the leader, and starts again if another node takes over. */
+  private Answer read(Request request) {
     Session session = cluster.session();
+    ClusterControl control = session.control();
+    String id =
+        switch (request.plain()) {
+          case Request.Query query -> query.workflowId();
+          case Request.Describe describe -> describe.workflowId();
+          case Request.History history -> history.workflowId();
+          case Request.Replicas replicas -> replicas.workflowId();
+          default -> null;
+        };
+    boolean retries = id == null || request.plain() instanceof Request.Query;
+    long untilMs = session.nowMs() + (id == null ? Session.WAIT_TIMEOUT : QUERY_TIMEOUT).toMillis();
     while (true) {
-      WorkflowEngine engine = command.isForOwner() ? ownerOf(command.workflowId()) : leaderEngine();
-      CompletableFuture<Answer> future = engine.requests().execute(command);
-      session.runFor(ATTEMPT_TIMEOUT, future::isDone);
-      if (future.isDone() && !VirtualCluster.refused(future)) {
-        return future.join();
+      int node = id == null ? leader() : session.awaitUpToDateOwner(id);
+      Duration timeout = Duration.ofMillis(Math.max(1, untilMs - session.nowMs()));
+      CompletableFuture<Answer> response = serve(node, request, timeout);
+      session.runFor(
+          timeout.plus(RETRY_DELAY),
+          () -> response.isDone() || node != (id == null ? control.active() : control.ownerOf(id)));
+      if (isFinal(response) || response.isDone() && (!retries || session.nowMs() >= untilMs)) {
+        return response.join();
       }
+      response.cancel(false);
       session.runFor(RETRY_DELAY, () -> false);
     }
   }
@@ -137,9 +110,15 @@ final class SimulatedRequester implements Requester {
     long remainingMs = (deadline.leftMs() + 999) / 1_000 * 1_000;
     long untilMs = session.nowMs() + remainingMs;
     while (true) {
-      session.await("a leader", () -> session.control().active() != 0);
-      int node = session.control().active();
-      CompletableFuture<Answer> future = cluster.engine(node).waits().await(wait);
+      int node = leader();
+      CompletableFuture<Answer> served = serve(node, wait, DEFAULT_TIMEOUT);
+      // Unlike a real client, a test may await a child or scheduled run that has yet to start.
+      CompletableFuture<Answer> future =
+          wait instanceof Request.AwaitEnd
+                  && served.getNow(null) instanceof Answer.Refused refused
+                  && refused.refusal() == Answer.Refusal.UNKNOWN_WORKFLOW
+              ? cluster.engine(node).waits().await(wait)
+              : served;
       if (remainingMs > DEFAULT_TIMEOUT.toMillis() / 2) {
         BooleanSupplier stopCondition = () -> future.isDone() || session.control().active() != node;
         if (wait instanceof Request.AwaitEnd end) {
@@ -150,8 +129,11 @@ final class SimulatedRequester implements Requester {
       } else {
         session.awaitUntil(untilMs, () -> future.isDone() || session.control().active() != node);
       }
-      if (future.isDone() && !VirtualCluster.refused(future)) {
+      if (isFinal(future)) {
         return future.join();
+      }
+      if (!future.cancel(false)) {
+        session.runFor(RETRY_DELAY, () -> false);
       }
       if (session.nowMs() >= untilMs) {
         return new Answer.StillRunning();
@@ -159,30 +141,36 @@ final class SimulatedRequester implements Requester {
     }
   }
 
-  private WorkflowEngine ownerOf(String workflowId) {
-    return cluster.engine(cluster.ownerOf(workflowId));
+  private CompletableFuture<Answer> serve(int node, Request request, Duration timeout) {
+    // Reads are not forwarded, because the other nodes may lag behind the chosen one.
+    boolean local = !(request.plain() instanceof Request.Command);
+    return cluster.session().control().serve(node, request, local, timeout.toMillis());
   }
 
-  private WorkflowEngine upToDateOwner(String workflowId) {
-    return cluster.engine(cluster.session().awaitUpToDateOwner(workflowId));
+  private static boolean isFinal(CompletableFuture<Answer> response) {
+    return response.isDone()
+        && !VirtualCluster.refused(response)
+        && !(response.join() instanceof Answer.Refused refused
+            && refused.refusal().retryable()
+            && !HostedRequestServer.isInternalError(refused));
   }
 
-  private WorkflowEngine leaderEngine() {
+  private int leader() {
     Session session = cluster.session();
     session.await("a leader", () -> session.control().active() != 0);
-    return cluster.engine(session.control().active());
+    return session.control().active();
   }
 
   /** Lets time pass until the node has responded. A long poll waits only briefly. */
   @Override
   public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
     Session session = cluster.session();
-    WorkflowEngine engine = session.control().engine(cluster.nodes().indexOf(address) + 1);
-    if (engine == null || !(request instanceof Request.OfWorker ofWorker)) {
+    int node = cluster.nodes().indexOf(address) + 1;
+    if (!session.control().isUp(node) || !(request instanceof Request.OfWorker)) {
       return CompletableFuture.completedFuture(
           new Answer.Refused(Answer.Refusal.UNAVAILABLE, address + " is down"));
     }
-    CompletableFuture<Answer> response = engine.requests().tasks().serve(ofWorker);
+    CompletableFuture<Answer> response = serve(node, request, Duration.ofMillis(timeoutMs));
     boolean poll = request instanceof Request.AwaitTasks;
     session.runFor(poll ? RETRY_DELAY : Duration.ofMillis(timeoutMs), response::isDone);
     response.complete(

@@ -16,13 +16,13 @@ import io.raftoral.workflow.annotated.Calls;
 import io.raftoral.workflow.annotated.ForwardingHandle;
 import io.raftoral.workflow.annotated.RunCalls;
 import io.raftoral.workflow.base.JavaRelease;
+import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.client.SealingRequester;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
-import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
@@ -69,8 +69,6 @@ import org.jspecify.annotations.Nullable;
  * shadows then catch up with the executing node.
  */
 public class VirtualCluster implements AutoCloseable {
-  private static final Duration RETRY_DELAY = Duration.ofMillis(50);
-
   /** Id of the workflow that {@link #assertSurvivesCrashAtEveryStep} runs. */
   private static final String CRASH_TEST_WORKFLOW_ID = "crash-replay";
 
@@ -210,24 +208,13 @@ public class VirtualCluster implements AutoCloseable {
    */
   public <I, O extends @Nullable Object> SimulatedRun<O> start(
       WorkflowType<I, O> type, String id, I input) {
-    Session session = session();
     byte[] json =
         payloads.inEdition(type.edition()).encode("the input of " + id, type.inputType(), input);
-    boolean[] done = {false};
-    while (!done[0]) {
-      session.await("a node that starts " + id, () -> session.control().ownerOf(id) != 0);
-      int node = session.control().ownerOf(id);
-      CompletableFuture<Answer> startResponse =
-          engine(node)
-              .requests()
-              .execute(new Request.Start(type.name(), type.version(), id, json.clone()));
-      session.runFor(
-          Duration.ofSeconds(2), () -> startResponse.isDone() || !session.control().isUp(node));
-      done[0] = startResponse.isDone() && !refused(startResponse);
-      if (!done[0]) {
-        session.runFor(RETRY_DELAY, () -> false);
-      }
-    }
+    var _ =
+        new SimulatedRequester(this)
+            .ask(
+                new Request.Start(type.name(), type.version(), id, json),
+                Deadline.after(SimulatedRequester.DEFAULT_TIMEOUT));
     return new Run<>(type, id);
   }
 

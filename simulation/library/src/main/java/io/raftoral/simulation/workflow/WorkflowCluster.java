@@ -2,7 +2,10 @@ package io.raftoral.simulation.workflow;
 
 import io.raftoral.simulation.check.Invariant;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** The view of a simulated cluster that workflow workloads and their checks use. */
@@ -15,6 +18,9 @@ public interface WorkflowCluster {
    * down.
    */
   void onNode(int node, Consumer<WorkflowEngine> action);
+
+  /** Passes a request to a node's production request server. Call this inside {@link #onNode}. */
+  CompletableFuture<Answer> serve(int node, Request request, long timeoutMs);
 
   /** Stops a node, if it runs, and starts it again. */
   void restartNode(int node, long downMs);

@@ -91,6 +91,18 @@ public final class World {
 
   /** Schedules an event at a time that is not in the past. */
   public Event at(long timeNanos, int owner, EventKind kind, Runnable action) {
+    return add(timeNanos, tieBreakers.nextLong(), owner, kind, action);
+  }
+
+  /**
+   * Schedules an event that precedes the ordinary events of its instant. It draws no random number,
+   * so it leaves their order unchanged.
+   */
+  public Event firstAfter(long delayNanos, int owner, EventKind kind, Runnable action) {
+    return add(nowNanos + delayNanos, Long.MIN_VALUE, owner, kind, action);
+  }
+
+  private Event add(long timeNanos, long tie, int owner, EventKind kind, Runnable action) {
     if (timeNanos < nowNanos) {
       throw new IllegalArgumentException("event in the past: " + timeNanos + " < " + nowNanos);
     }
@@ -103,7 +115,7 @@ public final class World {
       throw new IllegalStateException(
           "more than " + MAX_PENDING_EVENTS + " events are waiting at " + nowNanos + " ns");
     }
-    Event event = new Event(timeNanos, tieBreakers.nextLong(), ++sequence, owner, kind, action);
+    Event event = new Event(timeNanos, tie, ++sequence, owner, kind, action);
     queue.add(event);
     return event;
   }
