@@ -17,7 +17,12 @@ import org.jspecify.annotations.Nullable;
  * Request.Query#settle}.
  */
 final class PendingQuery {
-  /** Most runs settle within one commit, so the first polls follow each other closely. */
+  /**
+   * How many polls are a millisecond apart. A busy run settles in up to 16 rounds, each of which
+   * starts only at a poll, so an earlier backoff would delay every round.
+   */
+  private static final int FAST_POLLS = 100;
+
   private static final int POLLS_PER_DELAY_MS = 4;
 
   private static final long MAX_POLL_MS = 100;
@@ -78,7 +83,8 @@ final class PendingQuery {
       }
     }
     switch (task.advance()) {
-      case WAIT -> stepAfter(task, Math.min(MAX_POLL_MS, 1 + polls++ / POLLS_PER_DELAY_MS));
+      case WAIT ->
+          stepAfter(task, Math.clamp((polls++ - FAST_POLLS) / POLLS_PER_DELAY_MS, 1, MAX_POLL_MS));
       case ASK_OWNER -> askOwner(task);
       case READY -> {
         if (query.isSettle()) {
