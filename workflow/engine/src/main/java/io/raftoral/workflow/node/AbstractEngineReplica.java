@@ -82,7 +82,7 @@ abstract class AbstractEngineReplica implements Replica {
 
   @Override
   public boolean lacksCode(String workflowId) {
-    return !engine.ownership().owners().types().isEmpty() && engine.views().lacksCode(workflowId);
+    return engine.views().lacksCode(workflowId);
   }
 
   @Override
