@@ -40,7 +40,7 @@ class DemoCommandTest {
   void allGuaranteesHoldWhenTheLeaderIsKilled() throws IOException {
     Path orders =
         orders(
-            "{\"id\":\"Žofie/1\",\"customer\":\"山田\",\"item\":\"x\",\"amountCents\":1,\"waitMs\":50}");
+            "{\"id\":\"Zákazník/1\",\"customer\":\"顧客\",\"item\":\"x\",\"amountCents\":1,\"waitMs\":50}");
 
     int exitCode =
         demo("--orders", orders.toString(), "--data", directory.resolve("data").toString());

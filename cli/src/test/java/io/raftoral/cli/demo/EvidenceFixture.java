@@ -31,8 +31,8 @@ final class EvidenceFixture {
   boolean restarted = true;
 
   EvidenceFixture() {
-    orders.add(new Order("A", "Žofie Nováková", "Teapot", 1, 1, 0, false, 0, null));
-    orders.add(new Order("B", "山田 太郎", "Pen", 1, 1, 0, true, 0, null));
+    orders.add(new Order("A", "Zákazník č. 02", "Teapot", 1, 1, 0, false, 0, null));
+    orders.add(new Order("B", "顧客 三号", "Pen", 1, 1, 0, true, 0, null));
     ends.put(
         "A", new OrderOutcome.Receipt(new OrderReceipt("A", OrderStatus.SHIPPED, "P", "T", "")));
     ends.put(

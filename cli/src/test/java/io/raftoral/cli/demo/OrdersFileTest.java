@@ -35,12 +35,12 @@ class OrdersFileTest {
             read(
                 """
                 [{"expected": "cancelled", "waitMs": 7, "refused": true, "declines": 2, "amountCents": 30000000000,
-                  "quantity": 3, "item": "Teapot \\u2615", "customer": "Žofie 🦊", "id": "山-1"}]
+                  "quantity": 3, "item": "Teapot \\u2615", "customer": "Zákazník 🦊", "id": "山-1"}]
                 """))
         .containsExactly(
             new Order(
                 "山-1",
-                "Žofie 🦊",
+                "Zákazník 🦊",
                 "Teapot ☕",
                 3,
                 30_000_000_000L,

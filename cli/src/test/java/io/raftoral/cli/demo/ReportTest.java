@@ -22,8 +22,8 @@ class ReportTest {
     assertThat(lines)
         .contains(
             "order  customer        case     outcome    expected   reserve  charge  release  ship",
-            "A      Žofie Nováková  plain    shipped    shipped          1  1 of 2        -     1",
-            "B      山田 太郎       refused  cancelled  cancelled        1       1        1     -",
+            "A      Zákazník č. 02  plain    shipped    shipped          1  1 of 2        -     1",
+            "B      顧客 三号       refused  cancelled  cancelled        1       1        1     -",
             "charge-payment                2         2           3         1",
             "n1, killed  0.10 s to 0.50 s        2             4       4         0      0",
             "failover        120 ms from the kill of n1 to the next checkpoint of its orders",

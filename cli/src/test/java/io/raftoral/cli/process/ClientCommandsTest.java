@@ -50,7 +50,7 @@ class ClientCommandsTest {
   @Test
   void anOrderIsFulfilledAndItsHistoryCanBeRead() {
     String order =
-        "{\"id\": \"17\", \"customer\": \"Žofie\", \"item\": \"Tee\", \"amountCents\": 5, \"declines\": 2}";
+        "{\"id\": \"17\", \"customer\": \"Zákazník\", \"item\": \"Tee\", \"amountCents\": 5, \"declines\": 2}";
 
     assertThat(
             run("workflow", "start", "order-fulfilment", "bestellung/17", "--input", order).out())
@@ -60,7 +60,7 @@ class ClientCommandsTest {
     assertThat(result.path("result").path("status").stringValue()).isEqualTo("shipped");
 
     assertThat(run("workflow", "describe", "bestellung/17").out())
-        .contains("order-fulfilment, version 1", "completed", "Žofie", "checkpoints  13\n")
+        .contains("order-fulfilment, version 1", "completed", "Zákazník", "checkpoints  13\n")
         .as("long values are not truncated")
         .contains("\"status\":\"shipped\"}")
         .doesNotContain("charge-payment");

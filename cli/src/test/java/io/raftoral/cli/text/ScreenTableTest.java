@@ -20,19 +20,19 @@ class ScreenTableTest {
 
   @Test
   void columnsAreAlignedByDisplayWidth() {
-    row("A-1", "Žofie Nováková", "teapot", 1);
-    row("A-22", "山田 太郎", "pen", 12);
+    row("A-1", "Zákazník č. 02", "teapot", 1);
+    row("A-22", "顧客 三号", "pen", 12);
 
     assertThat(table.render(100, false))
         .containsExactly(
             "order  customer        what was bought  calls",
-            "A-1    Žofie Nováková  teapot               1",
-            "A-22   山田 太郎       pen                 12");
+            "A-1    Zákazník č. 02  teapot               1",
+            "A-22   顧客 三号       pen                 12");
   }
 
   @Test
   void optionalColumnsAreDroppedFirstOnANarrowScreen() {
-    row("A-1", "Žofie Nováková", "a teapot with a very long name", 1);
+    row("A-1", "Zákazník č. 02", "a teapot with a very long name", 1);
 
     assertThat(table.render(40, false))
         .containsExactly(

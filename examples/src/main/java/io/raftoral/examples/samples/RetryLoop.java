@@ -1,11 +1,11 @@
 package io.raftoral.examples.samples;
 
-import io.raftoral.workflow.Effect;
 import io.raftoral.workflow.EffectContext;
-import io.raftoral.workflow.ReplicatedVar;
-import io.raftoral.workflow.SideEffectFailedException;
-import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Replicated;
+import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -16,11 +16,21 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In application code, a side effect's retry policy does the same in one line.
  */
+@DistributedWorkflow(name = RetryLoop.TYPE, edition = 2)
 public final class RetryLoop {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "retry-loop";
 
-  private RetryLoop() {}
+  private final Api api;
+
+  @Replicated(name = "retry_count")
+  private int retryCount;
+
+  @Replicated private @Nullable String result;
+
+  RetryLoop(Api api) {
+    this.api = api;
+  }
 
   /** The call that may fail. */
   @FunctionalInterface
@@ -51,31 +61,27 @@ public final class RetryLoop {
   public record Answer(@Nullable String result, int retryCount) {}
 
   /** Returns the workflow type, whose side effect calls {@code api}. */
+  @SuppressWarnings("unchecked") // the types of the entry method
   public static WorkflowType<Request, Answer> type(Api api) {
-    return WorkflowType.of(
-            TYPE,
-            1,
-            Request.class,
-            Answer.class,
-            (workflow, request) -> run(workflow, request, api))
-        .withEdition(2);
+    return (WorkflowType<Request, Answer>) WorkflowType.of(RetryLoop.class, api);
   }
 
-  private static Answer run(WorkflowContext workflow, Request request, Api api) {
-    ReplicatedVar<Integer> retryCount = workflow.replicated("retry_count", Integer.class, 0);
-    ReplicatedVar<@Nullable String> result = workflow.replicated("result", String.class, null);
-    Effect<String> call =
-        workflow.sideEffect(
-            "call-api", String.class, context -> api.call(context, request, retryCount.get()));
-
-    while (result.get() == null && retryCount.get() <= request.maxRetries()) {
+  /** The workflow. */
+  public Answer run(Request request) throws Exception {
+    while (result == null && retryCount <= request.maxRetries()) {
       try {
-        result.set(call.call());
-      } catch (SideEffectFailedException e) {
-        retryCount.update(n -> n + 1);
-        workflow.sleep(Duration.ofMillis(request.backoffMs()));
+        result = callApi(request, retryCount);
+      } catch (Exception e) {
+        if (!Workflow.isStepFailure(e)) throw e;
+        retryCount++;
+        Workflow.sleep(Duration.ofMillis(request.backoffMs()));
       }
     }
-    return new Answer(result.get(), retryCount.get());
+    return new Answer(result, retryCount);
+  }
+
+  @SideEffect(name = "call-api")
+  private String callApi(Request request, int retry) throws Exception {
+    return api.call(Workflow.effect(), request, retry);
   }
 }

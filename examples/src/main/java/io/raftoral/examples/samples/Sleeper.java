@@ -1,16 +1,18 @@
 package io.raftoral.examples.samples;
 
-import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.time.Duration;
 import java.time.Instant;
 
 /** Sleeps and returns the actual duration, which is longer if the cluster was down. */
+@DistributedWorkflow(name = Sleeper.TYPE, edition = 2)
 public final class Sleeper {
   /** The name under which the workflow is registered. */
   public static final String TYPE = "sleeper";
 
-  private Sleeper() {}
+  Sleeper() {}
 
   /** How long to sleep; a negative time fails the run. */
   public record Request(long millis) {}
@@ -19,16 +21,18 @@ public final class Sleeper {
   public record Answer(long sleptMillis) {}
 
   /** Returns the workflow type. */
+  @SuppressWarnings("unchecked") // the types of the entry method
   public static WorkflowType<Request, Answer> type() {
-    return WorkflowType.of(TYPE, 1, Request.class, Answer.class, Sleeper::run).withEdition(2);
+    return (WorkflowType<Request, Answer>) WorkflowType.of(Sleeper.class);
   }
 
-  private static Answer run(WorkflowContext workflow, Request request) {
+  /** The workflow. */
+  public Answer run(Request request) {
     if (request.millis() < 0) {
       throw new IllegalArgumentException("cannot sleep for " + request.millis() + " ms");
     }
-    Instant asleep = workflow.now();
-    workflow.sleep(Duration.ofMillis(request.millis()));
-    return new Answer(Duration.between(asleep, workflow.now()).toMillis());
+    Instant asleep = Workflow.now();
+    Workflow.sleep(Duration.ofMillis(request.millis()));
+    return new Answer(Duration.between(asleep, Workflow.now()).toMillis());
   }
 }

@@ -9,7 +9,7 @@ import tools.jackson.databind.json.JsonMapper;
 class OrderTest {
   @Test
   void survivesARoundTripThroughJson() {
-    Order order = new Order("山-1", "Žofie", "Teapot", 2, 5, 2, true, 7, OrderStatus.CANCELLED);
+    Order order = new Order("山-1", "Zákazník", "Teapot", 2, 5, 2, true, 7, OrderStatus.CANCELLED);
 
     String json = JsonMapper.shared().writeValueAsString(order);
 

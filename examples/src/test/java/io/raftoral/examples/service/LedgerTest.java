@@ -19,7 +19,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 class LedgerTest {
   private static final ServiceCall CALL =
-      new ServiceCall("Žofie/1", "charge", 2, "c/ž/1/4", 7, "n1");
+      new ServiceCall("Zákazník/1", "charge", 2, "c/ž/1/4", 7, "n1");
 
   @Test
   void anInterruptedEffectLeavesTheFileUsable(@TempDir Path directory) throws IOException {
@@ -38,8 +38,8 @@ class LedgerTest {
   void aRepeatedKeyCountsOnce() {
     try (MemoryLedger ledger = new MemoryLedger()) {
       ledger.record(CALL);
-      ledger.record(new ServiceCall("Žofie/1", "charge", 2, "c/ž/1/4", 8, "n2"));
-      ledger.record(new ServiceCall("Žofie/1", "charge", 3, "c/w/1/5", 8, "n2"));
+      ledger.record(new ServiceCall("Zákazník/1", "charge", 2, "c/ž/1/4", 8, "n2"));
+      ledger.record(new ServiceCall("Zákazník/1", "charge", 3, "c/w/1/5", 8, "n2"));
 
       assertThat(ledger.entries())
           .extracting(MemoryLedger.Entry::effective)
@@ -86,7 +86,7 @@ class LedgerTest {
     assertThat(bodies).hasSize(2);
     assertThat(bodies.getLast())
         .isEqualTo(
-            "{\"workflow\":\"Žofie/1\",\"step\":\"charge\",\"attempt\":2,\"idempotencyKey\":\"c/ž/1/4\",\"term\":7,"
+            "{\"workflow\":\"Zákazník/1\",\"step\":\"charge\",\"attempt\":2,\"idempotencyKey\":\"c/ž/1/4\",\"term\":7,"
                 + "\"node\":\"n1\"}");
   }
 
@@ -98,7 +98,7 @@ class LedgerTest {
         new HttpLedger("http://127.0.0.1:" + server.getAddress().getPort() + "/")) {
       assertThatThrownBy(() -> ledger.record(CALL))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("answered with status 422 to charge of Žofie/1");
+          .hasMessageContaining("answered with status 422 to charge of Zákazník/1");
     } finally {
       server.stop(0);
     }

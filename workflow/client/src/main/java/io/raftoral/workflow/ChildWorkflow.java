@@ -18,7 +18,10 @@ public interface ChildWorkflow<O extends @Nullable Object> {
    */
   O result();
 
-  /** Sends a signal to the child; see {@link WorkflowContext#signal(String, String, Object)}. */
+  /**
+   * Sends a signal to the child; see {@link WorkflowContext#signal(String, String, Object)}. Prefer
+   * the type-safe {@link Workflow#find}.
+   */
   default void signal(String signal, @Nullable Object value) {
     throw new UnsupportedOperationException("this handle cannot signal child " + id());
   }

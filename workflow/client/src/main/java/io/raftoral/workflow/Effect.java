@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
  * records its return value or exception. Other replicas read that outcome from the journal.
  *
  * <p>The {@code with…} methods return a modified copy.
+ *
+ * <p>Except for tasks, prefer a {@link io.raftoral.workflow.annotation.SideEffect} method.
  */
 public interface Effect<T extends @Nullable Object> {
 

@@ -4,8 +4,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A workflow variable whose assignments are replicated, so its value survives failover. Do not mutate the value in
- * place; assign a new one.
+ * A workflow variable whose assignments are replicated, so its value survives failover. Do not
+ * mutate the value in place; assign a new one.
+ *
+ * <p>Prefer a {@link io.raftoral.workflow.annotation.Replicated} field.
  */
 public interface ReplicatedVar<T extends @Nullable Object> {
   /** Returns the variable's name. */
@@ -15,8 +17,8 @@ public interface ReplicatedVar<T extends @Nullable Object> {
   T get();
 
   /**
-   * Assigns a value without waiting for it to be committed. Every replica computes the value and compares it with the
-   * journal.
+   * Assigns a value without waiting for it to be committed. Every replica computes the value and
+   * compares it with the journal.
    *
    * @throws LimitExceededException if the value's JSON exceeds the maximum payload size
    */

@@ -3,6 +3,8 @@ package io.raftoral.workflow;
 /**
  * How the branches and handlers of a run are scheduled. A run keeps the scheduler with which it
  * started. Side effects run in parallel under either scheduler.
+ *
+ * <p>Only edition 1 has a choice. Prefer {@code @DistributedWorkflow(edition = 2)}.
  */
 public enum Scheduling {
   /**

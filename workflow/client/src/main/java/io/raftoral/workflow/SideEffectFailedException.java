@@ -3,6 +3,8 @@ package io.raftoral.workflow;
 /**
  * Thrown to workflow code when a side effect fails. The original exception is recorded by class
  * name, so that every replica sees the same failure.
+ *
+ * <p>Prefer {@code @SideEffect} methods, which throw the original exception instead.
  */
 public final class SideEffectFailedException extends RaftoralException {
   private static final long serialVersionUID = 1L;

@@ -114,7 +114,7 @@ public final class Workflow {
 
   /**
    * Waits for the next signal with the given name and returns its value; see {@link
-   * WorkflowContext#receive(String, Class)}.
+   * WorkflowContext#receive(String, Class)}. Prefer a {@code @Signal} method with {@link #await}.
    */
   public static <T extends @Nullable Object> T receive(String signal, Class<? super T> type) {
     return context().receive(signal, type);
@@ -122,7 +122,7 @@ public final class Workflow {
 
   /**
    * Waits up to {@code timeout} for the next signal with the given name. Returns its value, or
-   * empty on timeout.
+   * empty on timeout. Prefer a {@code @Signal} method with {@link #await}.
    */
   public static <T> Optional<T> receive(String signal, Class<T> type, Duration timeout) {
     return context().receive(signal, type, timeout);
@@ -130,7 +130,7 @@ public final class Workflow {
 
   /**
    * Receives the next pending signal with the given name, if any, without waiting; see {@link
-   * WorkflowContext#poll}.
+   * WorkflowContext#poll}. Prefer a {@code @Signal} method with {@link #await}.
    */
   public static <T> Optional<T> poll(String signal, Class<T> type) {
     return context().poll(signal, type);
@@ -216,7 +216,8 @@ public final class Workflow {
 
   /**
    * Starts a child workflow without waiting for it to finish; see {@link
-   * WorkflowContext#startChild}.
+   * WorkflowContext#startChild}. Prefer a method reference, as in {@link #startChild(Entry.One,
+   * String, Object)}.
    */
   public static <I, O extends @Nullable Object> ChildWorkflow<O> startChild(
       WorkflowType<I, O> type, String id, I input) {

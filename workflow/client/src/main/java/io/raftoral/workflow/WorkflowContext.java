@@ -24,6 +24,8 @@ import org.slf4j.Logger;
  * <p>Use the context only on the workflow's own thread, and only until the run ends. If the thread
  * is no longer allowed to execute the run, operations throw an {@link Error}, which workflow code
  * must not catch.
+ *
+ * <p>Prefer an annotated class, which calls the static methods of {@link Workflow}.
  */
 public interface WorkflowContext {
 
@@ -183,7 +185,7 @@ public interface WorkflowContext {
    * start in arrival order, whenever this branch is waiting for a timer, a condition, a signal, a
    * child, other branches or a side effect. A handler may assign variables, call side effects and
    * wait. No other code of the run executes during its side effects. See {@link Scheduling#THREADS}
-   * for the restrictions of older runs.
+   * for the restrictions of older runs. Prefer a {@code @Signal} method.
    */
   <T extends @Nullable Object> void onSignal(
       String signal, Class<? super T> type, Consumer<T> handler);
@@ -199,7 +201,8 @@ public interface WorkflowContext {
 
   /**
    * Registers a handler for updates with the given name. Its return value or exception is sent to
-   * the client. The threading rules of {@link #onSignal(String, Class, Consumer)} apply.
+   * the client. The threading rules of {@link #onSignal(String, Class, Consumer)} apply. Prefer an
+   * {@code @Update} method.
    *
    * @param validator rejects an update by throwing before any state changes; the client receives
    *     the exception

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of a workflow that can be registered on a node.
  *
+ * <p>Prefer a {@link io.raftoral.workflow.annotation.DistributedWorkflow} class, unless names or
+ * options are computed at run time.
+ *
  * @param name the type name, at most 128 characters; the combination of name and version must be
  *     unique
  * @param version a positive number; increase it when the order or the names of durable operations
@@ -394,7 +397,8 @@ public record WorkflowType<I, O extends @Nullable Object>(
 
   /**
    * Returns a copy with an additional query handler, which reads the run's committed variables.
-   * Reading a single variable needs no handler, because clients can query it by name.
+   * Reading a single variable needs no handler, because clients can query it by name. Prefer a
+   * {@code @Query} method.
    */
   public <R extends @Nullable Object> WorkflowType<I, O> withQuery(
       String query, Class<R> result, QueryCode<Void, R> answer) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class AesGcmTest {
   private static final byte[] VALUE =
-      "{\"name\":\"Ada Lovelace\",\"iban\":\"GB29 NWBK 6016\"}".getBytes(StandardCharsets.UTF_8);
+      "{\"name\":\"Customer 001\",\"iban\":\"GB29 NWBK 6016\"}".getBytes(StandardCharsets.UTF_8);
 
   private static byte[] key(int bytes, int content) {
     byte[] key = new byte[bytes];

@@ -7,7 +7,8 @@ import io.raftoral.spring.boot.TaskHandler;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.TaskType;
-import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.time.Duration;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.boot.SpringApplication;
@@ -25,14 +26,12 @@ public class Invoices {
   static final TaskType<String, Invoice> RENDER =
       TaskType.of("render", String.class, Invoice.class).withRetry(RetryPolicy.NONE);
 
-  static final WorkflowType<String, Invoice> INVOICE =
-      WorkflowType.of(
-              "invoice",
-              1,
-              String.class,
-              Invoice.class,
-              (context, orderId) -> context.task(RENDER, orderId).call())
-          .withEdition(2);
+  @DistributedWorkflow(name = "invoice", edition = 2)
+  static class Invoicing {
+    public Invoice run(String orderId) {
+      return Workflow.task(RENDER, orderId).call();
+    }
+  }
 
   public static void main(String[] args) {
     SpringApplication.run(Invoices.class, args).close();
@@ -51,7 +50,7 @@ public class Invoices {
     return arguments -> {
       Invoice invoice =
           client
-              .startAsync(INVOICE, "invoice-42", "order-42")
+              .startAsync(Invoicing::run, "invoice-42", "order-42")
               .thenCompose(run -> run.resultAsync(Duration.ofMinutes(1)))
               .join();
       System.out.println("invoice: " + json.writeValueAsString(invoice));

@@ -35,7 +35,7 @@ class InvoicesIT {
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(directory)
-            .register(Invoices.INVOICE)
+            .register(Invoices.Invoicing.class)
             .start();
   }
 

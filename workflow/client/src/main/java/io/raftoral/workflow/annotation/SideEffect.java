@@ -24,7 +24,7 @@ import java.lang.annotation.Target;
  * io.raftoral.workflow.SideEffectFailedException}. The lint reports code that catches such an
  * exception type.
  *
- * <p>Inside the method, {@link io.raftoral.workflow.Workflow#idempotencyKey()} and related methods
+ * <p>Inside the method, {@link io.raftoral.workflow.Workflow#operationKey()} and related methods
  * provide the keys to pass to the external system. Durable operations are not allowed there. A side
  * effect called from another side effect executes as part of its caller. Outside a run, for example
  * in a unit test, the method behaves as an ordinary method.

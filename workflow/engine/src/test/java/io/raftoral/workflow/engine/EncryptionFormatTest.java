@@ -61,7 +61,7 @@ class EncryptionFormatTest {
     cluster.elect(1);
     cluster.settle();
     cluster.announceAll();
-    cluster.submit("w", "a", "\"Ada Lovelace\"");
+    cluster.submit("w", "a", "\"Customer 001\"");
     cluster.advance(1_500);
     assertThat(cluster.engine(1).status().leftEffects()).isEqualTo(1);
     assertThat(
@@ -70,7 +70,7 @@ class EncryptionFormatTest {
                 .getFirst()
                 .toString())
         .contains("deaf", "encrypted(k1:")
-        .doesNotContain("Ada Lovelace");
+        .doesNotContain("Customer 001");
   }
 
   @Test

@@ -15,7 +15,6 @@ import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -84,6 +83,7 @@ interface AgentsPage {
     private static final String ID = "talk";
     private final ChatClient chat;
     private final ChatMemory memory;
+    private final ReplicatedList<String> questions = new ReplicatedList<>("questions");
 
     public Talk(ChatClient.Builder chat, ChatMemory memory) {
       this.chat = chat.defaultAdvisors(MessageChatMemoryAdvisor.builder(memory).build()).build();
@@ -92,13 +92,19 @@ interface AgentsPage {
 
     public String run(Transcript before) {
       memory.add(ID, before.messages());
-      Optional<String> question = Workflow.receive("ask", String.class, Duration.ofDays(30));
-      if (question.isEmpty()) return "over";
-      chat.prompt(question.get())
-          .advisors(with -> with.param(ChatMemory.CONVERSATION_ID, ID))
-          .call()
-          .content();
+      if (!Workflow.await(() -> !questions.isEmpty(), Duration.ofDays(30))) return "over";
+      while (!questions.isEmpty()) {
+        chat.prompt(questions.removeFirst())
+            .advisors(with -> with.param(ChatMemory.CONVERSATION_ID, ID))
+            .call()
+            .content();
+      }
       return Workflow.continueAsNew(Transcript.of(memory.get(ID)));
+    }
+
+    @Signal
+    public void ask(String question) {
+      questions.add(question);
     }
   }
 
