@@ -77,6 +77,34 @@ public enum PlantedBug {
                 .invokestatic(
                     future, "completedFuture", MethodTypeDesc.of(future, ConstantDescs.CD_Object));
           })),
+  LOST_LAST_APPEND_NOT_RESENT(
+      "a lost final append is not resent until the next proposal",
+      new CallsOther(Names.RAFT + "Replication", "heartbeatAnswered", "match", "next")),
+  OLD_WRITE_COVERS_REPLACED_ENTRY(
+      "a write in flight marks the entry that replaced its own as stored",
+      new CallGivesFirst(Names.RAFT + "log.UnstableTail", "truncate", "min", 1)),
+  READ_CONFIRMED_BY_EARLIER_ROUND(
+      "a read takes the index of an earlier request",
+      new CallAnswers(
+          Names.DRIVER + "ReadBatches", "lambda$confirmed$0", "context", Long.MAX_VALUE - 1)),
+  SERVER_FAILED_FORWARD_REPORTED_AS_NOT_APPLIED(
+      "a command whose forwarding timed out is reported as not applied",
+      Profile.SERVER,
+      new CallAnswers(Names.SERVER + "CommandQueue", "forwarded", "maybeExecuted", 0)),
+  CANCELLED_WAITER_KEEPS_DEDUPLICATION_KEY(
+      "the key of a run that ended while queued rejects all later starts",
+      Profile.QUEUES,
+      new CallAnswers(Names.QUEUE_STATE, "releaseEndedRun", "releaseDeduplicationKey", 0)),
+  EVICTED_PERMIT_STAYS_IDLE(
+      "a permit that is released soon after it became idle is used again",
+      Profile.QUEUES,
+      new ReadsOtherField(Names.LIMITER + "PermitCache", "remove", "idle", "idleAtLastSweep")),
+  DUE_COMMAND_OVERRIDES_PAUSE(
+      "a due command that is applied just after a pause starts a run",
+      new ComparesEqual(Names.ENGINE + "state.apply.ScheduleState", "applyDue", 1)),
+  RENEWED_TASK_LEASE_NEVER_EXPIRES(
+      "the task of a worker that dies after a heartbeat is not reassigned",
+      new CallAnswers(Names.TASK_LEASES, "checkLease", "watchLease", 0)),
   NO_OUTPUT_COMMIT(
       "effects begin before what they rest on is committed",
       new Skips(Names.REPLICA + "BranchJournal", "awaitOutputCommit")),
