@@ -162,7 +162,15 @@ final class ClusterReads {
     Futures.whenDone(
         members.request(owner, query, pending.deadline().leftMs()),
         pending.answer()::complete,
-        failure -> pending.answer().complete(RequestThreads.refusal(failure)));
+        failure ->
+            pending
+                .answer()
+                .complete(
+                    new Answer.Refused(
+                        Answer.Refusal.UNAVAILABLE,
+                        members.nameOf(owner)
+                            + ", which has the workflow's code, did not respond; try again: "
+                            + failure.getMessage())));
     return true;
   }
 

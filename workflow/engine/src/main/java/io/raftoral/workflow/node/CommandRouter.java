@@ -158,6 +158,11 @@ final class CommandRouter {
   private void forward(long destination) {
     boolean previouslyMaybeExecuted = maybeExecuted;
     maybeExecuted = true;
+    if (deadline.isOver()) {
+      // The timer may have read the flag already, and reported the command as not executed.
+      maybeExecuted = previouslyMaybeExecuted;
+      return;
+    }
     String name = members.nameOf(destination) + " at " + members.addressOf(destination);
     CompletableFuture<Answer> response =
         members.request(destination, originalRequest, deadline.leftMs());
