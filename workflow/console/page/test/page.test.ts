@@ -198,17 +198,17 @@ task(
   'Searchable fields have columns, a click filters by value, and a list can be saved',
   async page => {
     await page.getByRole('columnheader', { name: 'amountCents' }).waitFor();
-    await page.getByRole('button', { name: 'Mia Ortega' }).first().click();
-    await page.waitForFunction(() => location.hash.includes('where=customer%3DMia+Ortega'));
-    await page.getByRole('button', { name: 'Jonas Weber' }).waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Customer 01' }).first().click();
+    await page.waitForFunction(() => location.hash.includes('where=customer%3DCustomer+01'));
+    await page.getByRole('button', { name: 'Customer 02' }).waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Save this view…' }).click();
     await page.getByLabel('Name of the view').fill('Mia');
     await page.keyboard.press('Enter');
     await page.getByRole('link', { name: 'Show all' }).click();
-    await page.getByRole('button', { name: 'Jonas Weber' }).first().waitFor();
+    await page.getByRole('button', { name: 'Customer 02' }).first().waitFor();
     await page.reload();
     await page.getByRole('link', { name: 'Mia', exact: true }).click();
-    await page.getByRole('button', { name: 'Jonas Weber' }).waitFor({ state: 'detached' });
+    await page.getByRole('button', { name: 'Customer 02' }).waitFor({ state: 'detached' });
     await page.getByRole('button', { name: 'Delete the view Mia' }).click();
   },
   '#/runs',
@@ -232,9 +232,9 @@ task(
   async page => {
     await page.getByLabel('Count by').selectOption('customer');
     const groups = page.getByRole('region', { name: 'Runs by customer' });
-    await groups.getByRole('button', { name: 'Aiko Tanaka' }).click();
-    await groups.getByRole('button', { name: 'Mia Ortega' }).waitFor({ state: 'detached' });
-    assert.match(page.url(), /groupBy=customer.*where=customer%3DAiko|where=customer%3DAiko.*groupBy=customer/);
+    await groups.getByRole('button', { name: 'Customer 03' }).click();
+    await groups.getByRole('button', { name: 'Customer 01' }).waitFor({ state: 'detached' });
+    assert.match(page.url(), /groupBy=customer.*where=customer%3DCustomer\+03|where=customer%3DCustomer\+03.*groupBy=customer/);
   },
   '#/runs?type=order-fulfilment',
 );
@@ -399,6 +399,48 @@ task(
     await page.getByRole('dialog').waitFor({ state: 'detached' });
   },
   '#/run/money-3985',
+);
+
+/** Adds a warning to the responses of an action while `body` runs. */
+async function withWarning(page: Page, action: RegExp, body: () => Promise<void>): Promise<void> {
+  await page.route(action, async route => route.fulfill({ json: { ...(await (await route.fetch()).json()), warning: '<b>is risky</b>' } }));
+  try {
+    await body();
+  } finally {
+    await page.unroute(action);
+  }
+}
+
+task(
+  'The restart dialog asks for a position if none is clearly safe',
+  page =>
+    withWarning(page, /\/restart\?dryRun/, async () => {
+      await page.getByRole('button', { name: 'Restart…' }).click();
+      const dialog = page.getByRole('dialog');
+      await sees(page, '<b>is risky</b>');
+      assert.equal(await dialog.getByRole('radio', { checked: true }).count(), 0);
+      assert.ok(await dialog.getByRole('button', { name: 'Restart', exact: true }).isDisabled());
+      await dialog.getByRole('radio').first().check();
+      await dialog.getByRole('list', { name: 'Runs again' }).getByText('effect reserve').waitFor();
+      assert.ok(await dialog.getByRole('button', { name: 'Restart from the beginning' }).isEnabled());
+    }),
+  '#/run/order-41',
+);
+
+task(
+  'A backfill that predates retention needs a confirmation',
+  page =>
+    withWarning(page, /\/backfill\?dryRun/, async () => {
+      await page.getByRole('button', { name: 'Backfill…' }).click();
+      await page.getByLabel('From').last().fill('2026-12-01T06:00');
+      await sees(page, '<b>is risky</b>');
+      const start = page.getByRole('button', { name: /^Start the runs/ });
+      assert.ok(await start.isDisabled());
+      await page.getByLabel('even if they have run before').check();
+      await start.click();
+      await sees(page, 'The runs were started');
+    }),
+  '#/schedule/nightly-report',
 );
 
 task(

@@ -28,6 +28,8 @@ interface Props<T> {
   form: string;
   /** Why the form cannot be sent yet; empty if it can. */
   missing?: string;
+  /** Allows only dry runs, until the user has responded to their result. */
+  undecided?: boolean;
   send: (attempt: Try) => Promise<T>;
   /** Receives the result of the dry run. */
   onPlan?: (plan: T) => void;
@@ -107,13 +109,13 @@ export function ActionDialog<T extends { command: string }>(props: Props<T>): JS
         {problem?.code === 'RUN_ENDED' && props.meanwhile}
         {problem?.unsure === true && <p class="muted">The outcome is unknown. Retrying is safe: the request is idempotent.</p>}
         {!mayAct && <p class="notice">This action requires the {role} role. The CLI command needs its own client certificate.</p>}
-        <Command text={plan?.command} />
+        <Command text={props.undecided === true ? undefined : plan?.command} />
         <footer>
           {missing !== '' && <span class="muted">{missing}</span>}
           <button type="button" onClick={props.onClose}>
             {done ? 'Close' : 'Dismiss'}
           </button>
-          <button type="submit" class={props.danger === true ? 'danger' : 'primary'} disabled={busy || !mayAct || missing !== ''}>
+          <button type="submit" class={props.danger === true ? 'danger' : 'primary'} disabled={busy || !mayAct || missing !== '' || props.undecided === true}>
             {busy ? 'Waiting…' : props.confirm}
           </button>
         </footer>

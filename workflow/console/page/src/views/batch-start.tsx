@@ -133,7 +133,7 @@ function BatchDialog({
           <legend>Restart point</legend>
           <div class="parts">
             <label class="check">
-              <input type="radio" name="from" checked={!anew} onChange={() => setAnew(false)} /> Before the last failed step
+              <input type="radio" name="from" checked={!anew} onChange={() => setAnew(false)} /> At the suggested point; runs without a safe one are skipped
             </label>
             <label class="check">
               <input type="radio" name="from" checked={anew} onChange={() => setAnew(true)} /> From the beginning

@@ -40,18 +40,18 @@ function places(steps: Row[], kept: number | null): Shown[] {
 
 /**
  * Restarts a run. Steps above the divider are kept, and those below it are repeated.
- * @param position the initial choice of the last position to keep; null for the one before the last
- * failure
+ * @param position the initial choice of the last position to keep; null for the suggested one
  */
 export function RestartDialog({ run, position, onClose }: { run: Run; position: number | null; onClose: () => void }): JSX.Element {
   const [chosen, setKept] = useState(position);
   const [plan, setPlan] = useState<Restarted['restart'] | null>(null);
+  const [warning, setWarning] = useState('');
   const meant = useExpectedRun();
   const timeline = useLoad(run.workflow, signal =>
     get<Timeline>(['runs', run.workflow, 'timeline'], { run: run.run, limit: 5_000 }, signal),
   );
   const list = useRef<HTMLDivElement>(null);
-  const kept = chosen ?? plan?.position ?? null;
+  const kept = chosen ?? (warning === '' ? plan?.position : null) ?? null;
   useEffect(() => {
     list.current?.querySelector('input:checked')?.scrollIntoView({ block: 'center' });
   }, [timeline.data === null, kept === null]);
@@ -66,10 +66,14 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
       wide
       confirm={kept === null ? 'Restart' : kept === 0 ? 'Restart from the beginning' : 'Restart after position ' + count(kept)}
       form={String(chosen)}
+      undecided={kept === null}
       send={({ dryRun, key }: Try) =>
         send('POST', ['runs', run.workflow, 'restart'], jsonObject({ position: String(chosen) }), { query: { dryRun, run: meant(run) }, key })
       }
-      onPlan={planned => setPlan(planned.restart ?? null)}
+      onPlan={planned => {
+        setPlan(planned.restart ?? null);
+        setWarning(planned.warning ?? '');
+      }}
       onDone={() => {
         announce('The run was restarted from position ' + (kept ?? 0));
         onClose();
@@ -78,6 +82,11 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
       meanwhile={<ConflictNotice run={run} onClose={onClose} />}
     >
       <p class="muted">This creates a new run with the same ID. Kept steps are not executed again.</p>
+      {warning !== '' && (
+        <p class="notice bad" role="alert">
+          <strong>Choose the last step to keep.</strong> The <Text value={warning} max={600} />.
+        </p>
+      )}
       <div class="restart">
         <div class="places" ref={list} role="radiogroup" aria-label="The last step to keep">
           {timeline.data === null && <Loading />}
@@ -92,11 +101,11 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
               type="number"
               min={0}
               max={run.checkpoints}
-              value={kept ?? 0}
+              value={kept ?? ''}
               onInput={event => setKept(Math.max(0, Math.floor(Number(event.currentTarget.value)) || 0))}
             />
           </label>
-          {plan !== null && plan !== undefined && <Plan plan={plan} />}
+          {plan !== null && plan !== undefined && <Plan plan={plan} chosen={kept !== null} />}
         </div>
       </div>
     </ActionDialog>
@@ -117,30 +126,50 @@ function Place(
       <span class={props.failed ? 'bad-text' : ''}>
         <Text value={props.label} max={80} />
       </span>
-      <span class="muted">{stays ? 'kept' : 'rerun'}</span>
+      <span class="muted">{props.kept === null ? '' : stays ? 'kept' : 'rerun'}</span>
     </label>
   );
 }
 
-function Plan({ plan }: { plan: NonNullable<Restarted['restart']> }): JSX.Element {
-  const total = plan.againTotal ?? plan.again.length;
-  return (
+type Preview = NonNullable<Restarted['restart']>;
+
+/** The number of steps that the server lists on each side of the position. */
+const MAX_LISTED = 100;
+
+function Plan({ plan, chosen }: { plan: Preview; chosen: boolean }): JSX.Element {
+  const steps = plan.steps ?? [];
+  const later = steps.filter(step => step.position > plan.position);
+  return chosen ? (
     <>
       <p>
         <strong>{counted(plan.kept, 'position')}</strong> kept.{' '}
         {plan.signals > 0 && 'Redelivered: ' + counted(plan.signals, 'signal') + '. '}
-        {total === 0 ? 'No executed side effect follows this position.' : 'These side effects may be executed again:'}
+        {later.length === 0 && 'No executed side effect follows this position.'}
       </p>
-      {total > 0 && (
-        <ul class="plain">
-          {plan.again.map(step => (
-            <li key={(step.branch ?? '') + step.position}>
-              <span class="number">{step.position}</span> {step.kind} <Text value={step.name} max={80} />
-            </li>
-          ))}
-          {total > plan.again.length && <li class="muted">and {count(total - plan.again.length)} more</li>}
-        </ul>
-      )}
+      <Steps title="Kept" steps={steps.filter(step => step.position <= plan.position)} risky="UNDONE" />
+      <Steps title="Runs again" steps={later.filter(step => step.state !== 'COMPENSATION')} risky="DONE" />
+      <Steps title="Only if the saga fails again" steps={later.filter(step => step.state === 'COMPENSATION')} />
+      {steps.length >= MAX_LISTED && <p class="muted">Only the nearest steps are listed; {count(plan.againTotal ?? 0)} follow the position.</p>}
+    </>
+  ) : (
+    <Steps title="Executed steps" steps={steps} />
+  );
+}
+
+function Steps({ title, steps, risky }: { title: string; steps: NonNullable<Preview['steps']>; risky?: string }): JSX.Element | null {
+  return steps.length === 0 ? null : (
+    <>
+      <p>
+        <strong>{title}</strong>
+      </p>
+      <ul class="plain" aria-label={title}>
+        {steps.map((step, i) => (
+          <li key={i}>
+            <span class="number">{step.position}</span> {step.kind} <Text value={step.name} max={80} />{' '}
+            <span class={step.state === risky ? 'bad-text' : 'muted'}>({step.state.toLowerCase()})</span>
+          </li>
+        ))}
+      </ul>
     </>
   );
 }

@@ -51,6 +51,9 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
   const [from, setFrom] = useState('');
   const [before, setBefore] = useState(() => new Date().toISOString());
   const [times, setTimes] = useState<string[]>([]);
+  /** The warning of the last dry run, and the range that the user has confirmed despite it. */
+  const [checked, setChecked] = useState<{ body: string | null; warning: string }>({ body: null, warning: '' });
+  const [confirmed, setConfirmed] = useState<string | null>(null);
   const backfill = change === 'backfill';
   const body = backfill ? jsonObject({ from: JSON.stringify(from), before: JSON.stringify(before) }) : null;
   return (
@@ -69,7 +72,11 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
           ? send('DELETE', ['schedules', id], null, { query: { dryRun, revision } })
           : send('POST', ['schedules', id, change], body, { query: { dryRun, revision }, key })
       }
-      onPlan={plan => setTimes('times' in plan ? plan.times : [])}
+      undecided={checked.body !== body || (checked.warning !== '' && confirmed !== body)}
+      onPlan={plan => {
+        setTimes('times' in plan ? plan.times : []);
+        setChecked({ body, warning: ('times' in plan && plan.warning) || '' });
+      }}
       onDone={() => {
         announce(known.done);
         onClose();
@@ -92,6 +99,17 @@ export function ChangeDialog({ change, schedule, onClose }: { change: Change; sc
             <p class="muted">
               From <Time at={times[0]} /> to <Time at={times.at(-1)} />
             </p>
+          )}
+          {checked.warning !== '' && (
+            <>
+              <p class="notice bad" role="alert">
+                The <Text value={checked.warning} max={600} />.
+              </p>
+              <label class="check">
+                <input type="checkbox" checked={confirmed === body} onChange={event => setConfirmed(event.currentTarget.checked ? body : null)} />{' '}
+                Start them, even if they have run before
+              </label>
+            </>
           )}
         </>
       )}

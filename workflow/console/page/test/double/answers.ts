@@ -326,6 +326,7 @@ export function answer(cluster: Cluster, call: Call): unknown {
             position,
             kept: position,
             again: again.map(bar => ({ position: bar.position, kind: bar.kind, name: bar.name })),
+            steps: again.map(bar => ({ position: bar.position, kind: bar.kind, name: bar.name, state: bar.state === 'failed' ? 'FAILED' : 'DONE' })),
             againTotal: again.length,
             signals: 1,
           },

@@ -76,7 +76,7 @@ function doing(run: number, since: number): Doing {
   };
 }
 
-const CUSTOMERS = ['Mia Ortega', 'Jonas Weber', 'Aiko Tanaka', 'Zoé Martin'];
+const CUSTOMERS = ['Customer 01', 'Customer 02', 'Customer 03', 'Société 04'];
 
 function made(workflow: string, run: number, type: string, status: Status, minutesAgo: number): Run {
   const startedAt = BEGIN - minutesAgo * MINUTE;

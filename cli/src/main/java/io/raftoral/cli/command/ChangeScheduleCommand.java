@@ -21,6 +21,8 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
 
   @Mixin private final RevisionOption revision = new RevisionOption();
 
+  String warning = "";
+
   private ChangeScheduleCommand(Screen screen, ConnectionOptions client) {
     this.screen = screen;
     this.client = client;
@@ -82,6 +84,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
       name = "backfill",
       description = {
         "Start runs for past occurrences that have no run, at most 1000 per call.",
+        "An occurrence whose run has expired or was deleted is executed again.",
         "The runs execute sequentially, unless the schedule allows overlap."
       },
       mixinStandardHelpOptions = true)
@@ -111,6 +114,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
         throw new UsageException(
             "--from must be before --to, but " + first + " is not before " + end);
       }
+      warning = schedules.backfillWarning(id, first).orElse("");
       schedules.backfill(id, first, end);
       return "is backfilling from " + Times.seconds(first) + " until " + Times.seconds(end);
     }
@@ -141,10 +145,12 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
     try (RaftoralClient cluster = client.connect()) {
       outcome = change(revision.of(cluster.schedules()), id);
     }
-    screen.line(
-        client.json()
-            ? Json.text(Json.object().put("schedule", id).put("accepted", true))
-            : id + " " + outcome);
+    var json = Json.object().put("schedule", id).put("accepted", true);
+    if (!warning.isEmpty()) {
+      json.put("warning", warning);
+      screen.err().println("raftoral: warning: " + warning);
+    }
+    screen.line(client.json() ? Json.text(json) : id + " " + outcome);
     return ExitCode.OK;
   }
 }

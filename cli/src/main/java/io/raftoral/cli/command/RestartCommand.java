@@ -1,9 +1,17 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.cli.text.ScreenTable;
+import io.raftoral.cli.text.ScreenTable.Cell;
+import io.raftoral.cli.text.ScreenTable.Column;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RestartPlan;
+import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,7 +39,7 @@ final class RestartCommand implements Callable<Integer> {
       paramLabel = "N",
       description = {
         "The last journal position to keep; 0 restarts from the beginning (default: just before the last"
-            + " failed side effect).",
+            + " unhandled failure, or its saga).",
         "\"raftoral workflow history ID\" shows the position at the start of each line."
       })
   private @Nullable Long givenPosition;
@@ -41,6 +49,11 @@ final class RestartCommand implements Callable<Integer> {
       description =
           "Do not redeliver signals and updates that the run received after the position.")
   private boolean dropSignals;
+
+  @Option(
+      names = "--dry-run",
+      description = "Only show which steps are kept, which were undone and which run again.")
+  private boolean dryRun;
 
   @Mixin private final TargetRunOptions run = new TargetRunOptions();
 
@@ -55,7 +68,12 @@ final class RestartCommand implements Callable<Integer> {
     long position;
     BlockedNotice blocked;
     try (RaftoralClient cluster = client.connect()) {
-      position = givenPosition == null ? run.restartPoint(cluster, id) : givenPosition;
+      if (dryRun) {
+        preview(run.restartPlan(cluster, id));
+        return ExitCode.OK;
+      }
+      position =
+          givenPosition == null ? suggestedPosition(run.restartPlan(cluster, id)) : givenPosition;
       LaterSignals later = dropSignals ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
       run.of(cluster).restart(id, position, later, requestId);
       blocked = BlockedNotice.of(cluster, id);
@@ -76,5 +94,57 @@ final class RestartCommand implements Callable<Integer> {
       blocked.print(screen, "The restart has not unblocked the run.");
     }
     return ExitCode.OK;
+  }
+
+  private long suggestedPosition(RestartPlan plan) {
+    if (plan.positionRequired()) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          plan.warning() + ". List its steps with --dry-run, and pass --position");
+    }
+    if (!plan.warning().isEmpty()) {
+      screen.err().println("raftoral: warning: " + plan.warning());
+    }
+    return plan.position();
+  }
+
+  private void preview(RestartPlan plan) {
+    long position = givenPosition == null ? plan.position() : givenPosition;
+    var json = Json.object().put("workflow", id).put("position", position).put("accepted", false);
+    var steps = json.put("warning", plan.warning()).putArray("steps");
+    ScreenTable table =
+        new ScreenTable(
+            List.of(
+                Column.number("position"),
+                Column.text("step"),
+                Column.text("state"),
+                Column.text("restart")));
+    for (RestartPlan.Step step : plan.steps()) {
+      boolean kept = step.position() <= position;
+      String fate =
+          kept
+              ? "kept"
+              : step.state() == RestartPlan.State.COMPENSATION
+                  ? "only if the saga fails again"
+                  : "runs again";
+      table.row(
+          Stream.of(
+                  step.position(),
+                  step.kind() + " " + step.name(),
+                  step.state().name().toLowerCase(Locale.ROOT),
+                  fate)
+              .map(Cell::of)
+              .toList());
+      steps.addPOJO(step);
+    }
+    if (client.json()) {
+      screen.line(Json.text(json));
+      return;
+    }
+    screen.line("Preview of --position " + position + "; " + id + " was not restarted.");
+    screen.table(table);
+    if (!plan.warning().isEmpty()) {
+      screen.line("Warning: " + plan.warning());
+    }
   }
 }

@@ -1,6 +1,7 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RestartPlan;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -42,8 +43,8 @@ final class TargetRunOptions {
     return requestId == null ? UUID.randomUUID().toString() : requestId;
   }
 
-  /** Returns the journal position to restart from. */
-  long restartPoint(RaftoralClient client, String id) {
-    return number == null ? client.restartPoint(id) : client.restartPoint(id, number);
+  /** Returns the restart plan of the selected run. */
+  RestartPlan restartPlan(RaftoralClient client, String id) {
+    return client.restartPlan(id, number == null ? 0 : number);
   }
 }

@@ -529,11 +529,15 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Returns the position from which to {@linkplain #restart(String, long) restart} a run in order
-   * to retry its last failed side effect. This is the position before that side effect's first
-   * attempt. If no side effect failed, the position keeps the whole journal.
+   * to retry its last unhandled failure. This is the position before that side effect's first
+   * attempt, or before its saga if earlier steps were compensated. Without such a failure, the
+   * position keeps the whole journal.
+   *
+   * @throws RefusedException with code {@code BAD_REQUEST} if the caller has to choose a position;
+   *     see {@link #restartPlan}
    */
   default long restartPoint(String id) {
-    return RestartPoint.of(history(id));
+    return restartPoint(id, 0);
   }
 
   /**
@@ -541,7 +545,17 @@ public interface RaftoralClient extends AutoCloseable {
    * ID and run number.
    */
   default long restartPoint(String id, long run) {
-    return RestartPoint.of(history(id, run));
+    return RestartPoint.positionOf(restartPlan(id, run));
+  }
+
+  /**
+   * Returns a run's {@linkplain #restartPoint(String) restart point}, whether it is clearly safe,
+   * and which steps were undone. Reads the whole journal.
+   *
+   * @param run the run number, or 0 for the latest run
+   */
+  default RestartPlan restartPlan(String id, long run) {
+    return RestartPoint.plan(this, id, run);
   }
 
   /** Returns a handle to an existing run, without checking that the run exists. */

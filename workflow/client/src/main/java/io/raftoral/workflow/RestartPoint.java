@@ -1,109 +1,246 @@
 package io.raftoral.workflow;
 
-import java.util.Arrays;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Iterator;
+import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.RestartJournal.Step;
+import io.raftoral.workflow.RestartPlan.State;
+import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the journal position from which to restart a run so that its last failed side effect
- * executes again; see {@link RaftoralClient#restartPoint(String)}. A side effect that succeeded on
- * a retry does not count as failed.
+ * Suggests where to restart a run (decision 0091). It starts before the last unhandled failure,
+ * moves before every saga whose compensation that would drop, and then looks for reasons to doubt
+ * the result.
  */
 final class RestartPoint {
-  /** The kinds of a finished run's last journal entry, which are named after the run's status. */
-  private static final Set<String> RUN_END_KINDS =
-      Arrays.stream(RunStatus.values())
-          .map(status -> status.name().toLowerCase(Locale.ROOT).replace('_', '-'))
-          .collect(Collectors.toSet());
+  private static final Set<String> EXCEPTIONAL_ENDS = Set.of("failed", "cancelled", "timed-out");
 
-  /** The kinds of journal entries that can occur between two attempts of one side effect. */
-  private static final Set<String> BETWEEN_ATTEMPT_KINDS =
-      Set.of("timer-set", "timer-fired", "now", "intent");
+  private final RestartJournal journal;
+  private final List<Step> steps;
 
-  private long lastMainPosition;
+  /** Whether the run has failed or is blocked. */
+  private final boolean failed;
 
-  /** An effect whose attempts have all failed so far, and the position before its first one. */
-  private record FailingEffect(String effect, long position) {}
+  private final long lastProgress;
 
-  /** Keyed by branch path, because the entries of a run's branches can be interleaved. */
-  private final Map<String, FailingEffect> failingByBranch = new HashMap<>();
+  /** The last failure that nothing has handled. */
+  private final @Nullable Step cause;
 
-  /** The positions before the first attempts of the failed side effects. */
-  private final NavigableSet<Long> positionsBeforeFailures = new TreeSet<>();
+  private long position;
+  private boolean movedBeforeSaga;
+  private String doubt = "";
+  private boolean positionRequired;
 
-  /** The positions before the updates that took steps and were answered. */
-  private final Set<Long> answeredUpdates = new HashSet<>();
-
-  private final Set<Long> updatePositions = new HashSet<>();
-
-  private RestartPoint() {}
-
-  /** Returns the last position of the main branch that the restart keeps. */
-  static long of(Stream<HistoryEntry> journal) {
-    RestartPoint point = new RestartPoint();
-    try (journal) {
-      for (Iterator<HistoryEntry> entries = journal.iterator(); entries.hasNext(); ) {
-        point.add(entries.next());
-      }
-    }
-    List.copyOf(point.failingByBranch.keySet()).forEach(point::endEffect);
-    point.positionsBeforeFailures.removeAll(point.answeredUpdates);
-    return point.positionsBeforeFailures.isEmpty()
-        ? point.lastMainPosition
-        : point.positionsBeforeFailures.last();
+  private RestartPoint(RestartJournal journal, boolean blocked) {
+    this.journal = journal;
+    steps = journal.steps;
+    failed = blocked || journal.end.equals("failed");
+    lastProgress = last(Step::isProgress).map(step -> step.position).orElse(0L);
+    cause =
+        steps.reversed().stream()
+            .filter(step -> step.state == State.FAILED && isUnhandled(step))
+            .max(Comparator.comparingLong(step -> step.before))
+            .orElse(null);
+    position = cause == null ? journal.lastPosition : cause.before;
+    moveBeforeSagas();
   }
 
-  private void add(HistoryEntry entry) {
-    int dot = entry.branch().indexOf('.');
-    // A parallel branch restarts at its fork in the main branch. The branch path begins with the
-    // position of that fork.
-    long position = dot < 0 ? entry.position() : Long.parseLong(entry.branch().substring(0, dot));
-    if (entry.kind().equals("update") && dot < 0) {
-      updatePositions.add(position);
-    } else if (entry.kind().equals("answer") && updatePositions.remove(position)) {
-      // The update has returned its failure to the caller, so it is not why the run failed.
-      answeredUpdates.add(position - 1);
+  /** Returns the position for a journal whose nodes send no further facts. */
+  static long of(Stream<HistoryEntry> entries) {
+    RestartJournal journal = new RestartJournal();
+    entries.forEach(entry -> journal.add(entry, Map.of()));
+    return new RestartPoint(journal.finish(), false).position;
+  }
+
+  static long positionOf(RestartPlan plan) {
+    if (!plan.positionRequired() && !plan.warning().isEmpty()) {
+      QueuedLog.of(RestartPoint.class).warn("{}", plan.warning());
     }
-    if (entry.kind().equals("effect")) {
-      FailingEffect previousEffect = failingByBranch.get(entry.branch());
-      if (previousEffect != null && !previousEffect.effect.equals(entry.name())) {
-        endEffect(entry.branch());
-      }
-      if (isSuccess(entry.value())) {
-        failingByBranch.remove(entry.branch());
-      } else {
-        failingByBranch.putIfAbsent(entry.branch(), new FailingEffect(entry.name(), position - 1));
-      }
-    } else if (!BETWEEN_ATTEMPT_KINDS.contains(entry.kind())) {
-      endEffect(entry.branch());
+    return plan.positionOrThrow();
+  }
+
+  static RestartPlan plan(RaftoralClient client, String id, long run) {
+    RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
+    RestartPoint point =
+        new RestartPoint(RestartJournal.read(client, id, run), description.problem() != null);
+    point.checkChildren(client);
+    point.checkSteps();
+    point.checkParent(client, description);
+    String warning = "workflow \"" + id + "\" has no clearly safe restart point: ";
+    return new RestartPlan(
+        point.position,
+        point.doubt.isEmpty() ? "" : warning + point.doubt,
+        point.positionRequired
+            || (!point.doubt.isEmpty() && client.edition(id, description.summary().run()) >= 2),
+        point.steps.stream()
+            .map(step -> new RestartPlan.Step(step.position, step.kind, step.name, step.state))
+            .toList());
+  }
+
+  private boolean isUnhandled(Step step) {
+    if (journal.isInAnsweredUpdate(step)) {
+      return false;
     }
-    if (dot < 0 && !RUN_END_KINDS.contains(entry.kind())) {
-      lastMainPosition = entry.position();
+    boolean endsWithException = EXCEPTIONAL_ENDS.contains(journal.end);
+    if (step.retrying && !failed && !journal.end.equals("completed")) {
+      // A branch that has ended in an open run has lost a race.
+      return (endsWithException
+              || (step.next == null && !journal.branchFailed.containsKey(step.branch)))
+          && last(later ->
+                  later.isProgress()
+                      && later.position > step.before
+                      && (later.before != step.before || journal.follows(later, step)))
+              .isEmpty();
+    }
+    // The code may have replaced the exception, but has not continued.
+    boolean isLast = lastProgress <= step.before && journal.lastWait <= step.position;
+    boolean endedHandler = journal.branchFailed.getOrDefault(journal.handler(step.branch), false);
+    return hasEndedRun(step) || (isLast && (failed || endedHandler));
+  }
+
+  private boolean hasEndedRun(Step step) {
+    return EXCEPTIONAL_ENDS.contains(journal.end)
+        && !step.failure.isEmpty()
+        && step.failure.stream().allMatch(journal.endValue::contains);
+  }
+
+  private void moveBeforeSagas() {
+    // A saga also fails through a cancellation, a child or an exception of its own code.
+    long endingFrom =
+        cause == null && EXCEPTIONAL_ENDS.contains(journal.end)
+            ? Math.max(lastProgress, journal.lastWait)
+            : Long.MAX_VALUE;
+    for (Step step : steps.reversed()) {
+      boolean endsRun = step.position >= endingFrom && journal.handler(step.branch).isEmpty();
+      if (step.state == State.COMPENSATION && (step.position > position || endsRun)) {
+        long start = sagaStart(step);
+        if (start < position
+            && last(kept ->
+                    kept.state != State.FAILED
+                        && kept.position > start
+                        && kept.position <= position)
+                .isPresent()) {
+          position = start;
+          movedBeforeSaga = true;
+        }
+      }
     }
   }
 
-  private void endEffect(String branch) {
-    FailingEffect failedEffect = failingByBranch.remove(branch);
-    if (failedEffect != null) {
-      positionsBeforeFailures.add(failedEffect.position);
+  private static long sagaStart(Step compensation) {
+    long[] path = RestartJournal.path(compensation.facts.getCompensation().getSaga());
+    return path.length == 1 ? path[0] : path[0] - 1;
+  }
+
+  private void checkSteps() {
+    Step kept = last(step -> step.state == State.DONE && step.position <= position).orElse(null);
+    for (Step step : steps) {
+      if (step.position <= position) {
+        continue;
+      }
+      if (step.state == State.FAILED) {
+        checkRepeatedFailure(step);
+      } else if (step.state == State.DONE && cause != null && journal.follows(step, cause)) {
+        if (kept != null) {
+          doubt(
+              cause.facts.getUnmarkedSagas(),
+              step + " ran after the failure, and may have undone " + kept + " or an earlier step");
+        } else if (journal.lastWait > cause.position) {
+          doubt(false, step + " would run again, although the code continued after " + cause);
+        }
+      } else if (step.state == State.DONE && (movedBeforeSaga || step.before != position)) {
+        doubt(
+            movedBeforeSaga,
+            step + " would run again, but no compensation is known to have undone it");
+      }
     }
   }
 
-  /**
-   * Whether a recorded outcome is a JSON result. A failure begins with an exception's class name.
-   */
-  private static boolean isSuccess(String value) {
-    return value.isEmpty()
-        || "{[\"-0123456789".indexOf(value.charAt(0)) >= 0
-        || Set.of("null", "true", "false").contains(value);
+  private void checkRepeatedFailure(Step step) {
+    if (step.facts.hasCompensation()) {
+      if (sagaStart(step) >= position) {
+        doubt(true, "the compensation " + step + " failed, so its saga is only partly undone");
+      }
+    } else if (journal.isInAnsweredUpdate(step)
+        || (step.next != null
+            && step.next.isProgress()
+            && !journal.branchFailed.getOrDefault(step.branch, false)
+            && !hasEndedRun(step))) {
+      doubt(true, step + " would run again, although its failure was handled");
+    } else if (step.failure.equals(RestartJournal.UNKNOWN_OUTCOME)) {
+      doubt(false, step + " would run again, although it may have succeeded");
+    }
+  }
+
+  /** Reads the children that a saga would start again, or that the run's end may have cancelled. */
+  private void checkChildren(RaftoralClient client) {
+    boolean cancelsChildren =
+        EXCEPTIONAL_ENDS.contains(journal.end) && (failed || position < journal.lastPosition);
+    for (Step step : steps) {
+      boolean kept = step.position <= position;
+      boolean open = journal.childEnds.getOrDefault(step.name, Long.MAX_VALUE) > position;
+      if (!step.kind.equals("child-start")
+          || step.state != State.DONE
+          || !(kept ? open && cancelsChildren : movedBeforeSaga)) {
+        continue;
+      }
+      RestartJournal child = readIfRetained(client, step.name);
+      boolean compensated = child.steps.stream().anyMatch(each -> each.facts.hasCompensation());
+      if (kept
+          && (child.end.equals("cancelled")
+              || (child.end.isEmpty() && step.facts.getCancelledWithParent()))) {
+        doubt(compensated, step + " would be kept, although that child was cancelled");
+      } else if (!kept
+          && EXCEPTIONAL_ENDS.contains(child.end)
+          && child.steps.stream().noneMatch(each -> each.state == State.DONE)
+          && client.describe(step.name).previous() == 0) {
+        step.state = State.UNDONE;
+      }
+    }
+  }
+
+  private void checkParent(RaftoralClient client, RunDescription run) {
+    if (run.parent().isEmpty() || journal.end.isEmpty() || journal.end.equals("completed")) {
+      return;
+    }
+    RestartJournal parent = readIfRetained(client, run.parent());
+    String id = run.summary().workflowId();
+    long end = parent.childEnds.getOrDefault(id, Long.MAX_VALUE);
+    for (Step step : parent.steps) {
+      boolean compensates =
+          step.facts.hasCompensation()
+              && (step.position >= end || EXCEPTIONAL_ENDS.contains(parent.end));
+      if (compensates || step.position > end) {
+        doubt(compensates, "its parent \"" + run.parent() + "\" has continued with " + step);
+      }
+    }
+  }
+
+  private static RestartJournal readIfRetained(RaftoralClient client, String id) {
+    try {
+      return RestartJournal.read(client, id, 0);
+    } catch (RefusedException refused) {
+      if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
+        throw refused;
+      }
+      return new RestartJournal();
+    }
+  }
+
+  /** Without {@code evidence} of a wrong result, an edition 1 run keeps its released position. */
+  private void doubt(boolean evidence, String reason) {
+    if (doubt.isEmpty() || (evidence && !positionRequired)) {
+      doubt = reason;
+      positionRequired = evidence;
+    }
+  }
+
+  private Optional<Step> last(Predicate<Step> test) {
+    return steps.reversed().stream().filter(test).findFirst();
   }
 }

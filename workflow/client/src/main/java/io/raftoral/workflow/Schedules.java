@@ -3,6 +3,7 @@ package io.raftoral.workflow;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -311,7 +312,8 @@ public interface Schedules {
 
   /**
    * Starts a run for each due time in a range that does not have one yet. The runs are concurrent
-   * if the schedule allows overlap, and sequential otherwise.
+   * if the schedule allows overlap, and sequential otherwise. A run that has been deleted is
+   * started again, with new idempotency keys; see {@link #backfillWarning}, which this method logs.
    *
    * @param from the start of the range, inclusive
    * @param to the end of the range, exclusive
@@ -319,6 +321,14 @@ public interface Schedules {
    *     more than 1000
    */
   void backfill(String id, Instant from, Instant to);
+
+  /**
+   * Returns a warning if a backfill from this time includes due times whose runs may have expired,
+   * according to the current retention settings. Nodes of release 0.5.0 and older report none.
+   */
+  default Optional<String> backfillWarning(String id, Instant from) {
+    return Optional.empty();
+  }
 
   /** Starts a run now, in addition to the scheduled runs. */
   void trigger(String id);

@@ -14,6 +14,7 @@ import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RestartPlan;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.Scheduling;
@@ -228,10 +229,14 @@ final class ActionRoutes {
           "position must not be negative, and is " + requestedPosition);
     }
     long run = target(call);
+    RestartPlan plan =
+        requestedPosition == null || call.dryRun()
+            ? client.restartPlan(id, run)
+            : new RestartPlan(requestedPosition, "", false, List.of());
     long position =
         requestedPosition != null
             ? requestedPosition
-            : run == 0 ? client.restartPoint(id) : client.restartPoint(id, run);
+            : call.dryRun() ? plan.position() : plan.positionOrThrow();
     Shell shell = command("workflow restart", call).option("position", String.valueOf(position));
     String command = (later == LaterSignals.DROP ? shell.flag("drop-signals") : shell).about(id);
     if (call.dryRun()) {
@@ -240,14 +245,16 @@ final class ActionRoutes {
           new RestartView(
               false,
               command,
+              plan.warning(),
               RestartView.Plan.of(
                   journal,
+                  plan.steps(),
                   position,
                   later,
                   client.scheduling(id, client.describe(id).summary().run()))));
     }
     clientFor(call).restart(id, position, later, call.idempotencyKey());
-    return Json.ok(new RestartView(true, command, null));
+    return Json.ok(new RestartView(true, command, plan.warning(), null));
   }
 
   private HttpAnswer delete(Call call) {
@@ -398,6 +405,7 @@ final class ActionRoutes {
   record RestartView(
       boolean done,
       String command,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String warning,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Plan restart) {
 
     /**
@@ -408,13 +416,24 @@ final class ActionRoutes {
      * @param again a bounded list of the operations that may be repeated
      * @param againTotal the total number of such operations
      * @param signals the signals that are redelivered
+     * @param steps the last kept steps and the first later ones
      */
-    record Plan(long position, long kept, List<Again> again, long againTotal, long signals) {
+    record Plan(
+        long position,
+        long kept,
+        List<Again> again,
+        long againTotal,
+        long signals,
+        List<RestartPlan.Step> steps) {
       private static final int MAX_LISTED = 100;
 
       /** Previews a restart from a position of this journal. */
       static Plan of(
-          Stream<HistoryEntry> journal, long position, LaterSignals later, Scheduling scheduling) {
+          Stream<HistoryEntry> journal,
+          List<RestartPlan.Step> steps,
+          long position,
+          LaterSignals later,
+          Scheduling scheduling) {
         // The numbers of kept entries, repeated operations and later signals, in that order.
         long[] counts = new long[3];
         List<Again> again = new ArrayList<>();
@@ -435,8 +454,15 @@ final class ActionRoutes {
                 }
               }
             });
+        int kept = (int) steps.stream().filter(step -> step.position() <= position).count();
         return new Plan(
-            position, counts[0], again, counts[1], later == LaterSignals.DROP ? 0 : counts[2]);
+            position,
+            counts[0],
+            again,
+            counts[1],
+            later == LaterSignals.DROP ? 0 : counts[2],
+            steps.subList(
+                Math.max(0, kept - MAX_LISTED), Math.min(steps.size(), kept + MAX_LISTED)));
       }
 
       /**

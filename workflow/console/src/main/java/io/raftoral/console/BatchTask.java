@@ -2,6 +2,8 @@ package io.raftoral.console;
 
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RestartPlan;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -11,7 +13,7 @@ import tools.jackson.databind.JsonNode;
  * The action that a batch applies to each run.
  *
  * @param reason the reason for {@code CANCEL} and {@code TERMINATE}
- * @param position for {@code RESTART}; null to restart each run before its last failure
+ * @param position for {@code RESTART}; null to restart each run at its suggested point
  * @param signal the signal's name, for {@code SIGNAL}
  * @param value the signal's value
  */
@@ -44,9 +46,19 @@ record BatchTask(
       }
       case RESTART ->
           client.restart(
-              workflow, position == null ? client.restartPoint(workflow) : position, key);
+              workflow,
+              position == null ? safePosition(client.restartPlan(workflow, 0)) : position,
+              key);
       case SIGNAL -> client.signal(workflow, name(), key, json());
     }
+  }
+
+  private static long safePosition(RestartPlan plan) {
+    if (!plan.warning().isEmpty()) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST, plan.warning() + ". Restart it individually");
+    }
+    return plan.position();
   }
 
   /** Whether the action ends runs, which releases their queue permits. */

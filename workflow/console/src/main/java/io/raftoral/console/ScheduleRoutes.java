@@ -156,7 +156,11 @@ final class ScheduleRoutes {
 
   private record Range(@Nullable Instant from, @Nullable Instant before) {}
 
-  private record Backfilled(boolean done, String command, List<Instant> times) {}
+  private record Backfilled(
+      boolean done,
+      String command,
+      List<Instant> times,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String warning) {}
 
   private HttpAnswer backfill(Call call) {
     String id = call.path("schedule");
@@ -166,6 +170,7 @@ final class ScheduleRoutes {
     }
     List<Instant> times =
         times(client.schedules().describe(id).timing(), range.from(), range.before());
+    String warning = client.schedules().backfillWarning(id, range.from()).orElse("");
     if (!call.dryRun()) {
       schedules(call).backfill(id, range.from(), range.before());
     }
@@ -174,7 +179,7 @@ final class ScheduleRoutes {
             .option("from", range.from().toString())
             .option("to", range.before().toString())
             .about(id);
-    return Json.ok(new Backfilled(!call.dryRun(), command, times));
+    return Json.ok(new Backfilled(!call.dryRun(), command, times, warning));
   }
 
   private static List<Instant> times(ScheduleTiming timing, Instant from, Instant before) {

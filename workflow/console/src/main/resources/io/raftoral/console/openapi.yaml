@@ -524,8 +524,8 @@ paths:
                   type: [integer, "null"]
                   minimum: 0
                   description: |
-                    The last position of the main branch to keep; 0 restarts from the beginning. Defaults to the position before the side
-                    effect that failed last.
+                    The last position of the main branch to keep; 0 restarts from the beginning. Defaults to the position before the last
+                    unhandled failure, or before its saga. If that is not clearly safe, the response has a `warning` or the status 400.
                 dropSignals:
                   type: [boolean, "null"]
                   description: Do not redeliver signals and updates that the run received after the position
@@ -1865,6 +1865,7 @@ components:
       properties:
         done: {type: boolean}
         command: {type: string}
+        warning: {type: string, description: "Why the default position is not clearly safe"}
         restart:
           type: object
           description: Only in a dry run
@@ -1885,6 +1886,17 @@ components:
                   name: {type: string}
             againTotal: {type: integer, format: int64}
             signals: {type: integer, format: int64, description: "Signals that are delivered again"}
+            steps:
+              type: array
+              description: The last 100 steps that are kept, and the first 100 that are not
+              items:
+                type: object
+                required: [position, kind, name, state]
+                properties:
+                  position: {type: integer, format: int64, description: "The lowest position that keeps the step"}
+                  kind: {type: string}
+                  name: {type: string}
+                  state: {type: string, enum: [DONE, FAILED, UNDONE, COMPENSATION]}
 
     BatchFilter:
       type: object
@@ -2125,3 +2137,4 @@ components:
         done: {type: boolean}
         command: {type: string}
         times: {type: array, items: {type: string, format: date-time}, description: "Due times in the range; those that already have a run start none"}
+        warning: {type: string, description: "Present if runs in the range may have expired, and so would be executed again"}

@@ -51,7 +51,9 @@ final class Execution {
     FAILOVER,
     COLD_RESTART,
     SLEEP,
-    DEPLOY
+    DEPLOY,
+    /** Once the run has ended, calls stop failing, and it is restarted at the suggested point. */
+    RESTART
   }
 
   record Injection(Event event, Position position) {
@@ -99,6 +101,9 @@ final class Execution {
 
   /** The positions after the last injection. */
   List<Position> positions = List.of();
+
+  /** The run that was restarted; 0 if none was, or no point was clearly safe. */
+  long restartedRun;
 
   long cancelledAtMs = Long.MAX_VALUE;
   String finalQuery = "";
@@ -155,7 +160,7 @@ final class Execution {
         options,
         () -> {
           for (Injection injection : planned) {
-            if (injection.event != Event.TIMEOUT) {
+            if (injection.event != Event.TIMEOUT && injection.event != Event.RESTART) {
               stepper.advanceTo(injection.position);
             }
             inject(injection.event);
@@ -242,6 +247,17 @@ final class Execution {
         }
         cluster.deploy(nextBuild);
       }
+      case RESTART -> restart();
+    }
+  }
+
+  private void restart() {
+    var _ = stepper.advanceUntil(() -> client.describe(MAIN).summary().status().ended());
+    long source = client.describe(MAIN).summary().run();
+    if (client.restartPlan(MAIN, source).warning().isEmpty()) {
+      ledger.stopFailing();
+      client.restart(MAIN, client.restartPoint(MAIN));
+      restartedRun = source;
     }
   }
 

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  *
  * <p>A signal, a cancellation, a failover and a deployment are injected after every commit, and the
  * first two also just before every proposal. The other combinations of event and position are
- * sampled, and so are sequences of two and three events.
+ * sampled, and so are sequences of two and three events. Restarts are explored separately.
  */
 final class Explorer {
   /** The first execution that violated a rule. */
@@ -33,6 +33,12 @@ final class Explorer {
   }
 
   private static final int MAX_EVENTS = 3;
+
+  private static final List<Event> FIRST_EVENTS =
+      List.copyOf(EnumSet.complementOf(EnumSet.of(Event.RESTART)));
+
+  private static final List<Event> EVENTS_BEFORE_RESTART =
+      List.of(Event.SIGNAL, Event.UPDATE, Event.CANCEL, Event.TIMEOUT, Event.CALL_FAILURE);
 
   /** The events that follow another one, with repetitions as weights. */
   private static final List<Event> LATER_EVENTS =
@@ -51,6 +57,7 @@ final class Explorer {
 
   final Map<Rule, Violation> violations = new EnumMap<>(Rule.class);
   int executions;
+  int restarts;
 
   private final Builds builds;
   private final Program program;
@@ -76,6 +83,13 @@ final class Explorer {
   /** Executes a percentage of the injections that the class comment describes. */
   Explorer explore(int percent) {
     return search(search -> search.injectAllEvents(percent));
+  }
+
+  /**
+   * Restarts the finished run: undisturbed, and after a termination or other event at each commit.
+   */
+  Explorer exploreRestarts(int percent) {
+    return search(search -> search.injectRestarts(percent));
   }
 
   /** Injects one sequence of events, at all combinations of positions. */
@@ -117,7 +131,7 @@ final class Explorer {
 
     void injectAllEvents(int percent) {
       for (Position position : baseline.positions) {
-        Set<Event> events = EnumSet.of(pick(List.of(Event.values())));
+        Set<Event> events = EnumSet.of(pick(FIRST_EVENTS));
         if (position.isCommit()) {
           events.addAll(List.of(Event.SIGNAL, Event.CANCEL, Event.FAILOVER, Event.DEPLOY));
         } else if (position.isBeforeProposal()) {
@@ -137,7 +151,36 @@ final class Explorer {
       }
     }
 
+    void injectRestarts(int percent) {
+      restartAfter(List.of());
+      for (Position position : baseline.positions) {
+        if (position.isCommit() && random.nextInt(100) < percent) {
+          restartAfter(List.of(new Injection(Event.TERMINATE, position)));
+          Execution disturbed = inject(baseline, pick(EVENTS_BEFORE_RESTART), position);
+          restartAfter(disturbed.injections);
+          if (!disturbed.positions.isEmpty() && !disturbed.events.contains(Event.TIMEOUT)) {
+            restartAfter(
+                List.of(
+                    disturbed.injections.getFirst(),
+                    new Injection(Event.TERMINATE, pick(disturbed.positions))));
+          }
+        }
+      }
+    }
+
+    private void restartAfter(List<Injection> earlier) {
+      if (!baseline.positions.isEmpty()) {
+        List<Injection> injections = new ArrayList<>(earlier);
+        injections.add(new Injection(Event.RESTART, baseline.positions.getLast()));
+        check(clusters.get().run(injections));
+      }
+    }
+
     void injectEverywhere(Execution prefix, List<Event> events) {
+      if (events.equals(List.of(Event.RESTART))) {
+        restartAfter(prefix.injections);
+        return;
+      }
       for (Position position : events.isEmpty() ? List.<Position>of() : prefix.positions) {
         injectEverywhere(
             inject(prefix, events.getFirst(), position), events.subList(1, events.size()));
@@ -154,6 +197,7 @@ final class Explorer {
 
     private void check(Execution execution) {
       executions++;
+      restarts += execution.restartedRun == 0 ? 0 : 1;
       Laws.check(program, execution, baseline)
           .forEach(
               (rule, detail) -> {

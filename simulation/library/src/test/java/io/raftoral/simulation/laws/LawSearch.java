@@ -19,7 +19,15 @@ import java.util.stream.Gatherers;
  * @param percent the share of each program's injections to execute
  * @param progress lists the programs that have passed, which a repeated search skips
  */
-record LawSearch(int edition, int percent, Path classes, Path progress) {
+record LawSearch(int edition, int percent, Scenarios scenarios, Path classes, Path progress) {
+  enum Scenarios {
+    EVENTS,
+    RESTARTS,
+    /** Restarts, of programs in which most calls belong to sagas. */
+    SAGA_RESTARTS,
+    ALL
+  }
+
   static final int BATCH_SIZE = 25;
 
   /** Bounds the time for shrinking one counterexample. */
@@ -33,12 +41,19 @@ record LawSearch(int edition, int percent, Path classes, Path progress) {
     List<String> failures = new ArrayList<>();
     Set<Rule> shrunk = EnumSet.noneOf(Rule.class);
     long executions = 0;
+    long restarts = 0;
     for (List<Long> batch : remaining.stream().gather(Gatherers.windowFixed(BATCH_SIZE)).toList()) {
       List<Builds> builds =
-          Builds.compile(batch.stream().map(Programs::of).toList(), edition, classes);
+          Builds.compile(
+              batch.stream()
+                  .map(scenarios == Scenarios.SAGA_RESTARTS ? Programs::withSagas : Programs::of)
+                  .toList(),
+              edition,
+              classes);
       for (int i = 0; i < batch.size(); i++) {
         String label = label(batch.get(i));
-        Explorer explorer = new Explorer(builds.get(i)).explore(percent);
+        Explorer explorer = explore(new Explorer(builds.get(i)), percent);
+        restarts += explorer.restarts;
         executions += explorer.executions;
         if (explorer.failures().isEmpty()) {
           Files.writeString(progress, label + "\n", CREATE, APPEND);
@@ -54,14 +69,22 @@ record LawSearch(int edition, int percent, Path classes, Path progress) {
         }
       }
       System.out.printf(
-          "%s: %d executions, %d violations%n",
-          label(batch.getLast()), executions, failures.size());
+          "%s: %d executions, %d restarts, %d violations%n",
+          label(batch.getLast()), executions, restarts, failures.size());
     }
     return failures;
   }
 
+  private Explorer explore(Explorer explorer, int share) {
+    return switch (scenarios) {
+      case EVENTS -> explorer.explore(share);
+      case RESTARTS, SAGA_RESTARTS -> explorer.exploreRestarts(share);
+      case ALL -> explorer.explore(share).exploreRestarts(share);
+    };
+  }
+
   private String label(long seed) {
-    return "edition " + edition + ", " + percent + "%, seed " + seed;
+    return "edition " + edition + ", " + scenarios + ", " + percent + "%, seed " + seed;
   }
 
   /**
@@ -80,7 +103,7 @@ record LawSearch(int edition, int percent, Path classes, Path progress) {
       Violation again =
           (violation.events().size() <= 2
                   ? explorer.explore(violation.events())
-                  : explorer.explore(100))
+                  : explore(explorer, 100))
               .violations.get(violation.rule());
       remaining -= explorer.executions;
       if (again != null) {

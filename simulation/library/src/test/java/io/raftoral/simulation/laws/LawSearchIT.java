@@ -23,7 +23,12 @@ class LawSearchIT {
   void generatedProgramsKeepTheLaws(int edition, @TempDir Path directory) throws IOException {
     Path progress = Path.of(System.getProperty("laws.progress", directory + "/passed.txt"));
     LawSearch search =
-        new LawSearch(edition, Integer.getInteger("laws.percent", 100), directory, progress);
+        new LawSearch(
+            edition,
+            Integer.getInteger("laws.percent", 100),
+            LawSearch.Scenarios.valueOf(System.getProperty("laws.scenarios", "ALL")),
+            directory,
+            progress);
     assertThat(search.run(Programs.seeds("1..25"))).isEmpty();
   }
 }

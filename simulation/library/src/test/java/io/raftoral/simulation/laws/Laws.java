@@ -56,6 +56,13 @@ final class Laws {
       require(blocked, unlessEffectsWrite(Rule.RUN_ENDS_WITHOUT_DIVERGING), error);
       return;
     }
+    if (execution.restartedRun != 0) {
+      // The other rules count each message and call once per workflow.
+      List<Run> runs =
+          mainRuns.stream().filter(run -> run.number() >= execution.restartedRun).toList();
+      checkRestart(runs.get(0), runs.get(1));
+      return;
+    }
     checkMessages();
     checkUpdates();
     checkCancellationRequest();
@@ -72,6 +79,63 @@ final class Laws {
     if (!holds) {
       violations.putIfAbsent(rule, detail.toString());
     }
+  }
+
+  // Restarts at the suggested point
+
+  private void checkRestart(Run source, Run next) {
+    List<String> executed = calls(next).toList();
+    List<String> compensatedBodies =
+        calls(source)
+            .filter(tag -> tag.endsWith("/1undo/refund"))
+            .map(tag -> tag.replaceFirst("1undo/refund$", "0body"))
+            .toList();
+    for (String body : compensatedBodies) {
+      require(
+          executed.stream().noneMatch(tag -> isWithin(tag, body))
+              || successes(next).filter(tag -> isWithin(tag, body)).allMatch(executed::contains),
+          Rule.RESTART_KEEPS_NO_COMPENSATED_CALL,
+          body);
+    }
+    for (String tag : successes(source).filter(executed::contains).toList()) {
+      // A documented limit: a fork or handler that fails is repeated as a whole.
+      String unit =
+          tag.startsWith("run") ? tag.replaceFirst("/.branch/.*", "") : tag.split("/", 2)[0];
+      boolean unitFailed =
+          source.journal().stream()
+              .anyMatch(entry -> entry.value().contains("Declined: " + unit + "/"));
+      require(
+          (unitFailed && !tag.startsWith("update"))
+              || isCleanup(tag)
+              || compensatedBodies.stream().anyMatch(body -> isWithin(tag, body)),
+          Rule.RESTART_REPEATS_ONLY_UNDONE_CALLS,
+          tag);
+    }
+    for (Note caught : source.notes("caught")) {
+      // A run that fails before its next successful call may only have translated the exception.
+      String failed = caught.detail();
+      boolean continued =
+          source.status() == RunStatus.COMPLETED
+              || successes(source).anyMatch(tag -> !isCleanup(tag) && follows(tag, failed));
+      boolean handled =
+          caught.tag().matches("update\\d+")
+              || (caught.tag().matches("run.*catch_\\w+") && continued);
+      require(
+          !handled || !executed.contains(failed), Rule.RESTART_REPEATS_NO_HANDLED_FAILURE, caught);
+    }
+  }
+
+  /** Whether a statement comes after another one, in the same branch or an enclosing one. */
+  private static boolean follows(String tag, String earlier) {
+    int branchEnd = Math.max(tag.indexOf('/'), tag.lastIndexOf("branch/"));
+    return earlier.startsWith(tag.substring(0, branchEnd)) && tag.compareTo(earlier) > 0;
+  }
+
+  /** The tags of the successful calls in a run's journal. */
+  private static Stream<String> successes(Run run) {
+    return run.journal().stream()
+        .filter(entry -> entry.kind().equals("effect") && entry.value().startsWith("\""))
+        .map(entry -> entry.value().replace("\"", ""));
   }
 
   // Law 1
@@ -259,7 +323,10 @@ final class Laws {
     int fork = tag.lastIndexOf("branch/");
     String branch = fork < 0 ? tag.split("/", 2)[0] : tag.substring(0, fork + "branch".length());
     String path = tag.substring(branch.length());
-    require(!path.contains("undo"), Rule.COMPENSATION_FINISHES, note);
+    // As documented, continueAsNew rethrows a cancellation, even in a compensation.
+    boolean continued =
+        run.notes("continuing").stream().anyMatch(each -> isWithin(each.tag(), tag));
+    require(continued || !path.contains("undo"), Rule.COMPENSATION_FINISHES, note);
     require(!path.contains("cleanup"), Rule.SHIELDED_CLEANUP_IS_NOT_CANCELLED, note);
     require(
         fork >= 0 || !tag.startsWith("run") || isCancelled(), Rule.CALL_HAS_ITS_OWN_OUTCOME, note);

@@ -49,7 +49,14 @@ class LawsTest {
   void sampledProgramsKeepTheLaws(int edition, @TempDir Path directory) throws IOException {
     List<Long> seeds =
         LongStream.range(100L * edition, 100L * edition + 6L * edition).boxed().toList();
-    assertThat(new LawSearch(edition, 20, directory, directory.resolve("passed.txt")).run(seeds))
+    assertThat(
+            new LawSearch(
+                    edition,
+                    20,
+                    LawSearch.Scenarios.ALL,
+                    directory,
+                    directory.resolve("passed.txt"))
+                .run(seeds))
         .isEmpty();
   }
 

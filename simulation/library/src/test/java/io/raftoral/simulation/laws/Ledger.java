@@ -45,13 +45,19 @@ public final class Ledger {
   private List<Call> calls = new ArrayList<>();
   private LongSupplier clockMs = () -> 0;
   private boolean failsNext;
+  private boolean repaired;
 
   /** Starts a new recording, and returns the list that receives it. */
   List<Call> startRecording(LongSupplier newClockMs) {
     calls = new ArrayList<>();
     clockMs = newClockMs;
     failsNext = false;
+    repaired = false;
     return calls;
+  }
+
+  void stopFailing() {
+    repaired = true;
   }
 
   void failNextCall() {
@@ -80,7 +86,7 @@ public final class Ledger {
     } catch (InterruptedException interrupted) {
       throw new IllegalStateException("interrupted " + tag, interrupted);
     }
-    if (effect.attempt() <= failures || failsNext) {
+    if (!repaired && (effect.attempt() <= failures || failsNext)) {
       failsNext = false;
       throw new Failures.Declined(tag);
     }

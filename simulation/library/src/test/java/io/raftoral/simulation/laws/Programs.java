@@ -47,6 +47,24 @@ public final class Programs {
     return result.getFirst();
   }
 
+  /** Returns a program of calls and control flow, in which each saga begins with a call. */
+  static Program withSagas(long seed) {
+    Set<Construct> grammar =
+        EnumSet.of(
+            Construct.CALL,
+            Construct.FAIL,
+            Construct.EXHAUST_RETRIES,
+            Construct.THROW,
+            Construct.SLEEP,
+            Construct.CONTINUE,
+            Construct.SAGA,
+            Construct.CATCH_DECLINED,
+            Construct.ALL,
+            Construct.RACE,
+            Construct.CHILD);
+    return Program.parse(of(seed, grammar, grammar).toString().replace("SAGA{", "SAGA{CALL "));
+  }
+
   private static Arbitrary<Program> programs(Set<Construct> main, Set<Construct> handler) {
     // A handler that signals its own run would never stop.
     Set<Construct> inHandler = without(without(handler, Construct.CONTINUE), Construct.SIGNAL_MAIN);

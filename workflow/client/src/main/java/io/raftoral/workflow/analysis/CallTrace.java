@@ -250,7 +250,10 @@ record CallTrace(
       }
       case "sideEffect", "Effect.withVerify", "Effect.withNoOp" ->
           callFunctions(context.as(Role.BODY), Aliases.NONE);
-      case "shielded", "Saga.compensateWith" -> trace.steps.shielded(this::callLibrary);
+      case "shielded", "Saga.compensateWith" -> {
+        trace.registersCompensation |= name.equals("compensateWith");
+        trace.steps.shielded(this::callLibrary);
+      }
       case "continueAsNew" -> caller.emit(Kind.CONTINUE_AS_NEW, Target.NONE, shown());
       case "handlersFinished" -> caller.emit(Kind.HANDLERS_FINISHED, Target.NONE, shown());
       default -> {

@@ -39,6 +39,7 @@ public final class CodeAnalysis {
   private final boolean annotated;
   private final Initialization initialization;
   private final boolean complete;
+  private final boolean mayCompensate;
   private final Set<Target> mutatedInPlace;
   private final Set<String> replayedQueries;
   private final Set<String> mutatingQueries;
@@ -49,6 +50,7 @@ public final class CodeAnalysis {
     initialization = Initialization.of(trace, rules);
     annotated = !trace.workflow.isEmpty();
     complete = trace.isComplete();
+    mayCompensate = !complete || trace.registersCompensation;
     if (!complete) {
       LOG.warn(
           "the code of {} could not be analyzed completely; please report it. Its queries may replay the run,"
@@ -143,6 +145,11 @@ public final class CodeAnalysis {
   /** Whether a query handler may change the workflow object, which then cannot be used again. */
   public boolean queryMutates(String query) {
     return !complete || mutatingQueries.contains(query);
+  }
+
+  /** Whether the code may register a saga compensation. */
+  public boolean mayCompensate() {
+    return mayCompensate;
   }
 
   /** Returns where messages sent with the start are handled. */

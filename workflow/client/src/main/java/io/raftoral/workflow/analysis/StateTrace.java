@@ -53,6 +53,8 @@ public final class StateTrace {
 
   final Set<String> instantiated = new LinkedHashSet<>();
 
+  boolean registersCompensation;
+
   /** The plain fields in which the constructor stores a mutable object of the run's own. */
   public final Set<Target> mutableFields = new HashSet<>();
 

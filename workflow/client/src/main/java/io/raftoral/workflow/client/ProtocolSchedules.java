@@ -1,5 +1,6 @@
 package io.raftoral.workflow.client;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.ScheduleDescription;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
@@ -14,7 +15,9 @@ import io.raftoral.workflow.wire.Schedule;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -116,7 +119,27 @@ final class ProtocolSchedules implements Schedules {
 
   @Override
   public void backfill(String id, Instant from, Instant to) {
+    Optional<String> warning = backfillWarning(id, from);
     change(id, Kind.BACKFILL, from.toEpochMilli(), to.toEpochMilli());
+    warning.ifPresent(QueuedLog.of(Schedules.class)::warn);
+  }
+
+  @Override
+  public Optional<String> backfillWarning(String id, Instant from) {
+    Answer.Schedules found =
+        ProtocolClient.expected(Answer.Schedules.class, sender.apply(new Request.AskSchedules(id)));
+    Instant since = Instant.ofEpochMilli(found.retainedSinceMs());
+    String warning =
+        "runs of schedule \""
+            + id
+            + "\" that were due before "
+            + since.truncatedTo(ChronoUnit.SECONDS)
+            + " may have expired; a backfill executes them again, with new idempotency keys";
+    return found.retainedSinceMs() == 0
+        ? Optional.empty()
+        : Optional.ofNullable(found.schedules().getFirst().timing().next(from.minusMillis(1)))
+            .filter(since::isAfter)
+            .map(_ -> warning);
   }
 
   @Override

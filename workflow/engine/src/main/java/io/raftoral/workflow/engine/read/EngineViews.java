@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.read;
 
+import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.QueueDescription;
@@ -10,7 +11,9 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.analysis.CodeAnalysis;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.Deployments;
@@ -23,6 +26,7 @@ import io.raftoral.workflow.engine.request.RequestErrors;
 import io.raftoral.workflow.engine.request.StrictJson;
 import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
@@ -173,7 +177,17 @@ public final class EngineViews {
         ? new Answer.Refused(
             Refusal.UNKNOWN_WORKFLOW,
             "no schedule has the id \"" + id + "\": raftoral schedule list shows them")
-        : new Answer.Schedules(List.of(found.seen()));
+        : new Answer.Schedules(List.of(found.seen()), retainedSinceMs(found.type()));
+  }
+
+  /** The time before which finished runs of a type may have expired; 0 if they never do. */
+  private long retainedSinceMs(String type) {
+    return Stream.of(RunStatus.values())
+        .filter(status -> status.ended() && status != RunStatus.CONTINUED_AS_NEW)
+        .mapToLong(status -> config.retention().periodMs(type, status))
+        .filter(periodMs -> periodMs != EngineConfig.KEEP_FOREVER)
+        .map(periodMs -> clock.nowMs() - periodMs)
+        .reduce(0, Math::max);
   }
 
   private Answer queues(String name) {
@@ -317,6 +331,7 @@ public final class EngineViews {
     StateReader.JournalPage page = reader.journalPage(info, from, limit);
     List<HistoryEntry> entries = new ArrayList<>();
     Map<String, String> workers = new TreeMap<>();
+    Map<String, RestartFacts> facts = new TreeMap<>();
     for (StateReader.JournalPage.BranchEntry branchEntry : page.entries()) {
       entries.add(
           new HistoryEntry(
@@ -337,6 +352,8 @@ public final class EngineViews {
           && !task.worker().isEmpty()) {
         workers.put(Answer.History.key(entries.getLast()), task.worker());
       }
+      facts.compute(
+          Answer.History.key(entries.getLast()), (_, _) -> restartFacts(info, branchEntry.entry()));
     }
     // An older node may serve the next page, and cannot parse a cursor that points past the last
     // entry of a branch.
@@ -352,7 +369,29 @@ public final class EngineViews {
             next.isEmpty() || !FormatFeature.RUN_IN_CURSOR.isIn(capabilities.format())
                 ? next
                 : info.run() + "." + next),
-        workers);
+        workers,
+        facts);
+  }
+
+  private @Nullable RestartFacts restartFacts(RunInfo info, Outcome.JournalEntry entry) {
+    RestartFacts.Builder facts = RestartFacts.newBuilder();
+    if (entry.tag().notes().hasCompensation()) {
+      facts.setCompensation(entry.tag().notes().getCompensation());
+    }
+    if (entry.outcome() instanceof Outcome.ChildStarted child) {
+      ChildPolicy policy = child.start().onParentClose();
+      facts.setCancelledWithParent(
+          policy != ChildPolicy.ABANDON && policy != ChildPolicy.TERMINATE);
+    } else if (entry.outcome() instanceof Outcome.EffectDone effect
+        && !(effect.result() instanceof Result.Value)) {
+      var type = types.find(info.type(), info.version());
+      facts.setLastAttempt(effect.handling() != null && !effect.handling().allowsRetry());
+      facts.setUnmarkedSagas(
+          !info.rules().hasCorrections()
+              && (type == null || CodeAnalysis.of(type).mayCompensate()));
+    }
+    RestartFacts built = facts.build();
+    return built.getSerializedSize() == 0 ? null : built;
   }
 
   private static BranchPath branchOf(

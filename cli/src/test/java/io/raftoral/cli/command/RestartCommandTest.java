@@ -1,0 +1,131 @@
+package io.raftoral.cli.command;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.workflow.AesGcm;
+import io.raftoral.workflow.EncryptionKeys;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.ScheduleOptions;
+import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.SideEffect;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Restarts and backfills on an encrypted node, whose key the command does not have. */
+@Timeout(60)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RestartCommandTest {
+  @DistributedWorkflow(name = "order")
+  public static class Order {
+    public String run(boolean gift) {
+      validate();
+      return Workflow.saga(
+          saga -> {
+            saga.compensateWith(this::refund);
+            charge();
+            if (gift) {
+              wrap();
+            }
+            return ship();
+          });
+    }
+
+    @SideEffect
+    void validate() {}
+
+    @SideEffect
+    void charge() {}
+
+    @SideEffect
+    void refund() {}
+
+    @SideEffect
+    void wrap() {}
+
+    @SideEffect
+    String ship() {
+      throw new IllegalStateException("no courier");
+    }
+  }
+
+  private RaftoralNode node;
+
+  @BeforeAll
+  void startNode(@TempDir Path data) {
+    node =
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(data)
+            .valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k", new byte[32])))
+            .retention("order", RunStatus.COMPLETED, Duration.ofDays(3))
+            .register(Order.class)
+            .start();
+  }
+
+  @AfterAll
+  void stopNode() {
+    node.close();
+  }
+
+  private void failOrder(String id, boolean gift) {
+    assertThatThrownBy(node.client().start(Order::run, id, gift)::result)
+        .hasMessageContaining("no courier");
+  }
+
+  private CommandResult run(String line) {
+    return CommandResult.of((line + " --peers " + node.address()).split(" ", -1));
+  }
+
+  @Test
+  void aCompensatedSagaIsPreviewedAndRepeated() {
+    failOrder("a", false);
+    assertThat(run("workflow restart a --dry-run").out())
+        .containsPattern("validate +done +kept")
+        .containsPattern("charge +undone +runs again")
+        .doesNotContain("Warning");
+    assertThat(run("workflow restart a --dry-run --position 2").out())
+        .containsPattern("charge +undone +kept");
+    assertThat(run("workflow restart a --dry-run --json").out()).contains("\"state\":\"UNDONE\"");
+    assertThat(node.client().describe("a").previous()).isZero();
+    assertThat(run("workflow restart a").out()).isEqualTo("a is restarted after position 1\n");
+  }
+
+  @Test
+  void aRunWithoutASafePointNeedsAPosition() {
+    failOrder("b", true);
+    CommandResult refused = run("workflow restart b");
+    assertThat(refused.exitCode()).isEqualTo(ExitCode.REFUSED);
+    assertThat(refused.err()).contains("wrap (position 3)", "--dry-run", "--position");
+    assertThat(run("workflow restart b --position 1").exitCode()).isZero();
+  }
+
+  @Test
+  void onlyABackfillThatPredatesRetentionWarns() {
+    node.client()
+        .schedules()
+        .create(
+            "daily",
+            ScheduleTiming.every(Duration.ofDays(1)),
+            "order",
+            "false",
+            ScheduleOptions.DEFAULT);
+    String backfill = "schedule backfill daily --from ";
+    assertThat(run(backfill + Instant.now().minus(Duration.ofDays(2))).err()).isEmpty();
+    CommandResult old = run(backfill + Instant.now().minus(Duration.ofDays(5)));
+    assertThat(old.exitCode()).isZero();
+    assertThat(old.err()).contains("may have expired");
+  }
+}

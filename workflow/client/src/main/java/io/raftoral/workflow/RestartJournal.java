@@ -1,0 +1,263 @@
+package io.raftoral.workflow;
+
+import io.raftoral.proto.v1.ClientProto.RestartFacts;
+import io.raftoral.proto.v1.WorkflowProto.Compensation;
+import io.raftoral.workflow.RestartPlan.State;
+import io.raftoral.workflow.base.HistoryFacts;
+import io.raftoral.workflow.base.Texts;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reduces a journal to the steps that other systems can see, for {@link RestartPoint}.
+ *
+ * <p>A <i>path</i> is a branch label and a position as numbers. Its first number is a position of
+ * the main branch: that of the entry itself, or of the fork or message that led to it.
+ */
+final class RestartJournal {
+  static final List<String> UNKNOWN_OUTCOME = List.of(OutcomeUnknownException.class.getName());
+
+  private static final Set<String> WAIT_KINDS =
+      Set.of("timer-set", "signal", "update", "child-end", "cancel");
+  private static final Set<String> BETWEEN_ATTEMPT_KINDS =
+      Set.of("timer-set", "timer-fired", "now", "intent");
+
+  /** A side effect with all its attempts, a child or a sent message. */
+  static final class Step {
+    final String branch;
+    final String kind;
+    final String name;
+    final long[] path;
+    final RestartFacts facts;
+
+    /** The lowest restart position that keeps the step. */
+    final long position;
+
+    /** The restart position that repeats the step. */
+    long before;
+
+    State state;
+
+    /** The first lines of its failure, which recur in the failure of a run that it ends. */
+    List<String> failure = List.of();
+
+    boolean retrying;
+
+    /** The next step of the same branch. */
+    @Nullable Step next;
+
+    Step(HistoryEntry entry, RestartFacts facts, long position) {
+      this.facts = facts;
+      this.position = position;
+      branch = entry.branch();
+      kind = entry.kind();
+      name = entry.name();
+      path = path(branch + entry.position());
+      before = path[0] - 1;
+      state = facts.hasCompensation() ? State.COMPENSATION : State.DONE;
+    }
+
+    /** Whether it succeeded, and is not part of a compensation. */
+    boolean isProgress() {
+      return state == State.DONE || state == State.UNDONE;
+    }
+
+    @Override
+    public String toString() {
+      return kind + " " + name + " (position " + position + ")";
+    }
+  }
+
+  final List<Step> steps = new ArrayList<>();
+
+  /** The positions at which the code received the ends of its children, by workflow ID. */
+  final Map<String, Long> childEnds = new HashMap<>();
+
+  /** The branches that have ended or responded, and whether they did so with an exception. */
+  final Map<String, Boolean> branchFailed = new HashMap<>();
+
+  /** The kind of the run's end; empty while it is open. */
+  String end = "";
+
+  String endValue = "";
+
+  /** The position that keeps all steps and all entries of the main branch. */
+  long lastPosition;
+
+  /** The last position at which the main code waited or was cancelled, outside a compensation. */
+  long lastWait;
+
+  /** The kinds of the received messages, by the label that the branch of their handler has. */
+  private final Map<String, String> messages = new HashMap<>();
+
+  private final Map<String, Step> lastSteps = new HashMap<>();
+  private final Set<String> branchesBetweenAttempts = new HashSet<>();
+  private final Set<Step> retriedAttempts = new HashSet<>();
+  private long count;
+
+  /** Reads the journal of a run; 0 stands for the latest. */
+  static RestartJournal read(RaftoralClient client, String id, long run) {
+    RestartJournal journal = new RestartJournal();
+    String token = run == 0 ? "" : run + ".";
+    do {
+      HistoryDetails details = client.historyDetails(id, token, HistoryPage.MAX_PAGE_SIZE);
+      Map<String, RestartFacts> facts =
+          details instanceof HistoryFacts page ? page.restartFacts() : Map.of();
+      details.page().entries().forEach(entry -> journal.add(entry, facts));
+      token = details.page().nextPageToken();
+    } while (!token.isEmpty());
+    return journal.finish();
+  }
+
+  void add(HistoryEntry entry, Map<String, RestartFacts> pageFacts) {
+    String branch = entry.branch();
+    String location = branch + entry.position();
+    RestartFacts facts = pageFacts.getOrDefault(location, RestartFacts.getDefaultInstance());
+    // A branch with its own journal counts from 1 again, and is kept or dropped with its fork.
+    long position = entry.position() == ++count ? count : path(location)[0];
+    switch (entry.kind()) {
+      case "completed", "failed", "cancelled", "terminated", "timed-out", "continued-as-new" -> {
+        end = entry.kind();
+        endValue = entry.value();
+        return;
+      }
+      case "effect", "child-start", "signal-sent", "cancel-sent" -> {
+        addStep(new Step(entry, facts, position), entry.value());
+        return;
+      }
+      case "signal", "update" -> messages.put(location + ".0.", entry.kind());
+      case "child-end" -> childEnds.put(entry.name(), position);
+      case "branch-end", "answer" -> {
+        if (!branch.isEmpty()) {
+          branchFailed.put(branch, !isSuccess(entry.value()));
+        }
+      }
+      case "timer-set" -> {
+        Step last = lastSteps.get(branch);
+        if (last != null) {
+          last.retrying = last.state == State.FAILED && !last.facts.getLastAttempt();
+        }
+      }
+      default -> {}
+    }
+    if (!BETWEEN_ATTEMPT_KINDS.contains(entry.kind())) {
+      branchesBetweenAttempts.remove(branch);
+    }
+    if (branch.isEmpty()) {
+      lastPosition = position;
+      lastWait =
+          WAIT_KINDS.contains(entry.kind()) && !facts.hasCompensation() ? position : lastWait;
+    }
+  }
+
+  private void addStep(Step step, String value) {
+    if (step.kind.equals("effect") && !isSuccess(value)) {
+      step.state = State.FAILED;
+      // Without the key, only the stack frames of a failure are legible.
+      step.failure =
+          value.equals("unknown")
+              ? UNKNOWN_OUTCOME
+              : value
+                  .lines()
+                  .limit(2)
+                  .filter(line -> !line.contains("encrypted (key "))
+                  .map(line -> Texts.start(line, 200))
+                  .toList();
+    }
+    boolean adjacent = !branchesBetweenAttempts.add(step.branch);
+    Step last = lastSteps.put(step.branch, step);
+    if (last != null) {
+      last.next = step;
+      if (last.state == State.FAILED
+          && !last.facts.getLastAttempt()
+          && last.name.equals(step.name)) {
+        retriedAttempts.add(last);
+        step.before = adjacent ? last.before : step.before;
+      }
+    }
+    steps.add(step);
+    lastPosition = Math.max(lastPosition, step.position);
+  }
+
+  /** Pairs each compensation with the first step after its registration that no later one has. */
+  RestartJournal finish() {
+    steps.removeAll(retriedAttempts);
+    steps.sort(
+        (one, other) ->
+            one.position == other.position
+                ? Arrays.compare(one.path, other.path)
+                : Long.compare(one.position, other.position));
+    TreeMap<long[], Step> unpaired = new TreeMap<>(Arrays::compare);
+    Map<Compensation, List<Step>> compensations = new LinkedHashMap<>();
+    for (Step step : steps) {
+      if (step.facts.hasCompensation()) {
+        compensations
+            .computeIfAbsent(step.facts.getCompensation(), _ -> new ArrayList<>())
+            .add(step);
+      } else {
+        unpaired.put(step.path, step);
+      }
+    }
+    compensations.forEach(
+        (compensation, undo) -> {
+          String registered = compensation.getRegistered();
+          String branch = registered.substring(0, registered.lastIndexOf('.') + 1);
+          long[] from = path(registered);
+          from[from.length - 1]++;
+          unpaired.tailMap(from).values().stream()
+              .takeWhile(
+                  step ->
+                      step.branch.startsWith(branch)
+                          && Arrays.compare(step.path, undo.getFirst().path) < 0)
+              .filter(step -> handler(step.branch).equals(handler(branch)))
+              .findFirst()
+              .map(step -> unpaired.remove(step.path))
+              .filter(
+                  step ->
+                      step.state == State.DONE
+                          && undo.stream().noneMatch(each -> each.state == State.FAILED))
+              .ifPresent(step -> step.state = State.UNDONE);
+        });
+    return this;
+  }
+
+  /** Returns the label of the handler that a branch is or belongs to; empty for the main code. */
+  String handler(String branch) {
+    String label = branch;
+    while (!label.isEmpty() && !messages.containsKey(label)) {
+      label = label.substring(0, label.lastIndexOf('.', label.length() - 2) + 1);
+    }
+    return label;
+  }
+
+  boolean isInAnsweredUpdate(Step step) {
+    String handler = handler(step.branch);
+    return "update".equals(messages.get(handler)) && branchFailed.containsKey(handler);
+  }
+
+  /** Whether the same code executes a step after another, rather than concurrently with it. */
+  boolean follows(Step step, Step earlier) {
+    return Arrays.mismatch(step.path, earlier.path) % 2 == 0
+        && Arrays.compare(step.path, earlier.path) > 0
+        && handler(step.branch).equals(handler(earlier.branch));
+  }
+
+  static long[] path(String location) {
+    return Arrays.stream(location.split("\\.")).mapToLong(Long::parseLong).toArray();
+  }
+
+  /** Whether an outcome is a JSON result. A failure begins with an exception's class name. */
+  private static boolean isSuccess(String value) {
+    return value.isEmpty()
+        || "{[\"-0123456789".indexOf(value.charAt(0)) >= 0
+        || Set.of("null", "true", "false").contains(value);
+  }
+}

@@ -1,0 +1,361 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.Saga;
+import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.client.ProtocolClient;
+import io.raftoral.workflow.client.Requester;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Restarts runs at the suggested point, and checks which calls that executes. */
+@SuppressWarnings("NullAway.Init")
+class SuggestedRestartTest {
+  private static final Duration MONTH = Duration.ofSeconds(4);
+
+  private final List<String> ledger = new ArrayList<>();
+  private final Set<String> failing = new HashSet<>(Set.of("ship", "upgrade"));
+  private RacingCluster cluster;
+
+  private final RaftoralClient client =
+      new ProtocolClient(
+          new Requester() {
+            @Override
+            public Answer ask(Request request, Deadline deadline) {
+              if (request instanceof Request.Command command) {
+                var answer = cluster.propose(command);
+                cluster.nodes.settle();
+                return answer.resultNow();
+              }
+              return cluster
+                  .nodes
+                  .engine(cluster.nodes.leader())
+                  .views()
+                  .answer((Request.Read) request);
+            }
+
+            @Override
+            public void close() {}
+          },
+          Duration.ofMinutes(1),
+          List.of(),
+          null);
+
+  private String book(String name) {
+    if (failing.contains(name)) {
+      throw new IllegalStateException(name);
+    }
+    ledger.add(name);
+    return name;
+  }
+
+  private String call(WorkflowContext context, String name) {
+    return context.sideEffect(name, String.class, _ -> book(name)).call();
+  }
+
+  private String undoable(WorkflowContext context, Saga saga, String name) {
+    saga.compensateWith(() -> call(context, "undo " + name));
+    return call(context, name);
+  }
+
+  private String order(WorkflowContext context, String input) {
+    return call(context, "validate")
+        + context.saga(saga -> undoable(context, saga, "charge") + call(context, "ship"));
+  }
+
+  private void run(WorkflowType<?, ?>... types) {
+    cluster = RacingCluster.running(types);
+    cluster.finish();
+  }
+
+  private void assertRestartCalls(String... expected) {
+    assertThat(client.restartPlan("w", 0).warning()).isEmpty();
+    ledger.clear();
+    failing.clear();
+    client.restart("w", client.restartPoint("w"));
+    cluster.finish();
+    assertThat(ledger).containsExactly(expected);
+  }
+
+  private void assertRefused(String id, String... reason) {
+    assertThatThrownBy(() -> client.restartPoint(id))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContainingAll(reason);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRefundedOrderIsChargedAgainAfterEachRestart(Rules rules) {
+    run(rules.type(this::order));
+    assertThat(client.restartPlan("w", 0).steps())
+        .map(step -> step.name() + " " + step.state())
+        .containsExactly(
+            "validate DONE", "charge UNDONE", "ship FAILED", "undo charge COMPENSATION");
+    client.restart("w", 4);
+    cluster.finish();
+    client.restart("w", client.restartPoint("w"));
+    cluster.finish();
+    assertRestartCalls("charge", "ship");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void nestedSagasInBranchesOfAContinuedRunAreRepeatedTogether(Rules rules) {
+    run(
+        rules.type(
+            (context, input) ->
+                input.isEmpty()
+                    ? context.continueAsNew(call(context, "first run"))
+                    : context.saga(
+                        outer ->
+                            undoable(context, outer, "reserve")
+                                + context.all(
+                                    List.of("charge"),
+                                    name ->
+                                        context.saga(
+                                            inner ->
+                                                undoable(context, inner, name)
+                                                    + call(context, "ship"))))));
+    assertRestartCalls("reserve", "charge", "ship");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aCancelledSagaIsRepeated(Rules rules) {
+    run(
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga ->
+                        undoable(context, saga, "charge") + context.receive("go", String.class))));
+    cluster.cancel();
+    assertRestartCalls("charge");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aFailedCompensationIsRetriedAlone(Rules rules) {
+    failing.add("undo charge");
+    run(rules.type(this::order));
+    assertRestartCalls("undo charge");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aPartlyUndoneSagaHasNoSafePoint(Rules rules) {
+    failing.add("undo charge");
+    run(
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga ->
+                        undoable(context, saga, "reserve")
+                            + undoable(context, saga, "charge")
+                            + call(context, "ship"))));
+    assertRefused("w", "charge (position 2) would run again");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aSagaStepWithoutACompensationIsNotRepeated(Rules rules) {
+    run(
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga ->
+                        undoable(context, saga, "reserve")
+                            + call(context, "charge")
+                            + undoable(context, saga, "ship"))));
+    assertRefused("w", "charge (position 2) would run again");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {Format.FIRST, Format.THIRD, Format.FIFTH})
+  void aSagaThatAnEarlierReleaseRecordedHasNoSafePoint(int format) {
+    cluster = new RacingCluster(format, Rules.THREADS.type(this::order)).start();
+    assertRefused("w", "undo charge (position 4) ran after the failure", "charge (position 2)");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"EDITION_1, 5", "EDITION_1, 6", "EDITION_2, 6"})
+  void cleanupOutsideASagaIsAWarningInEdition1(Rules rules, int format) {
+    cluster =
+        new RacingCluster(
+                format,
+                rules.type(
+                    (context, _) -> {
+                      try {
+                        return call(context, "charge") + call(context, "ship");
+                      } finally {
+                        call(context, "notify");
+                      }
+                    }))
+            .start();
+    assertThat(client.restartPlan("w", 0).warning()).contains("notify", "may have undone");
+    if (rules == Rules.EDITION_2) {
+      assertRefused("w", "notify");
+    } else {
+      assertThat(client.restartPoint("w")).isEqualTo(1);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"THREADS, 3", "EDITION_1, 5", "THREADS, 6", "EDITION_2, 6"})
+  void aTerminatedSubscriptionIsNotRewoundToACaughtFailure(Rules rules, int format) {
+    cluster =
+        new RacingCluster(
+                format,
+                rules.type(
+                    (context, _) -> {
+                      String plan;
+                      try {
+                        plan = call(context, "upgrade");
+                      } catch (SideEffectFailedException declined) {
+                        plan = "basic";
+                      }
+                      for (int month = 2; month <= 4; month++) {
+                        context.sleep(MONTH);
+                        call(context, plan + month);
+                      }
+                      return plan;
+                    }))
+            .start();
+    cluster.finish();
+    client.terminate("w", "by mistake");
+    assertRestartCalls("basic4");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"EDITION_1, 5, upgrade", "EDITION_2, 6, upgrade", "EDITION_2, 6, charge"})
+  void anUpdateAtTheEndOfTheJournalIsNotRepeated(Rules rules, int format, String effect) {
+    cluster =
+        new RacingCluster(
+                format,
+                rules.type(
+                    (context, _) -> {
+                      context.onUpdate(
+                          "buy", String.class, String.class, (String name) -> call(context, name));
+                      return context.receive("go", String.class);
+                    }))
+            .start();
+    cluster.propose(
+        new Request.Signal("w", "u", "buy", DeployedCluster.json("'" + effect + "'"), true));
+    cluster.finish();
+    client.terminate("w", "by mistake");
+    assertThat(client.restartPlan("w", 0).steps()).hasSize(1);
+    assertRestartCalls();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anEffectThatIsStillRetryingStartsAgain(Rules rules) {
+    run(
+        rules.type(
+            (context, _) ->
+                call(context, "charge")
+                    + context
+                        .sideEffect("ship", String.class, _ -> book("ship"))
+                        .withRetry(RetryPolicy.exponential(9, MONTH))
+                        .call()));
+    assertThat(client.restartPoint("w")).isEqualTo(1);
+    cluster.cancel();
+    assertRestartCalls("ship");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLaterFailureWithTheSameMessageDoesNotRepeatACharge(boolean inChild) {
+    var child = Rules.EDITION_2.type("child", (context, _) -> call(context, "upgrade"));
+    run(
+        child,
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              try {
+                return call(context, "upgrade");
+              } catch (SideEffectFailedException _) {
+                call(context, "charge");
+              }
+              if (inChild) {
+                return context.startChild(child, "c", "").result();
+              }
+              throw new IllegalStateException("upgrade");
+            }));
+    if (inChild) {
+      assertRefused("w", "charge (position 2) would run again");
+    } else {
+      assertRestartCalls();
+    }
+  }
+
+  @Test
+  void aFailureThatTheCodeOnlyTranslatesIsRetried() {
+    run(
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              try {
+                return call(context, "charge") + call(context, "ship");
+              } catch (SideEffectFailedException _) {
+                throw new IllegalArgumentException("undeliverable");
+              }
+            }));
+    assertRestartCalls("ship");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aChildThatFailedASagaIsRestartedThroughItsParent(Rules rules) {
+    var child = rules.type("child", (context, _) -> call(context, "ship"));
+    run(
+        child,
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga ->
+                        undoable(context, saga, "charge")
+                            + context.startChild(child, "c", "").result())));
+    assertRefused("c", "its parent \"w\" has continued with effect undo charge");
+    assertRestartCalls("charge", "ship");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aChildThatWasCompensatedWithItsParentIsNotKept(Rules rules) {
+    var child =
+        rules.type(
+            "child",
+            (context, _) ->
+                context.saga(
+                    saga ->
+                        undoable(context, saga, "charge") + context.receive("go", String.class)));
+    run(
+        child,
+        rules.type(
+            (context, _) -> {
+              var payment = context.startChild(child, "c", "");
+              context.sleep(MONTH);
+              return call(context, "ship") + payment.result();
+            }));
+    assertThat(ledger).containsExactly("charge", "undo charge");
+    assertRefused("w", "child-start c", "was cancelled");
+  }
+}
