@@ -24,9 +24,9 @@ public final class ClientCall {
 
   /**
    * Returns the name of the client method being called. It is one of {@code start}, {@code signal},
-   * {@code update}, {@code query}, {@code result}, {@code cancel}, {@code terminate}, {@code
-   * restart}, {@code delete}, {@code complete}, {@code fail}, {@code describe}, {@code history} and
-   * {@code list}. Later releases may add others.
+   * {@code update}, {@code query}, {@code watch}, {@code result}, {@code cancel}, {@code
+   * terminate}, {@code restart}, {@code delete}, {@code complete}, {@code fail}, {@code describe},
+   * {@code history} and {@code list}. Later releases may add others.
    */
   public String operation() {
     return operation;
@@ -40,8 +40,8 @@ public final class ClientCall {
   }
 
   /**
-   * Returns the workflow type of a start, or the name of a signal, update or query. Empty for other
-   * calls.
+   * Returns the workflow type of a start, or the name of a signal, update, query or watched
+   * variable. Empty for other calls.
    */
   public String name() {
     return name;

@@ -64,7 +64,8 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Starts a run, or returns the existing run with this workflow ID. When this method returns, the
-   * start is committed and survives the failure of any minority of nodes.
+   * start is committed and survives the failure of any minority of nodes. Prefer a method
+   * reference, as in {@link #start(Entry.One, String, Object)}.
    *
    * @param id the workflow ID: any characters, at most 256 bytes of UTF-8
    * @throws RefusedException with code {@code ID_IN_USE} if a run with this ID has a different type
@@ -96,7 +97,7 @@ public interface RaftoralClient extends AutoCloseable {
 
   /**
    * Starts a run of a workflow class. The arguments are checked against the entry method before the
-   * request is sent.
+   * request is sent. Prefer a method reference, as in {@link #start(Entry.One, String, Object)}.
    *
    * @param workflow a class annotated with {@link
    *     io.raftoral.workflow.annotation.DistributedWorkflow}
@@ -282,6 +283,16 @@ public interface RaftoralClient extends AutoCloseable {
     String json = handler.encodeArguments(id, arguments);
     return handler.<R>decodeResult(
         id, calls.startAndUpdateJson(start.type(), id, start.input(), handler.name(), json));
+  }
+
+  /**
+   * Long-polls the assignments of a replicated variable as JSON. {@link Watchable#watch(String,
+   * Class, String)} describes the cursor and the exceptions.
+   *
+   * @param wait how long to wait if there is no assignment after the cursor; may be zero
+   */
+  default ChangePage changes(String id, String variable, String cursor, Duration wait) {
+    throw new UnsupportedOperationException("this client does not support watches");
   }
 
   /**
@@ -558,7 +569,10 @@ public interface RaftoralClient extends AutoCloseable {
     return RestartPoint.plan(this, id, run);
   }
 
-  /** Returns a handle to an existing run, without checking that the run exists. */
+  /**
+   * Returns a handle to an existing run, without checking that the run exists. Prefer {@link #find}
+   * if you have the workflow class.
+   */
   <O extends @Nullable Object> WorkflowHandle<O> handle(String id, Class<O> resultClass);
 
   /**

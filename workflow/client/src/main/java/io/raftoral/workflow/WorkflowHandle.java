@@ -7,8 +7,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client-side handle to a workflow run, which this or any other client may have started. Handles
  * are thread-safe.
+ *
+ * <p>Prefer the type-safe handles that {@code client.start(Checkout::run, …)} and {@link
+ * RaftoralClient#find} return.
  */
-public interface WorkflowHandle<O extends @Nullable Object> {
+public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
 
   /** Returns the workflow ID. */
   String id();

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <W> the workflow class
  */
-public interface WorkflowRun<W> extends WorkflowCalls<W> {
+public interface WorkflowRun<W> extends WorkflowCalls<W>, Watchable {
   /** Returns the workflow ID. */
   String id();
 

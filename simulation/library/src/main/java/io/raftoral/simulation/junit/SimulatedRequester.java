@@ -181,6 +181,11 @@ final class SimulatedRequester implements Requester {
   }
 
   @Override
+  public long nanoTime() {
+    return cluster.session().nowMs() * 1_000_000;
+  }
+
+  @Override
   public boolean needsCallerThread() {
     return true;
   }

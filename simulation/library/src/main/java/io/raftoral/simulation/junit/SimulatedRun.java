@@ -1,6 +1,7 @@
 package io.raftoral.simulation.junit;
 
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.Watchable;
 import io.raftoral.workflow.WorkflowFailedException;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <O> the workflow's result type
  */
-public interface SimulatedRun<O extends @Nullable Object> {
+public interface SimulatedRun<O extends @Nullable Object> extends Watchable {
   /** Returns the workflow ID with which the run was started. */
   String id();
 

@@ -7,13 +7,13 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.StartOptions;
-import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotated.Calls;
 import io.raftoral.workflow.annotated.ForwardingHandle;
+import io.raftoral.workflow.annotated.ForwardingWatchable;
 import io.raftoral.workflow.annotated.RunCalls;
 import io.raftoral.workflow.base.JavaRelease;
 import io.raftoral.workflow.client.Deadline;
@@ -23,6 +23,7 @@ import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.read.RunEnd;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
@@ -210,12 +211,12 @@ public class VirtualCluster implements AutoCloseable {
       WorkflowType<I, O> type, String id, I input) {
     byte[] json =
         payloads.inEdition(type.edition()).encode("the input of " + id, type.inputType(), input);
-    var _ =
+    Answer started =
         new SimulatedRequester(this)
             .ask(
                 new Request.Start(type.name(), type.version(), id, json),
                 Deadline.after(SimulatedRequester.DEFAULT_TIMEOUT));
-    return new Run<>(type, id);
+    return new Run<>(type, id, ((Answer.Started) started).run());
   }
 
   /**
@@ -303,8 +304,8 @@ public class VirtualCluster implements AutoCloseable {
   private <W, R extends @Nullable Object> SimulatedTypedRun<W, R> startOf(
       Serializable entry, String id, @Nullable Object... input) {
     AnnotatedClasses.PlainStart start = new Calls().plain(entry, input);
-    start(start.type(), id, start.input());
-    return new ClassRun<>((WorkflowType<?, R>) start.type(), id);
+    Run<?> run = (Run<?>) start(start.type(), id, start.input());
+    return new ClassRun<>((WorkflowType<?, R>) start.type(), id, run.number);
   }
 
   /** Returns whether a request failed with a retryable error. Throws any other error. */
@@ -351,12 +352,14 @@ public class VirtualCluster implements AutoCloseable {
     return SealingRequester.shown(envelopes(), run);
   }
 
-  private class Run<O extends @Nullable Object> implements SimulatedRun<O> {
+  private class Run<O extends @Nullable Object> implements SimulatedRun<O>, ForwardingWatchable {
     private final WorkflowType<?, O> type;
     private final String id;
+    private final long number;
     private @Nullable RunEnd end;
 
-    private Run(WorkflowType<?, O> type, String id) {
+    private Run(WorkflowType<?, O> type, String id, long number) {
+      this.number = number;
       this.type = type;
       this.id = id;
     }
@@ -366,29 +369,31 @@ public class VirtualCluster implements AutoCloseable {
       return id;
     }
 
-    WorkflowHandle<?> handle() {
-      return VirtualCluster.this.client().handle(id, TypeRef.<O>of(type.resultType()));
+    @Override
+    public WorkflowHandle<?> plain() {
+      return ((ProtocolClient) VirtualCluster.this.client())
+          .<O>handleOf(id, number, type.resultType(), 1);
     }
 
     @Override
     public void signal(String signal, @Nullable Object value) {
-      handle().signal(signal, value);
+      plain().signal(signal, value);
     }
 
     @Override
     public <R extends @Nullable Object> R update(
         String update, Class<R> resultClass, @Nullable Object value) {
-      return handle().update(update, resultClass, value);
+      return plain().update(update, resultClass, value);
     }
 
     @Override
     public <R extends @Nullable Object> R query(String query, Class<R> resultClass) {
-      return handle().query(query, resultClass);
+      return plain().query(query, resultClass);
     }
 
     @Override
     public void cancel(String reason) {
-      handle().cancel(reason);
+      plain().cancel(reason);
     }
 
     @Override
@@ -428,13 +433,8 @@ public class VirtualCluster implements AutoCloseable {
 
   private final class ClassRun<W, R extends @Nullable Object> extends Run<R>
       implements SimulatedTypedRun<W, R>, ForwardingHandle<R>, RunCalls<W> {
-    private ClassRun(WorkflowType<?, R> type, String id) {
-      super(type, id);
-    }
-
-    @Override
-    public WorkflowHandle<?> plain() {
-      return handle();
+    private ClassRun(WorkflowType<?, R> type, String id, long number) {
+      super(type, id, number);
     }
 
     @Override

@@ -87,6 +87,8 @@ public record RequestKind(
 
       case Request.AwaitEnd r -> row(READ, NONE, "result", WAITS, RECEIVER);
       case Request.AwaitUpdate r -> row(READ, NONE, "update_answer", WAITS, RECEIVER);
+      case Request.AwaitChanges r ->
+          row(READ, r.waits() ? NONE : ROUTINE, "watch", WAITS, RECEIVER);
       case Request.UpdateWaits r -> row(READ, NONE, "other", SESSIONS, RECEIVER);
       case Request.PollWaits r -> row(READ, NONE, "other", SESSIONS, RECEIVER);
 
@@ -159,6 +161,8 @@ public record RequestKind(
       case Request.Query query ->
           "the query \"" + query.name() + "\" of \"" + query.workflowId() + "\"";
       case Request.AwaitEnd await -> "the result of \"" + await.workflowId() + "\"";
+      case Request.AwaitChanges watch ->
+          "the changes of \"" + watch.variable() + "\" in \"" + watch.workflowId() + "\"";
       case Request.Describe describe -> "the description of \"" + describe.workflowId() + "\"";
       case Request.History history -> "the history of \"" + history.workflowId() + "\"";
       case Request.Replicas replicas -> "the replicas of \"" + replicas.workflowId() + "\"";

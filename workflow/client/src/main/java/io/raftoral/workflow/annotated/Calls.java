@@ -133,7 +133,7 @@ public final class Calls implements AnnotatedClasses {
 
   /** A handle whose result type the caller supplies. */
   private record Run<W>(RaftoralClient client, WorkflowClass workflow, WorkflowHandle<?> plain)
-      implements WorkflowRun<W>, RunCalls<W> {
+      implements WorkflowRun<W>, RunCalls<W>, ForwardingWatchable {
     @Override
     public void cancel(String reason) {
       plain.cancel(reason);

@@ -12,8 +12,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <O> the result type
  */
-public interface ForwardingHandle<O extends @Nullable Object> extends WorkflowHandle<O> {
+public interface ForwardingHandle<O extends @Nullable Object>
+    extends WorkflowHandle<O>, ForwardingWatchable {
   /** Returns the delegate, whose run has a result of type {@code O}. */
+  @Override
   WorkflowHandle<?> plain();
 
   @Override

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -86,9 +87,15 @@ public final class MarkerScanner {
         code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 
-  /** Visits the instructions of each method that a workflow's code reaches. */
-  static void visitCode(Class<?> type, Consumer<List<Instruction>> visitor) {
-    new MarkerScanner(type).scan(type, method -> visitor.accept(instructions(method)));
+  /** Visits the class name and the instructions of each method that a workflow's code reaches. */
+  static void visitCode(Class<?> type, BiConsumer<String, List<Instruction>> visitor) {
+    new MarkerScanner(type)
+        .scan(
+            type,
+            method ->
+                visitor.accept(
+                    method.parent().orElseThrow().thisClass().asInternalName(),
+                    instructions(method)));
   }
 
   private SortedMap<String, Integer> scan(Class<?> type, Consumer<MethodModel> visitor) {

@@ -24,8 +24,13 @@ import org.jspecify.annotations.Nullable;
  * followed by a class literal or a {@code TypeRef}.
  */
 public final class PayloadScanner {
+  /** Stands for a name that is not a constant. */
+  public static final String COMPUTED = "";
+
   private static final String TYPE_REF = "io.raftoral.workflow.TypeRef";
   private static final String TASK_TYPE = "io.raftoral.workflow.TaskType";
+  private static final Set<String> COLLECTIONS =
+      Set.of("io/raftoral/workflow/ReplicatedList", "io/raftoral/workflow/ReplicatedMap");
   private static final Set<String> RECEIVERS = Set.of("onSignal", "onUpdate", "receive", "poll");
 
   /**
@@ -34,12 +39,15 @@ public final class PayloadScanner {
    * @param messages the types as which each signal or update is read
    * @param computesNames whether the code also receives messages whose names are not known
    * @param types the payload types of messages, variables, completions and tasks
+   * @param collections the names of replicated collections; includes {@link #COMPUTED} if the name
+   *     of any variable is computed
    */
   public record Uses(
       Map<String, Set<Type>> messages,
       boolean computesNames,
       Set<String> variables,
-      List<Type> types) {}
+      List<Type> types,
+      Set<String> collections) {}
 
   private static final ClassValue<Uses> CACHE =
       new ClassValue<>() {
@@ -47,7 +55,8 @@ public final class PayloadScanner {
         protected Uses computeValue(Class<?> type) {
           PayloadScanner scan = new PayloadScanner(type);
           MarkerScanner.visitCode(type, scan::scanMethod);
-          return new Uses(scan.messages, scan.computesNames, scan.variables, scan.types);
+          return new Uses(
+              scan.messages, scan.computesNames, scan.variables, scan.types, scan.collections);
         }
       };
 
@@ -55,6 +64,7 @@ public final class PayloadScanner {
   private final Map<String, Set<Type>> messages = new TreeMap<>();
   private final Set<String> variables = new TreeSet<>();
   private final List<Type> types = new ArrayList<>();
+  private final Set<String> collections = new TreeSet<>();
   private boolean computesNames;
 
   private PayloadScanner(Class<?> root) {
@@ -67,11 +77,20 @@ public final class PayloadScanner {
         code instanceof CodeFingerprint.Written written ? written.type() : code.getClass());
   }
 
-  private void scanMethod(List<Instruction> instructions) {
+  private void scanMethod(String owner, List<Instruction> instructions) {
+    if (COLLECTIONS.contains(owner)) {
+      // Their variables are named where they are created.
+      return;
+    }
     List<Type> literals = new ArrayList<>();
     String name = null;
     Object previous = null;
     for (Instruction instruction : instructions) {
+      if (instruction instanceof InvokeInstruction call
+          && call.name().equalsString("<init>")
+          && COLLECTIONS.contains(call.owner().asInternalName())) {
+        collections.add(previous instanceof String constant ? constant : COMPUTED);
+      }
       Type literal = typeLiteral(instruction);
       if (literal != null) {
         if (literals.isEmpty() && previous instanceof String constant) {
@@ -98,6 +117,8 @@ public final class PayloadScanner {
       messages.computeIfAbsent(name, key -> new HashSet<>()).add(literals.getFirst());
     } else if (method.equals("replicated") && name != null) {
       variables.add(name);
+    } else if (method.equals("replicated")) {
+      collections.add(COMPUTED);
     }
     if (RECEIVERS.contains(method)
         || Set.of("replicated", "completion", "task").contains(method)

@@ -221,6 +221,7 @@ public final class ClientCodec {
                   .setAppliedIndex(ask.appliedIndex())
                   .setLongRunning(wrap(ask.longRunning().toByteArray()))
                   .addAllGone(ask.gone()));
+      case Request.AwaitChanges watch -> out.setAwaitChanges(WaitCodec.encode(watch));
       case Request.UpdateWaits update -> out.setUpdateWaits(WaitCodec.encode(update));
       case Request.PollWaits poll -> out.setPollWaits(poll.session());
       case Request.ExtendLease extend ->
@@ -421,6 +422,7 @@ public final class ClientCodec {
                 BitSet.valueOf(ask.getLongRunning().toByteArray()),
                 ask.getGoneList());
           }
+          case AWAIT_CHANGES -> WaitCodec.decode(in.getAwaitChanges());
           case UPDATE_WAITS -> WaitCodec.decode(in.getUpdateWaits());
           case POLL_WAITS -> new Request.PollWaits(in.getPollWaits());
           case EXTEND_LEASE ->
@@ -519,6 +521,7 @@ public final class ClientCodec {
         Holder to = permit.to();
         out.setPermit(to == null ? granted : granted.setTo(to.encode()));
       }
+      case Answer.Changes changes -> out.setChanges(WaitCodec.encode(changes));
       case Answer.EndedWaits ended -> out.setEndedWaits(WaitCodec.encode(ended));
       case Answer.ExtensionAge age -> out.setExtensionAgeMs(age.ageMs());
       case Answer.Replayed replayed -> out.setReplayed(BuildCodec.encode(replayed));
@@ -578,6 +581,7 @@ public final class ClientCodec {
                   in.getPermit().getOthersBusy(),
                   BitSet.valueOf(in.getPermit().getGrace().toByteArray()),
                   in.getPermit().getExtendable());
+          case CHANGES -> WaitCodec.decode(in.getChanges());
           case ENDED_WAITS -> WaitCodec.decode(in.getEndedWaits());
           case EXTENSION_AGE_MS -> new Answer.ExtensionAge(in.getExtensionAgeMs());
           case REPLAYED -> BuildCodec.decode(in.getReplayed());

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.client;
 
 import io.raftoral.workflow.Backup;
+import io.raftoral.workflow.ChangePage;
 import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientProvider;
@@ -162,6 +163,31 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
             cluster.close();
           }
         });
+  }
+
+  /** Returns a client that shows each response to a check before its values are downloaded. */
+  public ProtocolClient inspecting(Consumer<Answer> check) {
+    Requester cluster = requester();
+    return with(
+        new Requester() {
+          @Override
+          public Answer ask(Request request, Deadline deadline) {
+            Answer answer = cluster.ask(request, deadline);
+            check.accept(answer);
+            return answer;
+          }
+
+          @Override
+          public boolean isClosed() {
+            return cluster.isClosed();
+          }
+
+          @Override
+          public void close() {
+            cluster.close();
+          }
+        },
+        envelopes());
   }
 
   private ProtocolClient relaying(Requester next) {
@@ -422,6 +448,24 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
     return intercepted(request, () -> query(request));
   }
 
+  @Override
+  public ChangePage changes(String id, String variable, String cursor, Duration wait) {
+    return watch(id, run, variable, cursor, watch -> watch.poll(wait));
+  }
+
+  /** Runs one call that uses a new watch through the interceptors. */
+  <T extends @Nullable Object> T watch(
+      String id, long firstRun, String variable, String cursor, Function<Watch, T> body) {
+    var first =
+        new Request.AwaitChanges(
+            id, firstRun, variable, cursor, false, Request.AwaitChanges.MAX_ENTRIES);
+    RequestNullCheck.check(first);
+    return intercepted(
+        0,
+        call("watch", id, variable),
+        () -> body.apply(new Watch(requester, requester()::nanoTime, timeout, first)));
+  }
+
   private String query(Request.Query query) {
     return new String(expected(Answer.Answered.class, send(query)).json(), StandardCharsets.UTF_8);
   }
@@ -659,8 +703,9 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
     return handleOf(id, Request.AwaitEnd.ANY, result.type(), 1);
   }
 
+  /** Returns the handle of a run whose start is known. */
   @SuppressWarnings("TypeParameterUnusedInFormals") // callers pass a resultType that matches O
-  private <O extends @Nullable Object> WorkflowHandle<O> handleOf(
+  public <O extends @Nullable Object> WorkflowHandle<O> handleOf(
       String id, long run, Type resultType, int edition) {
     return handle(
         id, run, resultType, edition, json -> ProtocolClient.<O>result(id, resultType, json));
@@ -950,16 +995,19 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         }
         yield value;
       }
-      case Answer.Failed failed ->
-          throw failed.explain(
-              new WorkflowFailedException(
-                  "workflow \"" + id + "\"",
-                  failed.status() == null ? RunStatus.FAILED : failed.status(),
-                  failed.failureType(),
-                  failed.failureMessage()));
+      case Answer.Failed failed -> throw failure(id, failed);
       case Answer.StillRunning ignored -> throw waitDiagnosis.stillRunning(id, wait);
       case Answer other -> throw unexpected(other);
     };
+  }
+
+  static WorkflowFailedException failure(String id, Answer.Failed failed) {
+    return failed.explain(
+        new WorkflowFailedException(
+            "workflow \"" + id + "\"",
+            failed.status() == null ? RunStatus.FAILED : failed.status(),
+            failed.failureType(),
+            failed.failureMessage()));
   }
 
   /** Decodes a result. The caller's type determines whether it may be null. */

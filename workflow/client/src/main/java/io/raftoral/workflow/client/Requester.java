@@ -52,6 +52,11 @@ public interface Requester extends AutoCloseable {
     return false;
   }
 
+  /** Returns the client's monotonic time, which is virtual in a simulation. */
+  default long nanoTime() {
+    return System.nanoTime();
+  }
+
   /** Creates the threads, clock and network of a worker that uses this requester. */
   default WorkerRuntime newWorkerRuntime() {
     return new ThreadWorkerRuntime(this);

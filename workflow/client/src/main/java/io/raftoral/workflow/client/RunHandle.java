@@ -1,14 +1,18 @@
 package io.raftoral.workflow.client;
 
+import io.raftoral.workflow.Change;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.payload.Payloads;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A handle that addresses a run by its workflow ID. */
@@ -213,5 +217,27 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
   @Override
   public RunDescription describe() {
     return client.describe(id);
+  }
+
+  @Override
+  public <T extends @Nullable Object> Stream<Change<T>> watch(
+      String variable, TypeRef<T> type, String cursor) {
+    return client.watch(id, run, variable, cursor, watch -> watch.stream(decoder(variable, type)));
+  }
+
+  @Override
+  public <T extends @Nullable Object> T awaitValue(
+      String variable, TypeRef<T> type, Predicate<? super T> condition, Duration wait) {
+    return client.watch(
+        id,
+        run,
+        variable,
+        Change.LATEST,
+        watch -> watch.awaitValue(decoder(variable, type), condition, wait));
+  }
+
+  private <T extends @Nullable Object> Function<byte[], T> decoder(
+      String variable, TypeRef<T> type) {
+    return json -> this.<T>decoded("variable " + variable, type.type(), Payloads.text(json));
   }
 }

@@ -180,6 +180,9 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               completed.resultType());
       case Answer.Answered answered when needsOpening(answered.json()) ->
           new Answer.Answered(envelopes.open("the answer", answered.json()));
+      case Answer.Changes page ->
+          new Answer.Changes(
+              page.entries().stream().map(this::opened).toList(), page.cursor(), page.ended());
       case Answer.Failed failed -> {
         Result.Failure failure =
             failed.failure() == null ? null : SealedResults.show(envelopes, failed.failure());
@@ -218,6 +221,12 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
               schedules.retainedSinceMs());
       default -> answer;
     };
+  }
+
+  private Answer.Changes.Entry opened(Answer.Changes.Entry entry) {
+    byte[] json =
+        needsOpening(entry.json()) ? envelopes.open("the variable", entry.json()) : entry.json();
+    return new Answer.Changes.Entry(json, entry.cursor(), entry.restarted(), entry.copied());
   }
 
   private boolean needsOpening(byte[] stored) {

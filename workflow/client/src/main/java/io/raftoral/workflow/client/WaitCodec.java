@@ -9,8 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes and decodes the messages of a {@link WaitSession}, which awaits many results with one
- * long poll.
+ * Encodes and decodes the messages of watches, and those of a {@link WaitSession}, which awaits
+ * many results with one long poll.
  */
 final class WaitCodec {
   private WaitCodec() {}
@@ -27,6 +27,7 @@ final class WaitCodec {
       switch (added.request()) {
         case Request.AwaitEnd end ->
             entry.getEndBuilder().setWorkflowId(end.workflowId()).setRun(end.run());
+        case Request.AwaitChanges watch -> entry.setChanges(encode(watch));
         case Request.AwaitUpdate result ->
             entry
                 .getUpdateBuilder()
@@ -52,6 +53,7 @@ final class WaitCodec {
             case UPDATE ->
                 new Request.AwaitUpdate(
                     entry.getUpdate().getWorkflowId(), entry.getUpdate().getRequestId());
+            case CHANGES -> decode(entry.getChanges());
             case REQUEST_NOT_SET ->
                 throw new InvalidProtocolBufferException("a wait needs a newer release");
           };
@@ -80,5 +82,47 @@ final class WaitCodec {
                 entry ->
                     new Answer.EndedWaits.Entry(entry.getNumber(), entry.getReply().toByteArray()))
             .toList());
+  }
+
+  static ClientProto.AwaitChanges.Builder encode(Request.AwaitChanges watch) {
+    return ClientProto.AwaitChanges.newBuilder()
+        .setWorkflowId(watch.workflowId())
+        .setRun(watch.run())
+        .setVariable(watch.variable())
+        .setCursor(watch.cursor())
+        .setWaits(watch.waits())
+        .setLimit(watch.limit());
+  }
+
+  static Request.AwaitChanges decode(ClientProto.AwaitChanges in) {
+    return new Request.AwaitChanges(
+        in.getWorkflowId(),
+        in.getRun(),
+        in.getVariable(),
+        in.getCursor(),
+        in.getWaits(),
+        in.getLimit());
+  }
+
+  static ClientProto.Changes.Builder encode(Answer.Changes page) {
+    var out = ClientProto.Changes.newBuilder().setCursor(page.cursor()).setEnded(page.ended());
+    for (Answer.Changes.Entry entry : page.entries()) {
+      out.addEntriesBuilder()
+          .setValueJson(UnsafeByteOperations.unsafeWrap(entry.json()))
+          .setCursor(entry.cursor())
+          .setRestarted(entry.restarted())
+          .setCopied(entry.copied());
+    }
+    return out;
+  }
+
+  static Answer.Changes decode(ClientProto.Changes in) {
+    List<Answer.Changes.Entry> entries = new ArrayList<>();
+    for (ClientProto.Changes.Entry each : in.getEntriesList()) {
+      byte[] json = each.getValueJson().toByteArray();
+      entries.add(
+          new Answer.Changes.Entry(json, each.getCursor(), each.getRestarted(), each.getCopied()));
+    }
+    return new Answer.Changes(entries, in.getCursor(), in.getEnded());
   }
 }

@@ -51,7 +51,7 @@ final class WaitDiagnosis {
     return blockedSuffix(problem(id, waited));
   }
 
-  private static String blockedSuffix(String problem) {
+  static String blockedSuffix(String problem) {
     return problem.isEmpty() ? "" : "; no node can run it at present: " + problem;
   }
 
@@ -59,7 +59,7 @@ final class WaitDiagnosis {
    * Returns why no node can run a workflow. Empty if one may be running it, or if the nodes do not
    * respond within a fraction of {@code waited}.
    */
-  private String problem(String id, Duration waited) {
+  String problem(String id, Duration waited) {
     if (waited.compareTo(MIN_DIAGNOSED_WAIT) < 0 || !DIAGNOSIS_PERMITS.tryAcquire()) {
       return "";
     }

@@ -2,6 +2,7 @@ package io.raftoral.workflow.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
+import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.ExecutionException;
@@ -71,7 +72,11 @@ final class WaitMultiplexer {
   }
 
   private Answer attempt(Request.Wait wait, Deadline deadline) throws InterruptedException {
-    Answer sessionResponse = wait.idChars() <= MAX_ID_CHARS ? awaitInSession(wait, deadline) : null;
+    // A watch's first request does not wait. It stays out of the session, which a node without
+    // watches would end, and succeeds only if all members support them.
+    boolean isRead = wait instanceof Request.AwaitChanges watch && !watch.waits();
+    Answer sessionResponse =
+        !isRead && wait.idChars() <= MAX_ID_CHARS ? awaitInSession(wait, deadline) : null;
     if (sessionResponse != null) {
       return sessionResponse;
     }
@@ -115,6 +120,7 @@ final class WaitMultiplexer {
     return new RequestOutcomeUnknownException(
         switch (wait) {
           case Request.AwaitEnd end -> "result of \"" + end.workflowId() + "\": " + why;
+          case Request.AwaitChanges watch -> RequestKind.describe(watch) + ": " + why;
           case Request.AwaitUpdate update ->
               "result of an update of \"" + update.workflowId() + "\": " + why;
         });

@@ -386,6 +386,22 @@ public sealed interface Answer {
     public record Entry(long number, byte[] reply) {}
   }
 
+  /**
+   * Answers {@link Request.AwaitChanges}.
+   *
+   * @param ended whether the run has completed, and no entries follow
+   */
+  record Changes(List<Changes.Entry> entries, String cursor, boolean ended) implements Answer {
+    /**
+     * One assignment.
+     *
+     * @param restarted whether it is the first one after a restart
+     * @param copied whether a restart has copied it from an earlier run
+     */
+    @SuppressWarnings("ArrayRecordComponent")
+    public record Entry(byte[] json, String cursor, boolean restarted, boolean copied) {}
+  }
+
   /** Answers {@link Request.AskExtensionAge} with a lower bound. */
   record ExtensionAge(long ageMs) implements Answer {}
 

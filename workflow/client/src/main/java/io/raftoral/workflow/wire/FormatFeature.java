@@ -141,6 +141,9 @@ public enum FormatFeature {
   /** The state has a running checksum of the applied entries. */
   LOG_CHECKSUM(Format.SIXTH),
 
+  /** Every member serves watches. They change nothing that is stored. */
+  WATCHES(Format.SIXTH),
+
   /** Runs record their edition. */
   EDITIONS(Format.SIXTH),
 

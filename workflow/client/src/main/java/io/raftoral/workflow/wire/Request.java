@@ -167,6 +167,8 @@ public sealed interface Request {
       return switch (this) {
         case AwaitEnd end -> end.workflowId().length();
         case AwaitUpdate update -> update.workflowId().length() + update.requestId().length();
+        case AwaitChanges watch ->
+            watch.workflowId().length() + watch.variable().length() + watch.cursor().length();
       };
     }
   }
@@ -216,18 +218,6 @@ public sealed interface Request {
     /** Returns the {@link Strict} variant, whose value is checked again when the run decodes it. */
     default Command strictly() {
       return this;
-    }
-
-    /**
-     * Whether the command goes to the workflow's owner instead of the leader. The owner must know
-     * of a termination before it is acknowledged.
-     */
-    default boolean isForOwner() {
-      return this instanceof Start
-          || this instanceof StartAgain
-          || this instanceof Signal
-          || this instanceof Cancel
-          || this instanceof Restart;
     }
   }
 
@@ -722,6 +712,27 @@ public sealed interface Request {
 
   /** Waits for the result of an accepted update, until the caller's timeout. */
   record AwaitUpdate(String workflowId, String requestId) implements Wait {}
+
+  /**
+   * Reads the assignments of a variable that follow a cursor. After the last assignment of a run
+   * that has failed, the response is {@link Answer.Failed}.
+   *
+   * @param run where an empty cursor starts, or {@link AwaitEnd#ANY} for the newest run
+   * @param waits whether to delay the response until there is something to read; that response is
+   *     an empty page
+   * @param limit how many journal entries to scan at most
+   */
+  record AwaitChanges(
+      String workflowId, long run, String variable, String cursor, boolean waits, int limit)
+      implements Wait {
+    /** The highest limit. */
+    public static final int MAX_ENTRIES = 1_000;
+
+    /** Returns the request that continues at another cursor. */
+    public AwaitChanges at(String next, boolean waiting) {
+      return new AwaitChanges(workflowId, run, variable, next, waiting, limit);
+    }
+  }
 
   /**
    * Queries a run's state.

@@ -44,6 +44,7 @@ import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.engine.read.EngineViews;
 import io.raftoral.workflow.engine.read.RunFinder;
+import io.raftoral.workflow.engine.read.VariableChanges;
 import io.raftoral.workflow.engine.read.Waits;
 import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.request.EngineRequests;
@@ -201,7 +202,9 @@ public final class WorkflowEngine implements StateMachine {
         new SearchableFields(
             reader, this.types::searchable, this.types.searchable(), config.envelopes());
     requests = new EngineRequests(config, this.types, capabilities, reader, clock);
-    waits = new Waits(reader, this::isAwake, this.types);
+    VariableChanges changes =
+        new VariableChanges(reader, this.types, capabilities, () -> clusterId + "/" + origin);
+    waits = new Waits(reader, this::isAwake, this.types, changes::read);
     index =
         new RunIndex(
             config.node(),
@@ -817,6 +820,7 @@ public final class WorkflowEngine implements StateMachine {
         }
       }
       case Applied.Advanced advanced -> {
+        waits.onAdvanced(advanced);
         for (JournalEntry entry : advanced.entries()) {
           listener.checkpointApplied(
               config.node(),

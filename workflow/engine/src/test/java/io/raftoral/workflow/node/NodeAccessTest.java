@@ -60,6 +60,7 @@ class NodeAccessTest extends RequestServerFixture {
       AskStatistics: member operator reader service
       AskTasks: member operator reader service worker
       AskTypes: member operator reader service
+      AwaitChanges: member operator reader service
       AwaitEnd: member operator reader service
       AwaitTasks: member operator worker
       AwaitUpdate: member operator reader service

@@ -271,6 +271,12 @@ public final class SchemaChanges {
         .orElse(null);
   }
 
+  /** Whether only another build, which was or is being deployed, has a variable. */
+  public boolean isVariableOfOtherBuild(String name) {
+    return !local.variables().contains(name)
+        && allSchemas.stream().anyMatch(schema -> schema.variables().contains(name));
+  }
+
   /** Checks all parameter lists against the deployed ones, which running clients still use. */
   public @Nullable String checkParameters() {
     return local.parameterTypes().keySet().stream()

@@ -8,6 +8,7 @@ import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.request.RequestErrors;
 import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
@@ -25,8 +26,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets callers wait until this node has applied the end of a run, the result of an update, or a log
- * index. It works on any node, and for workflow IDs that the node has not seen yet.
+ * Lets callers wait until this node has applied the end of a run, the result of an update, an
+ * assignment, or a log index. It works on any node, and for workflow IDs that the node has not seen
+ * yet.
  *
  * <p>May be called on any thread. Futures are completed on the apply thread, so their callbacks
  * must be fast. Cancelling a future removes the waiter.
@@ -35,6 +37,11 @@ public final class Waits {
   private final StateReader reader;
   private final AwakeRuns awake;
   private final WorkflowTypes types;
+  private final Function<Request.AwaitChanges, Answer> pages;
+
+  /** The key is the workflow ID, a NUL and the variable. A collision only causes another read. */
+  private final Waiters<String, @Nullable Void> watches = new Waiters<>();
+
   private final Waiters<EndKey, RunEnd> ends = new Waiters<>();
   private final Waiters<UpdateKey, Result> updates = new Waiters<>();
   private final Waiters<Long, @Nullable Void> indexes = new Waiters<>();
@@ -72,11 +79,19 @@ public final class Waits {
   }
 
   public Waits(StateReader reader, AwakeRuns awake) {
-    this(reader, awake, new WorkflowTypes(List.of()));
+    this(reader, awake, new WorkflowTypes(List.of()), watch -> Answer.unknown(watch.workflowId()));
   }
 
-  /** Also reports the result types of the given workflow types. */
-  public Waits(StateReader reader, AwakeRuns awake, WorkflowTypes types) {
+  /**
+   * Also reports the result types of the given workflow types, and serves watches from {@code
+   * pages}.
+   */
+  public Waits(
+      StateReader reader,
+      AwakeRuns awake,
+      WorkflowTypes types,
+      Function<Request.AwaitChanges, Answer> pages) {
+    this.pages = pages;
     this.types = types;
     this.reader = reader;
     this.awake = awake;
@@ -89,12 +104,34 @@ public final class Waits {
   public CompletableFuture<Answer> await(Request.Wait wait) {
     return switch (wait) {
       case Request.AwaitEnd end -> answered(awaitEnd(end.workflowId(), end.run()), RunEnd::answer);
+      case Request.AwaitChanges watch -> awaitChanges(watch);
       case Request.AwaitUpdate update ->
           answered(awaitUpdate(update.workflowId(), update.requestId()), Answer::of);
     };
   }
 
-  private static <T> CompletableFuture<Answer> answered(
+  /**
+   * Returns the next page. If there is none, responds with an empty page once there may be one, so
+   * that the apply thread never reads the disk for a watch.
+   */
+  private CompletableFuture<Answer> awaitChanges(Request.AwaitChanges request) {
+    // Register before reading, so that an assignment in between is not missed.
+    var changed = watches.add(request.workflowId() + '\0' + request.variable());
+    boolean idle = false;
+    try {
+      Answer page = pages.apply(request);
+      idle = request.waits() && page.equals(new Answer.Changes(List.of(), request.cursor(), false));
+      return idle
+          ? answered(failIfStopped(watches, changed), _ -> page)
+          : CompletableFuture.completedFuture(page);
+    } finally {
+      if (!idle) {
+        changed.cancel(false);
+      }
+    }
+  }
+
+  private static <T extends @Nullable Object> CompletableFuture<Answer> answered(
       CompletableFuture<T> event, Function<T, Answer> view) {
     CompletableFuture<Answer> answer = event.thenApply(view);
     Futures.whenEnded(answer, () -> event.cancel(false));
@@ -192,7 +229,27 @@ public final class Waits {
     updates.complete(update, new UpdateKey(update.workflowId(), update.requestId() + '\0'), answer);
   }
 
+  /** Wakes the watches of the variables that were assigned. */
+  public void onAdvanced(Applied.Advanced advanced) {
+    if (watches.waiting == 0) {
+      return;
+    }
+    for (Outcome.JournalEntry entry : advanced.entries()) {
+      if (entry.outcome() instanceof Outcome.Assigned assigned) {
+        String key = advanced.info().workflowId() + '\0' + assigned.variable();
+        watches.complete(key, key + '\0', null);
+      }
+    }
+  }
+
+  private void wakeAllWatches() {
+    watches.keys().forEach(key -> watches.complete(key, key + '\0', null));
+  }
+
   public void onRunEnded(Applied.Ended ended) {
+    if (watches.waiting != 0) {
+      watches.complete(ended.info().workflowId() + '\0', ended.info().workflowId() + '\1', null);
+    }
     if (ended.status() != RunStatus.CONTINUED_AS_NEW) {
       failPendingUpdates(ended.info().workflowId());
       onRunEnded(
@@ -227,6 +284,7 @@ public final class Waits {
    * Rechecks all waiters after a snapshot was installed, because it may contain the awaited events.
    */
   public void onSnapshotRestored() {
+    wakeAllWatches();
     updates.keys().forEach(this::completeIfAnswered);
     ends.keys().forEach(end -> completeIfEnded(end.workflowId()));
   }
@@ -235,6 +293,7 @@ public final class Waits {
   public void stop(RaftoralException cause) {
     stopCause = cause;
     ends.fail(cause);
+    watches.fail(cause);
     updates.fail(cause);
     indexes.fail(cause);
   }
@@ -252,7 +311,9 @@ public final class Waits {
     static final int MAX_WAITERS = 1_000_000;
 
     private final TreeMap<K, Set<Waiter>> byKey = new TreeMap<>();
-    private int waiting;
+
+    /** Written under the lock, and read without it on the hot path. */
+    private volatile int waiting;
 
     /**
      * A future that deregisters itself when cancelled. Clients poll repeatedly during long waits,
