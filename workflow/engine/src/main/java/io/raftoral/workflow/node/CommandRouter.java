@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.raft.message.Message;
 import io.raftoral.transport.RequestFailedException;
 import io.raftoral.workflow.NodeStoppedException;
+import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.client.Deadline;
@@ -148,9 +149,11 @@ final class CommandRouter {
   private void onLocalFailure(Throwable failure, boolean previouslyMaybeExecuted) {
     // A stopping node forgets its proposals, but they may still commit.
     Answer refused =
-        failure instanceof NodeStoppedException
-            ? new Answer.Refused(Refusal.OUTCOME_UNKNOWN, String.valueOf(failure.getMessage()))
-            : RequestThreads.refusal(failure);
+        Futures.unwrap(failure).getCause() instanceof RequestOutcomeUnknownException unknown
+            ? Answer.Refused.of(unknown)
+            : failure instanceof NodeStoppedException
+                ? new Answer.Refused(Refusal.OUTCOME_UNKNOWN, String.valueOf(failure.getMessage()))
+                : RequestThreads.refusal(failure);
     maybeExecuted = previouslyMaybeExecuted || isOutcomeUnknown(refused);
     completeOrRetry(refused);
   }

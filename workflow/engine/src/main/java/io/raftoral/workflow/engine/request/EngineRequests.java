@@ -5,6 +5,7 @@ import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
@@ -110,6 +111,9 @@ public final class EngineRequests {
     private long index = NOT_APPENDED;
     private long term = NOT_APPENDED;
 
+    /** Whether a snapshot was installed meanwhile, which may contain the command. */
+    private boolean maybeInSnapshot;
+
     Proposal(Key key, Request.Command request, Command command, @Nullable RunInfo existingRun) {
       this.key = key;
       this.request = request;
@@ -134,7 +138,10 @@ public final class EngineRequests {
                     RefusedException.Code.OVERLOADED,
                     request.shown()
                         + " was rejected: the leader has too many uncommitted entries; try again later")
-                : noLeader(request));
+                // The relay also refuses commands whose fate it does not know.
+                : ownership != null && ownership.usesRelay()
+                    ? unconfirmed(request)
+                    : noLeader(request));
       }
     }
 
@@ -173,7 +180,8 @@ public final class EngineRequests {
    *
    * <p>It fails with {@code LimitExceededException} or {@code RefusedException}. The code is {@code
    * NO_LEADER} if this node is not active or the proposal was lost, {@code OVERLOADED} if a limit
-   * is reached, and otherwise describes what is wrong with the request.
+   * is reached, and otherwise describes what is wrong with the request. If the command may have
+   * been executed nevertheless, the cause is a {@link RequestOutcomeUnknownException}.
    */
   public CompletableFuture<Answer> execute(Request.Command request) {
     try {
@@ -310,6 +318,11 @@ public final class EngineRequests {
         RefusedException.Code.NO_LEADER,
         request.shown()
             + " was rejected: this node is not the leader, or does not own the workflow; try again");
+  }
+
+  private static Throwable unconfirmed(Request.Command request) {
+    return noLeader(request)
+        .initCause(new RequestOutcomeUnknownException(request.shown() + " may have been executed"));
   }
 
   private Proposal admit(Request.Command request, Command command, @Nullable RunInfo existingRun) {
@@ -511,7 +524,7 @@ public final class EngineRequests {
             || ownsSlotOf(request)
             || isForUnownedRun(request);
     if (!isOwner) {
-      proposal.answer.completeExceptionally(noLeader(proposal.request));
+      proposal.answer.completeExceptionally(unconfirmed(proposal.request));
     }
     return isOwner;
   }
@@ -594,7 +607,12 @@ public final class EngineRequests {
   public void onAppliedUpTo(long index, long term, long open) {
     openRuns = open;
     removePending(proposal -> proposal.isLost(index, term))
-        .forEach(proposal -> proposal.answer.completeExceptionally(noLeader(proposal.request)));
+        .forEach(
+            proposal ->
+                proposal.answer.completeExceptionally(
+                    proposal.maybeInSnapshot
+                        ? unconfirmed(proposal.request)
+                        : noLeader(proposal.request)));
   }
 
   /**
@@ -604,6 +622,7 @@ public final class EngineRequests {
   public void onSnapshotRestored() {
     List<Key> startKeys;
     synchronized (this) {
+      pending.values().forEach(all -> all.forEach(proposal -> proposal.maybeInSnapshot = true));
       startKeys = pending.keySet().stream().filter(Key::isStart).toList();
     }
     for (Key start : startKeys) {
