@@ -65,9 +65,21 @@ class Client:
 
     def update(self, workflow_id: str, name: str, value: object = None, *, request_id: str | None = None) -> Any:
         """Sends an update, and returns its result."""
+        return self._update(path("runs", workflow_id, "updates", name), value, workflow_id, name, request_id)
+
+    def start_and_update(
+        self, workflow_type: str, workflow_id: str, input: object, name: str, value: object = None,
+        *, headers: Mapping[str, str] | None = None, request_id: str | None = None,
+    ) -> Any:
+        """Combines `start` and `update` atomically. The run stays started if the update fails."""
+        update = {"name": name, "value": value}
+        body = {"type": workflow_type, "id": workflow_id, "input": input, "headers": headers or {}, "update": update}
+        return self._update("/runs", body, workflow_id, name, request_id)
+
+    def _update(self, target: str, body: object, workflow_id: str, name: str, request_id: str | None) -> Any:
         key = str(uuid.uuid4()) if request_id is None else request_id
         try:
-            return self._post(path("runs", workflow_id, "updates", name), value, key)["answer"]
+            return self._post(target, body, key)["answer"]
         except Unavailable as error:
             raise Unavailable(
                 f"update {name} of workflow {workflow_id} has no result yet, and may still run ({error}). "

@@ -16,6 +16,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The {@code workflow start} command. */
 @Command(
@@ -71,10 +72,18 @@ final class StartCommand implements Callable<Integer> {
   private @Nullable String signal;
 
   @Option(
+      names = "--update",
+      paramLabel = "NAME=JSON",
+      description =
+          "Update-with-start: atomically send this update to the new or existing run, and print its response."
+              + " The run stays started if the update fails.")
+  private @Nullable String update;
+
+  @Option(
       names = "--request-id",
       paramLabel = "ID",
       description =
-          "Idempotency key: a repeated request returns the same run and sends no second signal (default: a new ID).")
+          "Idempotency key: a repeated request returns the same run and sends no second signal or update (default: a new ID).")
   private @Nullable String requestId;
 
   @Option(
@@ -117,28 +126,41 @@ final class StartCommand implements Callable<Integer> {
     if (signal == null) {
       return options;
     }
-    int equals = signal.indexOf('=');
-    if (equals < 1) {
-      throw new UsageException(
-          "--signal takes NAME=JSON, for example approve=true, but got \"" + signal + "\"");
+    Message message = Message.parse("--signal", signal);
+    return options.withSignalJson(message.name(), message.json());
+  }
+
+  private record Message(String name, String json) {
+    static Message parse(String option, String text) {
+      int equals = text.indexOf('=');
+      if (equals < 1) {
+        throw new UsageException(
+            option + " takes NAME=JSON, for example approve=true, but got \"" + text + "\"");
+      }
+      return new Message(
+          text.substring(0, equals), Json.argument(option, text.substring(equals + 1)));
     }
-    String name = signal.substring(0, equals);
-    return options.withSignalJson(name, Json.argument("--signal", signal.substring(equals + 1)));
   }
 
   @Override
   public Integer call() {
     String json = Json.argument("--input", input);
+    ObjectNode report = Json.object().put("workflow", id).put("type", type).put("started", true);
+    String text = id + " is started";
     try (RaftoralClient cluster = client.connect()) {
-      String started = cluster.start(type, id, json, options()).id();
-      if (client.json()) {
-        screen.line(
-            Json.text(
-                Json.object().put("workflow", started).put("type", type).put("started", true)));
+      if (update == null) {
+        var _ = cluster.start(type, id, json, options());
       } else {
-        screen.line(started + " is started");
+        Message message = Message.parse("--update", update);
+        text =
+            Json.shown(
+                cluster
+                    .with(options())
+                    .startAndUpdate(type, id, json, message.name(), message.json()));
+        report.set("answer", Json.payload(text));
       }
-      return ExitCode.OK;
     }
+    screen.line(client.json() ? Json.text(report) : text);
+    return ExitCode.OK;
   }
 }

@@ -35,6 +35,8 @@ final class ActionRoutes {
   static final String DEFAULT_REASON = "an operator asked for it";
 
   private final RaftoralClient client;
+  private final WaitLimit waits =
+      new WaitLimit(WaitLimit.MAX_UPDATES_AND_QUERIES, "updates and queries");
 
   /**
    * Creates the routes.
@@ -46,7 +48,6 @@ final class ActionRoutes {
   }
 
   List<Route> routes() {
-    WaitLimit waits = new WaitLimit(WaitLimit.MAX_UPDATES_AND_QUERIES, "updates and queries");
     return List.of(
         Route.post("/runs", this::start).with("values").requiring(Permission.START),
         Route.post("/runs/{id}/signals/{name}", this::signal)
@@ -77,6 +78,7 @@ final class ActionRoutes {
       @Nullable Long delayMs,
       @Nullable IdReuse again,
       @Nullable Signal signal,
+      @Nullable Signal update,
       @Nullable QueueBody queue,
       @Nullable Map<String, @Nullable String> headers) {}
 
@@ -112,9 +114,39 @@ final class ActionRoutes {
     }
     options = StartHeaders.addTo(options, start.headers(), call);
     options.headers().forEach((name, value) -> shell.option("header", name + "=" + value));
+    Signal update = start.update();
+    if (update != null) {
+      if (signal != null) {
+        throw ProblemException.badRequest(
+            "the body may have \"signal\" or \"update\", but not both");
+      }
+      if (!call.dryRun() && !call.caller().has(Permission.UPDATE)) {
+        throw new ProblemException(403, "FORBIDDEN", call.caller().denial(Permission.UPDATE));
+      }
+      shell.option(
+          "update", required("update.name", update.name()) + "=" + call.value("/update/value"));
+    }
     String command = shell.about(type, id);
     if (call.dryRun()) {
       return Json.ok(new DoneView(false, command));
+    }
+    String location = ConsoleServer.BASE + "/runs/" + Uris.segment(id);
+    if (update != null) {
+      // The run stays started if the update fails.
+      call.setAuditTarget(location);
+      RaftoralClient starter = client.with(options.withRequestId(call.idempotencyKey()));
+      Route.Action send =
+          _ -> {
+            String answer =
+                starter.startAndUpdate(
+                    type,
+                    id,
+                    input,
+                    required("update.name", update.name()),
+                    call.value("/update/value"));
+            return Json.ok(new DoneView(true, command, Values.whole(call).show(answer)));
+          };
+      return waits.around(send).answer(call).withHeaders(Map.of("Location", location));
     }
     // A plain start is idempotent by its workflow ID, and is the only kind that release 0.1.0
     // supports.
@@ -127,8 +159,7 @@ final class ActionRoutes {
     var _ =
         client.start(
             type, id, input, plain ? options : options.withRequestId(call.idempotencyKey()));
-    return Json.ok(new DoneView(true, command))
-        .withHeaders(Map.of("Location", ConsoleServer.BASE + "/runs/" + Uris.segment(id)));
+    return Json.ok(new DoneView(true, command)).withHeaders(Map.of("Location", location));
   }
 
   private static String required(String field, @Nullable String value) {

@@ -216,7 +216,9 @@ paths:
       tags: [actions]
       operationId: startRun
       summary: Start a run, or return the existing one
-      description: The same ID identifies the same run. Once this responds, the run survives the failure of any minority of nodes.
+      description: |
+        The same ID identifies the same run. Once this responds, the run survives the failure of any minority of nodes.
+        With `update`, the request waits for its `answer`, and has the roles and errors of an update. The run stays started if the update fails.
       parameters:
         - {name: traceparent, in: header, description: "W3C trace context. It becomes a header of the run, unless the body has one", schema: {type: string}}
         - {name: tracestate, in: header, description: "Stored together with `traceparent`", schema: {type: string}}
@@ -1842,6 +1844,13 @@ components:
           properties:
             name: {type: string, minLength: 1}
             value: {description: "Any JSON"}
+        update:
+          description: "Update-with-start: an update sent atomically with the start, instead of a `signal`"
+          type: object
+          required: [name]
+          properties:
+            name: {type: string, minLength: 1}
+            value: {description: "Any JSON"}
         queue: {$ref: "#/components/schemas/QueueEntry"}
 
     Done:
@@ -1849,6 +1858,7 @@ components:
       required: [done, command]
       properties:
         done: {type: boolean, description: "False for a dry run"}
+        answer: {description: "The result of an update-with-start"}
         command: {type: string, description: "The equivalent `raftoral` command, for a POSIX shell"}
 
     Answered:

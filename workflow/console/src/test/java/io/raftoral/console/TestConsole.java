@@ -34,7 +34,7 @@ final class TestConsole implements AutoCloseable {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  private TestConsole(RaftoralNode node, ConsoleProvider.Console console) {
+  TestConsole(RaftoralNode node, ConsoleProvider.Console console) {
     this.node = node;
     this.console = console;
   }
@@ -65,6 +65,22 @@ final class TestConsole implements AutoCloseable {
         new ConsoleStarter()
             .open(
                 ConsoleOptions.on("127.0.0.1:0"), client, new ConsoleProvider.Home("test", null)));
+  }
+
+  /** Uses the console that a node was configured with. */
+  static TestConsole of(RaftoralNode node) {
+    String url = String.valueOf(node.client().clusterStatus().nodes().getFirst().console());
+    return new TestConsole(
+        node,
+        new ConsoleProvider.Console() {
+          @Override
+          public String url() {
+            return url;
+          }
+
+          @Override
+          public void close() {}
+        });
   }
 
   RaftoralClient client() {

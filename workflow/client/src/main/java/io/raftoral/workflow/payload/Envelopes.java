@@ -27,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  * sealed, and opening it blocks for the download.
  */
 public final class Envelopes {
+  /** Ends the error of a process that needs an encrypted value, and has no codec. */
+  public static final String NO_CODEC =
+      ", and no value codec is configured: configure the cluster's value codec on this node or client";
+
   /** Without a codec: values stay as they are, and those in envelopes cannot be read. */
   public static final Envelopes NONE = new Envelopes(null, null, null, false);
 
@@ -405,11 +409,7 @@ public final class Envelopes {
   }
 
   private static PayloadException withoutCodec(String what, String shown) {
-    return new PayloadException(
-        what
-            + " is "
-            + shown
-            + ", and no value codec is configured: configure the cluster's value codec on this node or client");
+    return new PayloadException(what + " is " + shown + NO_CODEC);
   }
 
   /** Opens a string that {@link #seal(String)} has sealed. */

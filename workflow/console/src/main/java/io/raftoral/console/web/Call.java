@@ -26,6 +26,7 @@ public final class Call {
   private final Map<String, String> path;
   private final Map<String, List<String>> query;
   private @Nullable String key;
+  private @Nullable String auditTarget;
 
   Call(
       HttpRequest request,
@@ -180,6 +181,15 @@ public final class Call {
   /** Returns the idempotency key if the route has used one, or null. */
   @Nullable String usedKey() {
     return key;
+  }
+
+  /** Names a resource that the request may create even if it fails, for the audit log. */
+  public void setAuditTarget(String location) {
+    auditTarget = location;
+  }
+
+  @Nullable String auditTarget() {
+    return auditTarget;
   }
 
   /** Whether the client prefers newline-delimited JSON to pages. */

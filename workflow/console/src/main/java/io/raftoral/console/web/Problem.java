@@ -9,6 +9,7 @@ import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.UpdateFailedException;
+import io.raftoral.workflow.payload.Envelopes;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,10 @@ public record Problem(
     String code,
     boolean retryable,
     @Nullable String idempotencyKey) {
+  private static final String NOT_DECRYPTED =
+      ", and this console does not decrypt values: give it the cluster's keys, and show values"
+          + " to all its users with --console-values (ConsoleOptions.withValues)";
+
   private static final Map<Integer, String> TITLES =
       Map.ofEntries(
           Map.entry(400, "Bad Request"),
@@ -71,7 +76,9 @@ public record Problem(
           of(status(refused.code()), refused.code().name(), detail, refused.retryable());
       case UpdateFailedException _ -> of(422, "UPDATE_REFUSED", detail, false);
       case LimitExceededException _ -> of(400, "LIMIT_EXCEEDED", detail, false);
-      case ConfigurationException _, PayloadException _ -> of(400, "BAD_REQUEST", detail, false);
+      case ConfigurationException _ -> of(400, "BAD_REQUEST", detail, false);
+      case PayloadException _ ->
+          of(400, "BAD_REQUEST", detail.replace(Envelopes.NO_CODEC, NOT_DECRYPTED), false);
       case NodeStoppedException _ -> of(503, "UNAVAILABLE", detail, true);
       case RequestOutcomeUnknownException _ -> of(504, "OUTCOME_UNKNOWN", detail, false);
       default -> of(500, "FAILED", detail, false);

@@ -238,7 +238,7 @@ public final class Router implements HttpServer.Handler {
         return;
       }
       // The path of a start or a new batch does not name what it creates.
-      String created = answer.headers().get("Location");
+      String created = answer.headers().getOrDefault("Location", call.auditTarget());
       log.info(
           "{} {} ({}){}{}",
           describe(request, caller),
