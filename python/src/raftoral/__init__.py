@@ -1,8 +1,8 @@
 """A task worker and client for Raftoral's HTTP API."""
 
-from ._client import Client
+from ._client import Change, Client
 from ._errors import Cancelled, Rejected, TaskError, Unavailable, WorkflowFailed
 from ._task import Task
 from ._worker import Worker
 
-__all__ = ["Cancelled", "Client", "Rejected", "Task", "TaskError", "Unavailable", "Worker", "WorkflowFailed"]
+__all__ = ["Cancelled", "Change", "Client", "Rejected", "Task", "TaskError", "Unavailable", "Worker", "WorkflowFailed"]

@@ -5,14 +5,30 @@ from __future__ import annotations
 import math
 import time
 import uuid
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
 from typing import Any
+from urllib.parse import urlencode
 
 from . import _json
 from ._consoles import RETRY_SECONDS, Consoles, path
-from ._errors import Unavailable, WorkflowFailed
+from ._errors import Rejected, Unavailable, WorkflowFailed
 
 _WAIT_SECONDS = 20
+
+
+@dataclass(frozen=True)
+class Change:
+    """An assignment. `cursor` resumes a watch after it. If `restarted`, the run's values begin again with this one."""
+
+    value: Any
+    cursor: str
+    restarted: bool
+
+
+def _failed(workflow_id: str, end: Any) -> WorkflowFailed:
+    failure = end["failure"]
+    return WorkflowFailed(workflow_id, end["status"], failure["type"], failure["message"] or "", failure["trace"] or "")
 
 
 class Client:
@@ -52,12 +68,60 @@ class Client:
             if run["status"] == "COMPLETED":
                 return run["result"]
             if run["status"] != "RUNNING":
-                failure = run["failure"]
-                raise WorkflowFailed(
-                    workflow_id, run["status"], failure["type"], failure["message"] or "", failure["trace"] or ""
-                )
+                raise _failed(workflow_id, run)
             if time.monotonic() >= deadline:
                 raise TimeoutError(f"workflow {workflow_id} is still running after {timeout_seconds} s")
+
+    def watch(self, workflow_id: str, variable: str, cursor: str = "") -> Iterator[Change]:
+        """Yields each assignment of a variable once and in order, until the run completes or raises `WorkflowFailed`.
+
+        Starts after `cursor`: by default at the newest run's beginning, and for "latest" with the last assigned value.
+        """
+
+        def follow(page: Any) -> Iterator[Change]:
+            while True:
+                yield from (Change(each["value"], each["cursor"], each["restarted"]) for each in page["changes"])
+                if page["end"]:
+                    break
+                page = self._changes(workflow_id, variable, page["cursor"], _WAIT_SECONDS)
+            if page["end"]["failure"]:
+                raise _failed(workflow_id, page["end"])
+
+        # The first read fixes the starting point, so that neither a late iteration nor a retry skips values.
+        return follow(self._changes(workflow_id, variable, cursor, 0))
+
+    def await_value(
+        self, workflow_id: str, variable: str, condition: Callable[[Any], bool], timeout_seconds: float | None = None
+    ) -> Any:
+        """Tests a variable's last assigned value and each later one, and returns the first match.
+
+        Raises `TimeoutError`, or `Rejected` with the code `RUN_ENDED` if the run ends without a match.
+        """
+        deadline = math.inf if timeout_seconds is None else time.monotonic() + timeout_seconds
+        subject = f"variable {variable} of workflow {workflow_id}"
+        cursor, wait = "latest", 0
+        held: list[Any] = []
+        while True:
+            page = self._changes(workflow_id, variable, cursor, wait)
+            # A restart resumes with only the last value that it copies, and the copies may continue on the next page.
+            changes, held = held + page["changes"], []
+            for change, later in zip(changes, changes[1:] + [None]):
+                if change["copied"] and later and later["copied"] and not later["restarted"]:
+                    continue
+                if change["copied"] and not later and not page["end"] and page["cursor"] != cursor:
+                    held = [change]
+                elif condition(change["value"]):
+                    return change["value"]
+            if page["end"]:
+                raise Rejected(409, "RUN_ENDED", f"{subject} does not match, and the run is {page['end']['status']}")
+            left = deadline - time.monotonic()
+            if left <= 0 and not held:
+                raise TimeoutError(f"{subject} was assigned no matching value within {timeout_seconds} s")
+            cursor, wait = page["cursor"], 0 if held else math.ceil(min(_WAIT_SECONDS, left))
+
+    def _changes(self, workflow_id: str, variable: str, cursor: str, wait: int) -> Any:
+        query = urlencode({"after": cursor, "waitSeconds": wait})
+        return self._send(path("runs", workflow_id, "variables", variable, "changes") + "?" + query, None, {}, wait)
 
     def signal(self, workflow_id: str, name: str, value: object = None, *, request_id: str | None = None) -> None:
         """Returns once the signal is committed."""

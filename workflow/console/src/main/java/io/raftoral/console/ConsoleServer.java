@@ -147,6 +147,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
             new EventRoutes(client, clusterRoutes, batches).routes(),
             new BatchRoutes(strict, batches).routes(),
             ExportFallback.routes(client),
+            new WatchRoutes(client).routes(),
             new ActionRoutes(strict).routes(),
             new ScheduleRoutes(strict).routes(),
             new QueueRoutes(client).routes(),

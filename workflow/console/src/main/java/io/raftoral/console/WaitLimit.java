@@ -11,6 +11,7 @@ import java.util.concurrent.Semaphore;
 final class WaitLimit {
   static final int MAX_RESULTS = 2_048;
   static final int MAX_UPDATES_AND_QUERIES = 1_024;
+  static final int MAX_WATCHES = 512;
 
   private final Semaphore permits;
   private final String refusal;

@@ -407,6 +407,29 @@ paths:
           content: {application/json: {schema: {$ref: "#/components/schemas/Variable"}}}
         default: {$ref: "#/components/responses/Problem"}
 
+  /runs/{id}/variables/{name}/changes:
+    parameters: [{$ref: "#/components/parameters/id"}, {$ref: "#/components/parameters/name"}]
+    get:
+      tags: [runs]
+      operationId: watchVariable
+      summary: Wait for the assignments of a replicated variable
+      description: |
+        Repeat the request with the response's `cursor`, at any console, until `end` is set. Each committed assignment then arrives
+        once and in order, also across continue-as-new; the initial value is not an assignment. After a 429, 503 or 504, retry
+        with the same cursor. Send the first request with `waitSeconds=0`, so that you have a cursor before you wait.
+
+        A deleted run is a 404. These are a 400: an undeclared variable, a cursor from before a restore, a run with the `THREADS`
+        scheduler, and an encrypted value without `--console-values`.
+      parameters:
+        - {name: after, in: query, description: "A cursor, or `latest` to start with the last assigned value. By default, the beginning of the newest run", schema: {type: string}}
+        - {name: waitSeconds, in: query, description: "How long to wait if there is no change", schema: {type: integer, minimum: 0, maximum: 60, default: 30}}
+        - {$ref: "#/components/parameters/values"}
+      responses:
+        "200":
+          description: The next changes, oldest first; none if the wait timed out
+          content: {application/json: {schema: {$ref: "#/components/schemas/ChangePage"}}}
+        default: {$ref: "#/components/responses/Problem"}
+
   /runs/{id}/replicas:
     parameters: [{$ref: "#/components/parameters/id"}]
     get:
@@ -1662,6 +1685,29 @@ components:
         status: {$ref: "#/components/schemas/Status"}
         result: {$ref: "#/components/schemas/Value", description: "Only of a completed run"}
         failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}
+
+    ChangePage:
+      type: object
+      required: [changes, cursor, end]
+      properties:
+        changes:
+          type: array
+          items:
+            type: object
+            required: [value, cursor, restarted, copied]
+            properties:
+              value: {$ref: "#/components/schemas/Value"}
+              cursor: {type: string, description: "Resumes after this change"}
+              restarted: {type: boolean, description: "The run was restarted, and its values begin again with this one"}
+              copied: {type: boolean, description: "A restart copied this assignment from the previous run"}
+        cursor: {type: string, description: "For the next request; it may advance without changes"}
+        end:
+          description: How the run ended; null while changes may follow
+          type: [object, "null"]
+          required: [status]
+          properties:
+            status: {$ref: "#/components/schemas/Status"}
+            failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}
 
     JournalEntry:
       type: object

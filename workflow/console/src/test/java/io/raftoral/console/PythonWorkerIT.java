@@ -128,6 +128,7 @@ class PythonWorkerIT {
                     .console(ConsoleOptions.on("127.0.0.1:0").withTokens(tokens))
                     .register(COUNT)
                     .register(PRICE)
+                    .register(HttpWatchTest.ECHO)
                     .start()));
     await()
         .atMost(MAX_WAIT)
@@ -246,6 +247,20 @@ class PythonWorkerIT {
   @Test
   void valuesHeadersAndFailuresPassBetweenThePythonClientAndWorker() throws Exception {
     PythonProcess script = startPython("python/tests/against_cluster.py", TOKEN + "-ops", Map.of());
+    assertThat(script.process().waitFor()).as(script.log()).isZero();
+  }
+
+  @Test
+  void aWatchSurvivesTheLossOfItsConsoleAndContinueAsNew() throws Exception {
+    PythonProcess script = startPython("python/tests/watch_cluster.py", TOKEN + "-ops", Map.of());
+    script.awaitLog("Seen 2");
+    nodes.getFirst().kill();
+    var run = client().handle("w/ü", String.class);
+    run.update("set", Integer.class, "b");
+    run.signal("again", true);
+    script.awaitLog("Seen 4");
+    run.update("set", Integer.class, "c");
+    run.signal("again", false);
     assertThat(script.process().waitFor()).as(script.log()).isZero();
   }
 

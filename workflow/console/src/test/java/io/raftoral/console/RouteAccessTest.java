@@ -93,6 +93,7 @@ class RouteAccessTest {
       GET /runs/{id}/timeline: operator reader service
       POST /runs/{id}/updates/{name}: operator service
       GET /runs/{id}/variables/{name}: operator reader service
+      GET /runs/{id}/variables/{name}/changes: operator reader service
       GET /schedules: operator reader service
       DELETE /schedules/{schedule}: operator
       GET /schedules/{schedule}: operator reader service

@@ -154,6 +154,11 @@ public final class Call {
     return word(name, List.of("true", "false"), "false").equals("true");
   }
 
+  /** Whether this is a HEAD request, for which a streamed body is never written. */
+  public boolean isHead() {
+    return request.method().equals("HEAD");
+  }
+
   /** Whether this is a dry run. */
   public boolean dryRun() {
     return flag("dryRun");
