@@ -144,6 +144,22 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} cannot execute workflows: {{ $labels.kind }}"
           action: "raftoral cluster status names the cause and what to do. Degraded nodes raise RaftoralWarns instead."
 
+      - alert: RaftoralWorkflowsHeld
+        expr: max by (cluster) (raftoral_health_problem{kind="held-workflows"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Workflows of {{ $labels.cluster }} are still held after a restore"
+          action: "raftoral recovery status shows what is held. Review those workflows, and continue with raftoral recovery resume."
+
+      - alert: RaftoralStandbyLags
+        expr: max by (cluster) (raftoral_standby_lag_seconds) > 30
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A standby of {{ $labels.cluster }} is more than 30 seconds behind"
+          action: "A disaster would lose that interval. raftoral cluster status shows whether the standby is up; check its network and disk."
+
       - alert: RaftoralExportLags
         expr: max by (cluster, exporter) (raftoral_export_lag_seconds) > 300
         for: 1m

@@ -353,3 +353,29 @@ tests:
             exp_annotations:
               summary: "Exporter jdbc of c is more than 5 minutes behind"
               action: "raftoral cluster status names the cause. Finished runs fill the disks until you repair the destination, skip the run or detach the exporter."
+
+  - interval: 1m
+    input_series:
+      - {series: 'raftoral_health_problem{cluster="c", node="n1", kind="held-workflows", severity="degraded"}', values: "1+0x70"}
+    alert_rule_test:
+      - {eval_time: 59m, alertname: RaftoralWorkflowsHeld, exp_alerts: []}
+      - eval_time: 65m
+        alertname: RaftoralWorkflowsHeld
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: warning}
+            exp_annotations:
+              summary: "Workflows of c are still held after a restore"
+              action: "raftoral recovery status shows what is held. Review those workflows, and continue with raftoral recovery resume."
+
+  - interval: 1m
+    input_series:
+      - {series: 'raftoral_standby_lag_seconds{cluster="c", node="n1"}', values: "0+10x10"}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: RaftoralStandbyLags, exp_alerts: []}
+      - eval_time: 6m
+        alertname: RaftoralStandbyLags
+        exp_alerts:
+          - exp_labels: {cluster: c, severity: warning}
+            exp_annotations:
+              summary: "A standby of c is more than 30 seconds behind"
+              action: "A disaster would lose that interval. raftoral cluster status shows whether the standby is up; check its network and disk."

@@ -10,6 +10,7 @@ import io.raftoral.cli.command.ExitCode;
 import io.raftoral.cli.command.InspectCommand;
 import io.raftoral.cli.command.Logging;
 import io.raftoral.cli.command.PathArgument;
+import io.raftoral.cli.command.RecoveryCommands;
 import io.raftoral.cli.command.RestoreCommand;
 import io.raftoral.cli.text.Screen;
 import java.nio.file.Path;
@@ -89,7 +90,8 @@ public final class RaftoralCli {
             .addSubcommand(new CertsCommand(screen))
             .addSubcommand(new InspectCommand(screen))
             .addSubcommand(new BackupCommand(screen, environment))
-            .addSubcommand(new RestoreCommand(screen));
+            .addSubcommand(new RestoreCommand(screen))
+            .addSubcommand(new RecoveryCommands(screen, environment).tree());
     for (CommandProvider provider : providers) {
       provider.commands(screen).forEach(root::addSubcommand);
     }

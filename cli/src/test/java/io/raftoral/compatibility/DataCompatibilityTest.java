@@ -6,6 +6,7 @@ import io.raftoral.workflow.RaftoralNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,20 @@ class DataCompatibilityTest {
     try (FixtureProgram program = new FixtureProgram(release)) {
       program.node(directory).restore(release.fixture("state.backup"));
       try (RaftoralNode node = program.node(directory).start()) {
+        assertThat(program.ends(node.client())).isEqualTo(RunOutcomes.fixture(release));
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("releases")
+  void anOldBackupIsHeldAndThenFinishesWithTheSameResults(Release release) throws IOException {
+    Path directory = prepareDataDirectory(release);
+    try (FixtureProgram program = new FixtureProgram(release)) {
+      program.node(directory).restoreAndHold(release.fixture("state.backup"));
+      try (RaftoralNode node = program.node(directory).start()) {
+        assertThat(node.client().recovery().status().allHeld()).isTrue();
+        node.client().recovery().resumeExcept(List.of());
         assertThat(program.ends(node.client())).isEqualTo(RunOutcomes.fixture(release));
       }
     }

@@ -235,6 +235,11 @@ public final class MemberChanges {
   }
 
   private CompletableFuture<@Nullable Void> promoteLearner(Roster.Node node) {
+    if (state.isStandby(node.id())) {
+      throw refused(
+          Kind.BAD_REQUEST,
+          node.name() + " is a standby; restart it without that setting before you promote it");
+    }
     if (state.configuration().voters().contains(node.id())) {
       return done();
     }

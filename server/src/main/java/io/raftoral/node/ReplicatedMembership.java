@@ -39,4 +39,9 @@ public interface ReplicatedMembership {
    * change a member's address or to reuse a removed member's name.
    */
   boolean supportsMovesAndReuse();
+
+  /** Returns whether a learner is a standby, which must not be promoted. */
+  default boolean isStandby(long node) {
+    return false;
+  }
 }

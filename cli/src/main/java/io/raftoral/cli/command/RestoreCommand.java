@@ -5,10 +5,16 @@ import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.node.NodeStarter;
 import java.nio.file.Path;
+import java.util.Objects;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
 
 /** The {@code restore} command. */
 @Command(
@@ -20,9 +26,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     footer = {
       "",
-      "Then start the nodes with the same --id, --peers, --data and --cluster. If the cluster name is"
-          + " unchanged, repeated",
-      "side effects keep their idempotency keys. Nodes that were not restored from this backup are rejected."
+      "Then start the nodes with the same --id, --peers, --data and --cluster.",
+      "Nodes that were not restored from this backup are rejected."
     })
 public final class RestoreCommand implements Callable<Integer> {
   private final Screen screen;
@@ -70,6 +75,14 @@ public final class RestoreCommand implements Callable<Integer> {
       })
   private boolean rejoin;
 
+  @Option(
+      names = "--hold",
+      description =
+          "Execute no workflow until 'raftoral recovery resume'. Recommended; use it on every node.")
+  private boolean hold;
+
+  @Spec private @Nullable CommandSpec spec;
+
   @Option(names = "--json", description = "Print one JSON object.")
   private boolean json;
 
@@ -82,7 +95,16 @@ public final class RestoreCommand implements Callable<Integer> {
   public Integer call() {
     Logging.quiet();
     NodeBuilder node = Raftoral.node(id).peers(peers).dataDir(data).cluster(cluster);
-    Backup backup = rejoin ? node.rejoin(file) : node.restore(file);
+    CommandLine command = Objects.requireNonNull(spec).commandLine();
+    if (rejoin && hold) {
+      throw new CommandLine.ParameterException(
+          command, "--hold cannot be used with --rejoin: the node takes its cluster's state");
+    }
+    Backup backup =
+        rejoin ? node.rejoin(file) : hold ? node.restoreAndHold(file) : node.restore(file);
+    if (!rejoin && !hold) {
+      command.getErr().println("Warning: " + NodeStarter.WITHOUT_HOLD + ".");
+    }
     if (json) {
       screen.line(
           Json.text(
@@ -90,6 +112,9 @@ public final class RestoreCommand implements Callable<Integer> {
     } else {
       BackupCommand.print(screen, backup);
       screen.line("Restored for " + id + " in " + data.toAbsolutePath(), Tone.GOOD);
+      if (hold) {
+        screen.line("All workflows are held. Start the nodes, then see: raftoral recovery status");
+      }
     }
     return ExitCode.OK;
   }

@@ -177,6 +177,12 @@ final class NodeCommand implements Callable<Integer> {
   private boolean safeMode;
 
   @Option(
+      names = "--standby",
+      description =
+          "Only replicate, for disaster recovery. Needs --join, after 'cluster add --learner'.")
+  private boolean standby;
+
+  @Option(
       names = "--replay-check",
       converter = ReplayCheckArgument.class,
       paramLabel = "MODE",
@@ -278,7 +284,7 @@ final class NodeCommand implements Callable<Integer> {
     if (keys != null) {
       builder.valueCodec(AesGcm.withKeysIn(keys));
     }
-    builder.safeMode(safeMode).replayCheck(replayCheck);
+    builder.safeMode(safeMode).standby(standby).replayCheck(replayCheck);
     if (insecure) {
       builder.insecure();
     }

@@ -268,6 +268,22 @@ public final class NodeBuilder {
   }
 
   /**
+   * Makes this node a standby for disaster recovery, usually in another region. It replicates the
+   * state asynchronously and serves {@linkplain RaftoralClient#backup stale backups}, but never
+   * votes or executes workflow code, and deployments do not wait for it. First {@linkplain
+   * RaftoralClient#addNode(String, String, boolean) add it as a learner}, and start it with {@link
+   * #join}. Off by default.
+   */
+  public NodeBuilder standby(boolean enabled) {
+    if (enabled) {
+      labels.add(NodeSettings.STANDBY_LABEL);
+    } else {
+      labels.remove(NodeSettings.STANDBY_LABEL);
+    }
+    return this;
+  }
+
+  /**
    * Sets how the node checks its workflow code when it starts. Unless the check is off, it replays
    * the open runs, including sleeping ones, without side effects, and reports the result in {@link
    * NodeStatus#build()}. Default: {@link ReplayCheck#ENFORCE}.
@@ -763,13 +779,23 @@ public final class NodeBuilder {
    * number and names of the nodes may differ from the old cluster's.
    *
    * <p>Open runs resume from their last checkpoint in the backup. Side effects executed after that
-   * checkpoint are executed again, with the same idempotency keys if the cluster name is unchanged.
+   * checkpoint are executed again, not always with the same idempotency keys, and new side effects
+   * may get keys that were already used. Prefer {@link #restoreAndHold}.
    *
    * @param backup a file written by {@link RaftoralClient#backup}
    * @throws ConfigurationException if the backup is corrupt or the directory is not empty
    */
   public Backup restore(Path backup) {
     return Providers.nodes().restore(restoreTarget(), backup);
+  }
+
+  /**
+   * Like {@link #restore}, but the new cluster executes no workflow until it is resumed through
+   * {@link RaftoralClient#recovery}, and new runs do not reuse the keys of lost ones. Restore every
+   * node this way. The nodes must run release 0.6.0 or later; the backup may be older.
+   */
+  public Backup restoreAndHold(Path backup) {
+    return Providers.nodes().restoreAndHold(restoreTarget(), backup);
   }
 
   /**

@@ -31,6 +31,11 @@ public interface NodeProvider {
   /** Restores a backup for a node of a new cluster; see {@link NodeBuilder#restore}. */
   Backup restore(Restored node, Path backup);
 
+  /** Restores a backup with the hold; see {@link NodeBuilder#restoreAndHold}. */
+  default Backup restoreAndHold(Restored node, Path backup) {
+    throw new UnsupportedOperationException("this provider cannot hold workflows");
+  }
+
   /** Restores a backup for a node that rejoins its cluster; see {@link NodeBuilder#rejoin}. */
   Backup rejoin(Restored node, Path backup);
 

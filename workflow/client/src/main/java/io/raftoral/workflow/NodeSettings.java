@@ -125,6 +125,9 @@ public record NodeSettings(
 
   private static final int MAX_EXPORTERS = 16;
 
+  /** The label of a standby. Applications cannot use this name. */
+  public static final String STANDBY_LABEL = "#standby";
+
   /**
    * The retention period of some finished runs.
    *

@@ -785,6 +785,11 @@ public interface RaftoralClient extends AutoCloseable {
   /** Returns the API for managing schedules, which start runs on a recurring basis. */
   Schedules schedules();
 
+  /** Returns the API for resuming workflows after a restore. */
+  default ClusterRecovery recovery() {
+    throw new UnsupportedOperationException("this client does not support recovery");
+  }
+
   /** Returns the API for managing queues, which limit concurrency and start rates. */
   default Queues queues() {
     throw new UnsupportedOperationException("this client does not support queues");

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     awaits its next attempt; "timer", "signal", "child", "condition" or "branches" while waiting
  *     for one of those; "queue" while waiting for a permit; "worker" while a task waits for a
  *     worker; "memory" while waiting for the memory budget; "cancelled" for a run that is still
- *     open an hour after its cancellation; or "blocked". Later releases may add kinds
+ *     open an hour after its cancellation; "held" for a run that a {@linkplain ClusterRecovery
+ *     restore} holds; or "blocked". Later releases may add kinds
  * @param name the name of the side effect, signal, child, queue or computation; empty for other
  *     kinds
  * @param attempt the number of the side effect's current or next attempt, starting at 1; 0 for
@@ -168,6 +169,7 @@ public record RunActivity(
       case "compute" -> "computes " + name;
       case "code" -> "runs its code";
       case "memory" -> "waits for memory";
+      case "held" -> "held after a restore";
       case "wait" -> "waits";
       case "blocked" -> "blocked" + (node.isEmpty() ? "" : " on " + node);
       default -> (kind + " " + name).stripTrailing();

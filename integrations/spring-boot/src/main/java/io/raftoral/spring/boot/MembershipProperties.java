@@ -18,12 +18,14 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param bootstrapWait how long an empty initial member first listens for an existing cluster; 2s
  *     unless set
  * @param addresses local overrides for members that have moved, as host:port by node name
+ * @param standby whether this learner only replicates the state, for disaster recovery
  */
 @ConfigurationProperties("raftoral")
 record MembershipProperties(
     @DefaultValue("majority") BootstrapPolicy bootstrap,
     @Nullable Duration bootstrapWait,
     @DefaultValue @PeerList Map<String, String> addresses,
+    @DefaultValue("false") boolean standby,
     @DefaultValue Kubernetes kubernetes) {
   /**
    * The settings of the Helm chart.
@@ -35,7 +37,7 @@ record MembershipProperties(
   record Kubernetes(@DefaultValue("false") boolean managed, @Nullable Path restoreRequest) {}
 
   void applyTo(NodeBuilder builder) {
-    builder.bootstrap(bootstrap);
+    builder.bootstrap(bootstrap).standby(standby);
     if (bootstrapWait != null) {
       builder.bootstrapWait(bootstrapWait);
     }

@@ -103,6 +103,7 @@ public record RequestKind(
       case Request.ListRuns r -> row(READ, ROUTINE, "list", GENERAL, RECEIVER);
       case Request.Search r -> row(READ, ROUTINE, "other", GENERAL, RECEIVER);
       case Request.ReadExport r -> row(READ, ROUTINE, "other", GENERAL, RECEIVER);
+      case Request.AskRecovery r -> row(READ, NONE, "other", GENERAL, RECEIVER);
       case Request.AskQueues r -> row(READ, NONE, "queues", GENERAL, RECEIVER);
       case Request.AskSchedules r -> row(READ, NONE, "schedules", GENERAL, RECEIVER);
       case Request.AskStatistics r -> row(READ, NONE, "other", GENERAL, RECEIVER);
@@ -125,6 +126,7 @@ public record RequestKind(
       case Request.Restart r -> row(OPERATE, OPERATOR, "restart", GENERAL, OWNER);
       case Request.Delete r -> row(OPERATE, OPERATOR, "delete", GENERAL, LEADER);
       case Request.ChangeExporter r -> row(OPERATE, OPERATOR, "exporters", GENERAL, LEADER);
+      case Request.ChangeRecovery r -> row(OPERATE, OPERATOR, "other", GENERAL, LEADER);
       case Request.ChangeMember r -> row(OPERATE, OPERATOR, "other", GENERAL, LEADER);
       case Request.PutQueue r -> row(OPERATE, OPERATOR, "queues", GENERAL, LEADER);
       case Request.ChangeQueue r -> row(OPERATE, OPERATOR, "queues", GENERAL, LEADER);
@@ -176,6 +178,7 @@ public record RequestKind(
       case Request.AskTypes ignored -> "the workflow types";
       case Request.AskStatistics ignored -> "the counts of runs";
       case Request.AskSchedules ignored -> "the schedules";
+      case Request.AskRecovery ignored -> "the state of the recovery";
       case Request.AskQueues ignored -> "the queues";
       case Request.OfWorker worker -> "the tasks of " + worker.node();
       case Request.AskCluster ignored -> "the status";

@@ -146,6 +146,8 @@ public final class ClientCodec {
       case Request.ChangeSchedule change -> out.setChangeSchedule(ClusterCodec.encode(change));
       case Request.PutQueue put -> out.setPutQueue(QueueCodec.encode(put));
       case Request.ChangeQueue change -> out.setChangeQueue(QueueCodec.encode(change));
+      case Request.AskRecovery ask -> out.setAskRecovery(ask.afterId());
+      case Request.ChangeRecovery change -> out.setChangeRecovery(WireCodec.encode(change));
       case Request.AskQueues ask ->
           out.setAskQueues(ClientProto.AskQueues.newBuilder().setName(ask.name()));
       case Request.AskSchedules ask ->
@@ -364,6 +366,8 @@ public final class ClientCodec {
           case CHANGE_SCHEDULE -> ClusterCodec.decode(in.getChangeSchedule());
           case PUT_QUEUE -> QueueMessages.checked(() -> QueueCodec.decode(in.getPutQueue()));
           case CHANGE_QUEUE -> QueueMessages.checked(() -> QueueCodec.decode(in.getChangeQueue()));
+          case ASK_RECOVERY -> new Request.AskRecovery(in.getAskRecovery());
+          case CHANGE_RECOVERY -> WireCodec.decode(in.getChangeRecovery());
           case ASK_QUEUES -> new Request.AskQueues(in.getAskQueues().getName());
           case ASK_SCHEDULES -> new Request.AskSchedules(in.getAskSchedules().getId());
           case AWAIT_UPDATE ->
@@ -488,6 +492,11 @@ public final class ClientCodec {
       case Answer.Listed listed -> out.setPage(RunCodec.encode(listed));
       case Answer.History history -> out.setHistory(RunCodec.encode(history));
       case Answer.Replicas replicas -> out.setReplicas(RunCodec.encode(replicas.replicas()));
+      case Answer.RecoveryPage page ->
+          out.setRecoveryPage(
+              ClientProto.RecoveryPage.newBuilder()
+                  .setState(page.state())
+                  .addAllHeldIds(page.heldIds()));
       case Answer.Queues queues -> out.setQueues(QueueMessages.encode(queues));
       case Answer.Schedules schedules -> out.setSchedules(ClusterCodec.encode(schedules));
       case Answer.BackupPart backup ->
@@ -555,6 +564,9 @@ public final class ClientCodec {
           case PAGE -> RunCodec.decode(in.getPage());
           case HISTORY -> RunCodec.decode(in.getHistory());
           case REPLICAS -> new Answer.Replicas(RunCodec.decode(in.getReplicas()));
+          case RECOVERY_PAGE ->
+              new Answer.RecoveryPage(
+                  in.getRecoveryPage().getState(), in.getRecoveryPage().getHeldIdsList());
           case QUEUES -> QueueMessages.decode(in.getQueues());
           case SCHEDULES -> ClusterCodec.decode(in.getSchedules());
           case BACKUP_PART ->

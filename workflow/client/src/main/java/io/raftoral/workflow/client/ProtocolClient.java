@@ -5,6 +5,7 @@ import io.raftoral.workflow.ChangePage;
 import io.raftoral.workflow.ClientCall;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientProvider;
+import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.HistoryDetails;
@@ -878,6 +879,11 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   @Override
   public Schedules schedules() {
     return new ProtocolSchedules(this::ask, PAYLOADS);
+  }
+
+  @Override
+  public ClusterRecovery recovery() {
+    return new ProtocolRecovery(this::ask);
   }
 
   @Override

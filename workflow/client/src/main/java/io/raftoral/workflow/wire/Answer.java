@@ -2,6 +2,7 @@ package io.raftoral.workflow.wire;
 
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.ClientProto.RestartFacts;
+import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.workflow.BranchFailedException;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
@@ -301,6 +302,9 @@ public sealed interface Answer {
 
   /** Answers {@link Request.AskQueues}. */
   record Queues(List<QueueDescription> queues) implements Answer {}
+
+  /** Answers {@link Request.AskRecovery}. */
+  record RecoveryPage(RecoveryState state, List<String> heldIds) implements Answer {}
 
   /**
    * Answers {@link Request.TakeBackup}.

@@ -144,6 +144,9 @@ public enum FormatFeature {
   /** Every member serves watches. They change nothing that is stored. */
   WATCHES(Format.SIXTH),
 
+  /** A restored cluster may hold its workflows, and rollouts ignore standby members. */
+  RECOVERY(Format.SIXTH),
+
   /** Runs record their edition. */
   EDITIONS(Format.SIXTH),
 

@@ -656,6 +656,38 @@ public sealed interface Request {
   /** Reads a queue, or all queues if the name is empty. */
   record AskQueues(String name) implements Read {}
 
+  /** Reads the state of the recovery, and a page of the held IDs that follow {@code afterId}. */
+  record AskRecovery(String afterId) implements Read {}
+
+  /** An operator's change to a restored cluster. Every kind is idempotent. */
+  record ChangeRecovery(ChangeRecovery.Kind kind, List<String> ids, String requestId)
+      implements Command {
+    /** The maximum number of workflow IDs in a request or response. */
+    public static final int MAX_IDS = 500;
+
+    /** The change. The ordinals are stored. */
+    public enum Kind {
+      KEEP_HELD,
+      RESUME_OTHERS,
+      RESUME,
+      CONFIRM_ORIGINAL_GONE,
+      /** Proposed only by the leader, with the restore ID as the request ID. */
+      ASSIGN_ID
+    }
+
+    @Override
+    public String workflowId() {
+      return "";
+    }
+
+    @Override
+    public String shown() {
+      return "the recovery step "
+          + kind
+          + (ids.isEmpty() ? "" : " for " + ids.size() + " IDs from \"" + ids.getFirst() + "\"");
+    }
+  }
+
   /**
    * Changes who is a member of the cluster.
    *

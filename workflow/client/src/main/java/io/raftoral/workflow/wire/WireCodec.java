@@ -154,4 +154,24 @@ public final class WireCodec {
     return new Request.ChangeExporter(
         in.getName(), kind, in.getWorkflowId(), in.getRun(), in.getRequestId());
   }
+
+  /** Encodes a change of a restored cluster. */
+  @SuppressWarnings("EnumOrdinal")
+  public static WorkflowProto.ChangeRecovery encode(Request.ChangeRecovery change) {
+    return WorkflowProto.ChangeRecovery.newBuilder()
+        .setKind(change.kind().ordinal())
+        .addAllWorkflowIds(change.ids())
+        .setRequestId(change.requestId())
+        .build();
+  }
+
+  /** Decodes a change of a restored cluster. */
+  public static Request.ChangeRecovery decode(WorkflowProto.ChangeRecovery in) {
+    Request.ChangeRecovery.Kind[] kinds = Request.ChangeRecovery.Kind.values();
+    if (in.getKind() < 0 || in.getKind() >= kinds.length) {
+      throw new UnknownCommandException("a recovery step");
+    }
+    return new Request.ChangeRecovery(
+        kinds[in.getKind()], in.getWorkflowIdsList(), in.getRequestId());
+  }
 }

@@ -182,6 +182,8 @@ class ClientCodecTest {
             "1-2"),
         new Request.ChangeQueue("q", Request.ChangeQueue.Kind.PURGE, "r", "1-2"),
         new Request.AskQueues("q"),
+        new Request.AskRecovery(""),
+        new Request.ChangeRecovery(Request.ChangeRecovery.Kind.RESUME, List.of("a", "b"), "r"),
         new Request.Restart("id", 7, 2, "r"),
         new Request.Restart("id", 7, 2, "r", 17),
         new Request.Restart("id", 7, 2, "r", 0, "mia", true),

@@ -9,7 +9,11 @@ import io.raftoral.workflow.engine.cluster.Proposer;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.Request;
 import java.util.HexFormat;
+import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * Raises the group's {@link Format} as soon as every member has announced a newer one. The leader
@@ -23,6 +27,7 @@ final class FormatUpgrader implements ProposalListener {
   private final Proposer proposer;
   private final ClusterCapabilities capabilities;
   private final GroupClock clock;
+  private final BooleanSupplier needsRestoreId;
 
   /** The last format that was proposed and not rejected. Members may announce a newer one later. */
   @GuardedBy("this")
@@ -32,7 +37,9 @@ final class FormatUpgrader implements ProposalListener {
       EngineRuntime runtime,
       Proposer proposer,
       ClusterCapabilities capabilities,
-      GroupClock clock) {
+      GroupClock clock,
+      BooleanSupplier needsRestoreId) {
+    this.needsRestoreId = needsRestoreId;
     this.runtime = runtime;
     this.proposer = proposer;
     this.capabilities = capabilities;
@@ -50,9 +57,16 @@ final class FormatUpgrader implements ProposalListener {
     maybeRaise();
   }
 
-  /** Proposes a newer format if every member has announced it. */
+  /** Proposes a newer format if every member has announced it, and a missing restore ID. */
   void maybeRaise() {
     raise(capabilities.announcedFormat());
+    if (proposer.isLeader()
+        && FormatFeature.RECOVERY.isIn(capabilities.format())
+        && needsRestoreId.getAsBoolean()) {
+      String id = HexFormat.of().toHexDigits(runtime.randomLong());
+      var assign = new Request.ChangeRecovery(Request.ChangeRecovery.Kind.ASSIGN_ID, List.of(), id);
+      proposer.propose(new Command.ChangeRecovery(clock.nowMs(), assign), this);
+    }
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine;
 
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine;
@@ -34,6 +35,7 @@ import io.raftoral.workflow.engine.deploy.ReplayGate;
 import io.raftoral.workflow.engine.export.Exports;
 import io.raftoral.workflow.engine.index.RunIndex;
 import io.raftoral.workflow.engine.index.SearchableFields;
+import io.raftoral.workflow.engine.lifecycle.Hold;
 import io.raftoral.workflow.engine.lifecycle.JournalReplays;
 import io.raftoral.workflow.engine.lifecycle.PayloadCollector;
 import io.raftoral.workflow.engine.lifecycle.Runs;
@@ -70,6 +72,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
@@ -99,6 +102,7 @@ public final class WorkflowEngine implements StateMachine {
    */
   private final StateReader writtenReader;
 
+  private final Hold hold;
   private final Durability durability;
   private final GroupClock clock;
   private final ClusterCapabilities capabilities;
@@ -181,7 +185,7 @@ public final class WorkflowEngine implements StateMachine {
     this.types = new WorkflowTypes(types);
     this.runtime = runtime;
     this.listener = listener;
-    crashGuard = new CrashGuard(config, runtime, null, false);
+
     keys = new KeyLayout(config.group());
     applier = new Applier(keys, store);
     openBatch =
@@ -192,12 +196,14 @@ public final class WorkflowEngine implements StateMachine {
     this.store = openBatch.store();
     reader = applier.reader(this.store);
     writtenReader = new StateReader(keys, store);
+    hold = new Hold(writtenReader);
     clock = new GroupClock(runtime);
     clock.applied(applier.meta().clockMs());
     Deployments deployments =
         new Deployments(config.node(), this.types, fingerprints, applier::deployments);
     capabilities = new ClusterCapabilities(this.types, config.sharing().labels(), deployments);
     capabilities.replaceAnnouncements(reader.nodes());
+    crashGuard = new CrashGuard(config, runtime, null, capabilities.isStandby());
     SearchableFields searchable =
         new SearchableFields(
             reader, this.types::searchable, this.types.searchable(), config.envelopes());
@@ -240,6 +246,7 @@ public final class WorkflowEngine implements StateMachine {
     healthChecks.register(
         "quarantined-runs", NodeProblem.Severity.DEGRADED, crashGuard::healthProblem);
     ownership.lease().setDrainReason("safe mode", crashGuard.isSafeMode());
+    healthChecks.register("held-workflows", NodeProblem.Severity.DEGRADED, hold::healthProblem);
     ReplayGate gate = components().gate;
     healthChecks.register("replay-check", NodeProblem.Severity.DEGRADED, gate::problem);
     healthChecks.register(
@@ -324,6 +331,7 @@ public final class WorkflowEngine implements StateMachine {
             latencies,
             applier.meta().clusterId(),
             crashGuard,
+            hold,
             this::readBarrier);
     components =
         new BoundComponents(
@@ -331,10 +339,21 @@ public final class WorkflowEngine implements StateMachine {
             ownership,
             proposer,
             runs,
-            new Scheduler(runtime, proposer, reader, capabilities, clock, requests::acceptsStarts),
+            new Scheduler(
+                runtime,
+                proposer,
+                reader,
+                capabilities,
+                clock,
+                () -> !hold.coversAll() && requests.acceptsStarts()),
             new DueAlarm<>(runtime, proposer, clock, Command.QueueDue::new),
             new DueAlarm<>(runtime, proposer, clock, Command.RevokePermits::new),
-            new FormatUpgrader(runtime, proposer, capabilities, clock),
+            new FormatUpgrader(
+                runtime,
+                proposer,
+                capabilities,
+                clock,
+                () -> !origin.isEmpty() && recovery().getRestoreId().isEmpty()),
             new Exports(
                 new Exports.Services(
                     config, runtime, proposer, clock, reader, writtenReader, origin),
@@ -493,12 +512,22 @@ public final class WorkflowEngine implements StateMachine {
    * @param safeMode whether to execute no workflow code at all
    */
   public void guardAgainstCrashes(CrashStore crashes, boolean safeMode) {
-    crashGuard = new CrashGuard(config, runtime, crashes, safeMode);
+    crashGuard = new CrashGuard(config, runtime, crashes, safeMode || isStandby());
   }
 
   /** Whether this node executes no workflow code. */
   public boolean isSafeMode() {
     return crashGuard.isSafeMode();
+  }
+
+  /** Whether this node is a standby, which is always in safe mode. */
+  public boolean isStandby() {
+    return capabilities.isStandby();
+  }
+
+  /** Returns the node IDs of the standby members. */
+  public Set<Long> standbys() {
+    return capabilities.standbys();
   }
 
   /** Serves an ownership request from another node. */
@@ -529,6 +558,11 @@ public final class WorkflowEngine implements StateMachine {
   /** Returns the settings on which the members must agree. */
   public SharedSettings sharedSettings() {
     return capabilities.settings();
+  }
+
+  /** Returns what the last restore has recorded, as applied on this node. */
+  public RecoveryState recovery() {
+    return hold.state();
   }
 
   /** Returns this node's codec and payload store. */
@@ -776,6 +810,10 @@ public final class WorkflowEngine implements StateMachine {
       bound.applied(event);
       index.onApplied(event);
       dispatch(event);
+    }
+    if (!applier.recovery().equals(hold.state())) {
+      openBatch.write();
+      bound.onHoldChanged(events);
     }
     applier.reportRevisions(bound::setRevision);
     bound.onBatchApplied();

@@ -573,6 +573,12 @@ public final class RaftoralMetrics implements MeterBinder {
   }
 
   private static void bindEngine(Binding binding) {
+    binding.gauge(
+        "raftoral.standby.lag",
+        "seconds",
+        "Age of the oldest commit that a standby lacks; 0 on followers",
+        Tags.empty(),
+        Measurements::standbyLagSeconds);
     binding.liveGauge(
         "raftoral.engine.active",
         "1 if this node is the leader and is ready",

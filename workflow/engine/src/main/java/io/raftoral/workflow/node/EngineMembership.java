@@ -46,4 +46,9 @@ record EngineMembership(WorkflowEngine engine) implements ReplicatedMembership {
   public boolean supportsMovesAndReuse() {
     return FormatFeature.MEMBER_MOVES.isIn(engine.views().format());
   }
+
+  @Override
+  public boolean isStandby(long node) {
+    return engine.standbys().contains(node);
+  }
 }

@@ -42,6 +42,7 @@ import java.util.stream.Stream;
  * @param warnings the number of warnings that {@code raftoral cluster status} shows for this node
  * @param healthChecks the result of every health check
  * @param build the result of the replay check
+ * @param standbyLagSeconds see {@link StandbyMonitor}
  */
 public record Measurements(
     String cluster,
@@ -68,7 +69,8 @@ public record Measurements(
     int warnings,
     Map<String, Exports.Stats> exports,
     List<HealthChecks.CheckResult> healthChecks,
-    BuildStatus build) {
+    BuildStatus build,
+    double standbyLagSeconds) {
   /** Returns the tag values of all rejection causes. */
   public static List<String> refusalCauses() {
     return Stream.of(Refusal.values()).map(Measurements::causeTag).toList();

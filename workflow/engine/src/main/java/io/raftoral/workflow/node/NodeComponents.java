@@ -91,6 +91,7 @@ final class NodeComponents {
   private final ClockSkewMonitor clock;
   private final CertificateMonitor certificates;
   private final PauseMonitor pauses;
+  private final StandbyMonitor standbys;
   private final UserCodeMonitor userCode;
   private final EngineReplica replica;
 
@@ -155,6 +156,16 @@ final class NodeComponents {
       RosterFile rosterFile = new RosterFile(directory);
       Roster storedRoster = rosterFile.newest(engine.roster());
       Roster initialRoster = storedRoster.revision() == 0 ? self.roster().get() : storedRoster;
+      if (engine.isStandby()
+          && initialRoster
+              .node(id)
+              .filter(node -> node.standing() == Roster.Standing.VOTER)
+              .isPresent()) {
+        throw new ConfigurationException(
+            "node "
+                + settings.name()
+                + " cannot be a standby, because it is a voter. Add a standby with `raftoral cluster add --learner`, and start it with join and an empty directory");
+      }
       members =
           new Members(
               settings.cluster(),
@@ -313,6 +324,11 @@ final class NodeComponents {
           .healthChecks()
           .register("snapshot-transfer", NodeProblem.Severity.DEGRADED, transfers::healthProblem);
       transfers.start();
+      standbys = new StandbyMonitor(engine::standbys);
+      engine
+          .healthChecks()
+          .register("standby-lag", NodeProblem.Severity.DEGRADED, standbys::healthProblem);
+      standbys.poll(group, requestThreads::schedule);
       refresher.start();
       replication.bootstrap().awaitIfAlone();
       complete = true;
@@ -353,7 +369,8 @@ final class NodeComponents {
         replica.warnings().size(),
         engine.exportStats(),
         engine.healthChecks().results(),
-        engine.replayGate().status());
+        engine.replayGate().status(),
+        standbys.lagSeconds());
   }
 
   /** Returns the port that was actually bound. */

@@ -1,12 +1,14 @@
 package io.raftoral.workflow.node;
 
 import io.raftoral.node.BackupSource;
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.membership.ConfState;
 import io.raftoral.raft.message.HardState;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.Identity;
 import io.raftoral.storage.LogLayout;
+import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.rocksdb.RocksStateStore;
 import io.raftoral.workflow.Backup;
@@ -16,6 +18,7 @@ import io.raftoral.workflow.NodeProvider;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.ReplayReport;
+import io.raftoral.workflow.engine.state.apply.Restores;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateImage.NewCluster;
@@ -26,7 +29,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Starts nodes for {@link io.raftoral.workflow.NodeBuilder} and restores data directories from
@@ -38,6 +43,13 @@ import org.jspecify.annotations.Nullable;
  * members of the new cluster.
  */
 public final class NodeStarter implements NodeProvider {
+  /** The warning for a restore without the hold. */
+  public static final String WITHOUT_HOLD =
+      "restored without the hold, so workflows continue at once. Side effects since the backup may run twice, and new ones may get used keys and be skipped. To review them first, restore with --hold or restoreAndHold";
+
+  private static final KeyLayout KEYS = new KeyLayout(NodeComponents.GROUP);
+  private static final Logger LOG = QueuedLog.of(NodeStarter.class);
+
   /** For the service loader. */
   public NodeStarter() {}
 
@@ -57,14 +69,23 @@ public final class NodeStarter implements NodeProvider {
    */
   @Override
   public Backup restore(Restored node, Path file) {
-    return restore(node, file, null);
+    return restore(node, file, null, false);
+  }
+
+  @Override
+  public Backup restoreAndHold(Restored node, Path file) {
+    return restore(node, file, null, true);
+  }
+
+  public static Backup restore(Restored node, Path file, String origin) {
+    return restore(node, file, origin, false);
   }
 
   /**
    * Like {@link #restore(Restored, Path)}, but a non-null {@code origin} replaces the backup's ID
    * as the new cluster's origin.
    */
-  public static Backup restore(Restored node, Path file, @Nullable String origin) {
+  public static Backup restore(Restored node, Path file, @Nullable String origin, boolean hold) {
     Identity nodeIdentity = identity(node);
     Backup backup = BackupFile.read(file, part -> {});
     ConfState members = ConfState.ofVoters(List.copyOf(nodeIdentity.initialMembers().values()));
@@ -76,11 +97,17 @@ public final class NodeStarter implements NodeProvider {
     NewCluster newCluster = new NewCluster(members, clusterId);
     restoreDirectory(
         node.dataDir(),
-        origin == null ? source.newClusterIdentity(nodeIdentity) : nodeIdentity.withOrigin(origin),
+        // Nodes that disagree about the hold have different states, and must not connect.
+        nodeIdentity.withOrigin(origin != null ? origin : backup.id() + (hold ? "-held" : "")),
         file,
         backup,
         newCluster,
-        source.newClusterState());
+        source.newClusterState(),
+        store -> {
+          if (!Restores.record(KEYS, store, hold, clusterId(backup, node.cluster())).getAllHeld()) {
+            LOG.warn("Node {}: {}", node.node(), WITHOUT_HOLD);
+          }
+        });
     return backup;
   }
 
@@ -116,7 +143,8 @@ public final class NodeStarter implements NodeProvider {
         file,
         backup,
         null,
-        source.rejoiningState());
+        source.rejoiningState(),
+        _ -> {});
     return backup;
   }
 
@@ -141,13 +169,14 @@ public final class NodeStarter implements NodeProvider {
       Path file,
       Backup backup,
       @Nullable NewCluster newCluster,
-      HardState hardState) {
+      HardState hardState,
+      Consumer<StateStore> finish) {
     try {
       DataDirectory.fill(
           directory,
           nodeIdentity,
           data -> {
-            SnapshotMetadata applied = restoreState(data, file, backup, newCluster);
+            SnapshotMetadata applied = restoreState(data, file, backup, newCluster, finish);
             BackupSource.createLog(data, LogLayout.ROCKSDB, hardState, applied);
           });
     } catch (StorageException e) {
@@ -161,10 +190,13 @@ public final class NodeStarter implements NodeProvider {
   }
 
   private static SnapshotMetadata restoreState(
-      DataDirectory data, Path file, Backup backup, @Nullable NewCluster newCluster) {
+      DataDirectory data,
+      Path file,
+      Backup backup,
+      @Nullable NewCluster newCluster,
+      Consumer<StateStore> finish) {
     RocksStateStore store = RocksStateStore.open(data.statePath());
-    try (StateImage.Staging staging =
-        new StateImage.Staging(new KeyLayout(NodeComponents.GROUP), store, newCluster)) {
+    try (StateImage.Staging staging = new StateImage.Staging(KEYS, store, newCluster)) {
       BackupFile.read(file, staging::add);
       SnapshotMetadata applied = staging.stagedMetadata();
       if (applied.index() != backup.index() || applied.term() != backup.indexTerm()) {
@@ -177,6 +209,7 @@ public final class NodeStarter implements NodeProvider {
                 + applied);
       }
       staging.install();
+      finish.accept(store);
       return applied;
     } finally {
       store.close();

@@ -121,7 +121,8 @@ final class UserCodeMonitor implements AutoCloseable {
   }
 
   private @Nullable String safeMode() {
-    return engine.isSafeMode()
+    boolean votes = engine.configuration().voters().contains(members.self().id());
+    return engine.isSafeMode() && (votes || !engine.isStandby())
         ? SAFE_MODE
             + ", so this node executes no workflow code: restart it without safe mode to resume"
         : null;

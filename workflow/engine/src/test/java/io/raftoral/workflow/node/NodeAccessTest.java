@@ -56,6 +56,7 @@ class NodeAccessTest extends RequestServerFixture {
       AskNode brief: joiner member operator reader service starter worker
       AskPermit: member
       AskQueues: member operator reader service
+      AskRecovery: member operator reader service
       AskSchedules: member operator reader service
       AskStatistics: member operator reader service
       AskTasks: member operator reader service worker
@@ -69,6 +70,7 @@ class NodeAccessTest extends RequestServerFixture {
       ChangeExporter: member operator
       ChangeMember: member operator
       ChangeQueue: member operator
+      ChangeRecovery: member operator
       ChangeSchedule: member operator
       CreateSchedule: member operator
       Delete: member operator

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.cluster;
 
 import io.raftoral.raft.membership.ConfState;
+import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.owners.Ownership;
@@ -20,6 +21,7 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -40,6 +42,8 @@ import org.jspecify.annotations.Nullable;
  * new cluster must work with a majority. For the format it counts as the oldest release, because
  * writes in a newer format cannot be undone.
  *
+ * <p>A standby counts as a member only for the format, so its outage blocks no deployment.
+ *
  * <p>Written by the apply thread and read by any thread.
  */
 public final class ClusterCapabilities implements Ownership.Policy {
@@ -54,6 +58,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   private volatile Map<Long, NodeTypes> nodes = Map.of();
   private volatile List<Long> members = List.of();
+  private volatile List<Long> membersWithStandbys = List.of();
+  private volatile Set<Long> standbys = Set.of();
   private volatile List<TypeVersion> limitedTypes = List.of();
   private volatile boolean gated;
   private final SharedSettings settings = new SharedSettings();
@@ -114,7 +120,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     }
     configuration = present;
     // The next learners are a subset of the outgoing voters, so they are included.
-    members =
+    membersWithStandbys =
         Stream.of(present.voters(), present.votersOutgoing(), present.learners())
             .flatMap(List::stream)
             .distinct()
@@ -125,6 +131,17 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /** Sets the group's format. */
   public void setFormat(int present) {
     format = present;
+    onAnnouncementsChanged();
+  }
+
+  @Override
+  public boolean isStandby() {
+    return labels.contains(NodeSettings.STANDBY_LABEL);
+  }
+
+  /** The learners that have announced that they are standbys. */
+  public Set<Long> standbys() {
+    return standbys;
   }
 
   /**
@@ -184,7 +201,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /** The newest format that every member has announced. */
   public int announcedFormat() {
     Map<Long, NodeTypes> announced = nodes;
-    return members.stream()
+    return membersWithStandbys.stream()
         .map(announced::get)
         .mapToInt(node -> node == null ? Format.FIRST : node.format())
         .min()
@@ -194,7 +211,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /** Returns the newest format that all members support, ignoring those that have never been up. */
   public int formatOfSeenMembers() {
     Map<Long, NodeTypes> announced = nodes;
-    return members.stream()
+    return membersWithStandbys.stream()
         .map(announced::get)
         .filter(Objects::nonNull)
         .mapToInt(NodeTypes::format)
@@ -209,7 +226,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   public boolean mayRaiseFormat() {
     Map<Long, NodeTypes> announced = nodes;
     return format < Format.NEWEST
-        && members.stream()
+        && membersWithStandbys.stream()
             .map(announced::get)
             .allMatch(node -> node == null || node.format() > format);
   }
@@ -275,6 +292,16 @@ public final class ClusterCapabilities implements Ownership.Policy {
   }
 
   private void onAnnouncementsChanged() {
+    standbys =
+        nodes.values().stream()
+            .filter(node -> node.announcement().isStandby())
+            .map(NodeTypes::node)
+            .filter(configuration.learners()::contains)
+            .collect(Collectors.toUnmodifiableSet());
+    members =
+        membersWithStandbys.stream()
+            .filter(id -> !standbys.contains(id) || !FormatFeature.RECOVERY.isIn(format))
+            .toList();
     List<NodeTypes> ofMembers =
         nodes.values().stream().filter(node -> isMember(node.node())).toList();
     limitedTypes = TypePlacement.limitedTypes(ofMembers);
@@ -310,6 +337,10 @@ public final class ClusterCapabilities implements Ownership.Policy {
    */
   public boolean isTypeLimitReached() {
     return owners.types().size() >= OwnerTable.MAX_TYPES;
+  }
+
+  public boolean hasTypeSlots() {
+    return !owners.types().isEmpty();
   }
 
   /**
@@ -350,7 +381,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     }
     Map<Long, NodeTypes> announced = nodes;
     List<String> outdatedMembers =
-        members.stream()
+        membersWithStandbys.stream()
             .filter(
                 member -> announced.get(member) == null || announced.get(member).format() < needed)
             .map(
@@ -381,7 +412,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
 
   /** Whether a member has this name, or has not announced its name yet. */
   public boolean mayBeMember(String name) {
-    return members.stream()
+    return membersWithStandbys.stream()
         .map(this::nodeName)
         .anyMatch(each -> each.isEmpty() || each.equals(name));
   }

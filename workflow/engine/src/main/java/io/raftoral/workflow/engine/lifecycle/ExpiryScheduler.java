@@ -97,6 +97,7 @@ final class ExpiryScheduler implements ProposalListener {
     try {
       if (FormatFeature.EXPIRY_INDEX.isIn(services.capabilities().format())
           && !services.capabilities().hasUnregisteredExporter()
+          && !services.reader().recovery().getAllHeld()
           && services.proposer().appliedIndex() >= proposedIndex) {
         List<Command> commands = nextCommands();
         busy = !commands.isEmpty() || nextRetained != NO_SWEEP;

@@ -73,6 +73,7 @@ public final class Runs {
 
   private final WorkflowTypes types;
   private final RunServices services;
+  private final Hold hold;
 
   /** Sorted by run number, so that the iteration order is the same on every node. */
   private final ConcurrentSkipListMap<Long, RunHost> hosts = new ConcurrentSkipListMap<>();
@@ -117,7 +118,9 @@ public final class Runs {
       LatencyRecorder.Composite latencies,
       String clusterId,
       CrashGuard crashGuard,
+      Hold hold,
       Supplier<CompletableFuture<?>> readBarriers) {
+    this.hold = hold;
     types = capabilities.types();
     memory = new RunMemory(runtime, config.limits().maxRunMemoryBytes());
     LingerBuffer lingerBuffer = new LingerBuffer(runtime);
@@ -155,7 +158,7 @@ public final class Runs {
             memory);
     warnings = new WarningReporter(services);
 
-    sleeping = new SleepingRuns(services, hosts.values(), memory);
+    sleeping = new SleepingRuns(services, hosts.values(), memory, hold);
     watchdog = new Watchdog(services, hosts.values());
     retention = new Retention(services);
     slotHandoff = new SlotHandoff(services, hosts.values());
@@ -181,6 +184,9 @@ public final class Runs {
   }
 
   private void startReplica(RunInfo info, RunHead head, boolean isNewRun) {
+    if (hold.covers(info.workflowId()) || services.capabilities().isStandby()) {
+      return;
+    }
     RunHost host =
         new RunHost(
             services,
@@ -259,9 +265,13 @@ public final class Runs {
     return services.ownership().owns(run.ownerSlot());
   }
 
-  /** Whether no live node has a run's type, or this node owns it in safe mode. Any thread. */
+  /**
+   * Whether a run is held, no live node has its type, or this node owns it in safe mode. Any
+   * thread.
+   */
   public boolean cannotExecute(RunInfo run) {
     return Holder.NOBODY.equals(services.ownership().owners().owner(run.ownerSlot()))
+        || hold.covers(run.workflowId())
         || isSafeMode() && owns(run);
   }
 
@@ -366,6 +376,7 @@ public final class Runs {
       case Applied.Expiring expiring -> retention.prefetchExpiring(expiring.runs());
       case Applied.Warned warned -> warnings.onApplied(warned);
       case Applied.Removed removed -> {}
+      case Applied.Resumed resumed -> {}
       case Applied.RequestHandled requested -> {}
       case Applied.Announced announced -> {}
       case Applied.FormatRaised raised -> {}
@@ -389,6 +400,28 @@ public final class Runs {
           host.onRunEnded();
         }
       }
+    }
+  }
+
+  /** Creates the replicas of resumed runs, once the batch has been dispatched and written. */
+  public void onHoldChanged(List<Applied> events) {
+    StateReader reader = services.reader();
+    boolean coveredAll = hold.coversAll();
+    hold.reload();
+    if (coveredAll && !hold.coversAll()) {
+      reader.awakeRuns().forEach(this::startResumed);
+    }
+    for (Applied event : events) {
+      RunInfo info = event instanceof Applied.Resumed(String id) ? reader.info(id) : null;
+      if (info != null) {
+        startResumed(info, reader.head(info));
+      }
+    }
+  }
+
+  private void startResumed(RunInfo info, RunHead head) {
+    if (!head.status().ended() && !head.isAsleep() && !hosts.containsKey(info.run())) {
+      startReplica(info, head);
     }
   }
 
@@ -481,6 +514,7 @@ public final class Runs {
   public void restored(Map<RunInfo, RunHead> awake) {
     services.tasks().onRestored(services.reader().executions());
     versionProbe.clear();
+    hold.reload();
     Map<Long, RunHost> previousHosts = new TreeMap<>(hosts);
     awake.forEach(
         (info, head) -> {
@@ -664,10 +698,11 @@ public final class Runs {
    */
   public boolean isCodeOnlyElsewhere(RunInfo run) {
     Holder owner = services.ownership().owners().owner(run.ownerSlot());
-    return run.ownerSlot() != run.slot()
-        && types.find(run.type(), run.version()) == null
-        && owner != null
-        && !owner.equals(Holder.NOBODY);
+    return services.capabilities().isStandby()
+        || run.ownerSlot() != run.slot()
+            && types.find(run.type(), run.version()) == null
+            && owner != null
+            && !owner.equals(Holder.NOBODY);
   }
 
   /**
@@ -779,6 +814,11 @@ public final class Runs {
   public long cancelledMs(long run) {
     RunHost host = hosts.get(run);
     return host == null ? 0 : host.requests().cancelledMs();
+  }
+
+  /** The hold of a restored cluster. */
+  public Hold hold() {
+    return hold;
   }
 
   /** The memory budget of these runs. */

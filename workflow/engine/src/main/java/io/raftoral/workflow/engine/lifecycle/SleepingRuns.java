@@ -77,6 +77,7 @@ public final class SleepingRuns implements SleepScheduler {
 
   private final Collection<RunHost> hosts;
   private final RunMemory memory;
+  private final Hold hold;
 
   private final AtomicBoolean sweeping = new AtomicBoolean();
   private final AtomicBoolean checking = new AtomicBoolean();
@@ -92,7 +93,8 @@ public final class SleepingRuns implements SleepScheduler {
   @GuardedBy("this")
   private long timerGeneration;
 
-  SleepingRuns(RunServices services, Collection<RunHost> hosts, RunMemory memory) {
+  SleepingRuns(RunServices services, Collection<RunHost> hosts, RunMemory memory, Hold hold) {
+    this.hold = hold;
     this.services = services;
     settings = services.config().sleep();
     wakeAheadMs = Math.min(MAX_WAKE_AHEAD_MS, settings.minSleepMs() / 2);
@@ -263,7 +265,7 @@ public final class SleepingRuns implements SleepScheduler {
     } else if (earliestWakeMs > services.clock().nowMs() + wakeAheadMs) {
       checking.set(false);
       scheduleCheck(0);
-    } else if (!memory.allowsWaking()) {
+    } else if (!memory.allowsWaking() || hold.coversAll()) {
       checking.set(false);
       scheduleCheck(RECHECK_MS);
     } else {

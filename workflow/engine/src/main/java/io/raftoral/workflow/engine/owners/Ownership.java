@@ -85,6 +85,9 @@ public final class Ownership {
 
     boolean isMember(long node);
 
+    /** Whether this node is a standby. It requests no lease, so no release gives it slots. */
+    boolean isStandby();
+
     /**
      * Whether a member has announced its capabilities and settings. A newly added member may not be
      * running yet.
@@ -148,7 +151,7 @@ public final class Ownership {
             () -> owners().version(),
             this::requestRenewal,
             handoffHandler,
-            () -> owners().isInEffect() || policy.isEveryNodeEnabled(),
+            () -> !policy.isStandby() && (owners().isInEffect() || policy.isEveryNodeEnabled()),
             () -> connections.disconnectedPeers(),
             witnesses);
     relayReceiver = new RelayReceiver(group, holder -> owners().owners().contains(holder));

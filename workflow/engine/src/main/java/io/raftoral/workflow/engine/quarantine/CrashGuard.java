@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.quarantine;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.quarantine.ExecutionTable.Location;
@@ -94,7 +95,7 @@ public final class CrashGuard {
           node,
           onProbation);
     }
-    if (safeMode) {
+    if (safeMode && !config.sharing().labels().contains(NodeSettings.STANDBY_LABEL)) {
       LOG.warn("Node {} is in safe mode and executes no workflow code", node);
     }
   }

@@ -44,6 +44,7 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -124,6 +125,14 @@ public final class EngineViews {
 
   /** Serves a read request from the state that this node has applied. */
   public Answer answer(Request.Read request) {
+    // A standby may lack the code that these need. A search by change ID asks the other nodes.
+    if (capabilities.isStandby()
+        && (request instanceof Request.AskTypes
+            || request instanceof Request.Search search
+                && !SearchConditions.asksForChange(search.search().filter()))) {
+      return new Answer.Refused(
+          Refusal.UNAVAILABLE, config.node() + " is a standby; try another node");
+    }
     return switch (request) {
       case Request.Query query -> {
         byte[] json = query(query.workflowId(), query.name(), query.argumentJson());
@@ -140,6 +149,9 @@ public final class EngineViews {
       case Request.ListRuns list -> new Answer.Listed(list(list.filter()));
       case Request.AskSchedules ask -> schedules(ask.id());
       case Request.AskQueues ask -> queues(ask.name());
+      case Request.AskRecovery ask ->
+          new Answer.RecoveryPage(
+              reader.recovery(), reader.heldIds(ask.afterId(), Request.ChangeRecovery.MAX_IDS));
       case Request.AskTypes _ -> new Answer.Types(types.describe());
       case Request.Search search -> new Answer.Matches(finder.search(search.search()));
       case Request.AskStatistics ask ->
@@ -482,12 +494,16 @@ public final class EngineViews {
     return queries.execute(id, name, argumentJson);
   }
 
-  /** Whether the run's type is limited to certain nodes and is not registered on this one. */
+  /**
+   * Whether this is a standby, or the run's type is limited to certain nodes and is not registered
+   * on this one.
+   */
   public boolean lacksCode(String id) {
-    RunInfo info = reader.info(id);
-    return info != null
-        && info.ownerSlot() != info.slot()
-        && types.find(info.type(), info.version()) == null;
+    RunInfo info = capabilities.hasTypeSlots() ? reader.info(id) : null;
+    return capabilities.isStandby()
+        || info != null
+            && info.ownerSlot() != info.slot()
+            && types.find(info.type(), info.version()) == null;
   }
 
   /** Returns the type of a workflow's latest run; empty if there is none. */
@@ -551,7 +567,11 @@ public final class EngineViews {
     }
     return new RunReplica(
         config.node(),
-        head.status().ended() ? RunReplica.State.ENDED : RunReplica.State.ASLEEP,
+        head.status().ended()
+            ? RunReplica.State.ENDED
+            : capabilities.isStandby() || runManager.hold().covers(id)
+                ? RunReplica.State.COLD
+                : RunReplica.State.ASLEEP,
         null,
         List.of(),
         position);

@@ -362,6 +362,12 @@ public final class RunFinder {
   }
 
   private List<RunActivity> activities(RunInfo info, RunHead head, QueueDiagnosis diagnosis) {
+    Runs local = runs.get();
+    if (!head.status().ended() && local != null && local.hold().covers(info.workflowId())) {
+      Instant since =
+          Instant.ofEpochMilli(Math.max(info.startedMs(), local.hold().state().getStateTimeMs()));
+      return List.of(new RunActivity("", "held", "", 0, since, null, "", null, "", null));
+    }
     return withOverdueCancel(
         diagnosis.annotate(info, head, rawActivities(info, head)), cancelledMs(head));
   }

@@ -149,6 +149,15 @@ final class Commands {
         requireFormatOrFailFast(FormatFeature.EXPORTERS, change.shown());
         yield new Command.ChangeExporter(clock.nowMs(), change);
       }
+      case Request.ChangeRecovery change -> {
+        if (change.ids().size() > Request.ChangeRecovery.MAX_IDS
+            || change.kind() == Request.ChangeRecovery.Kind.ASSIGN_ID) {
+          throw RequestErrors.badRequest(change.shown() + " is internal, or has too many IDs");
+        }
+        change.ids().forEach(RunInfo::checkId);
+        requireFormatOrFailFast(FormatFeature.RECOVERY, change.shown());
+        yield new Command.ChangeRecovery(clock.nowMs(), change);
+      }
       case Request.Delete delete -> {
         RunInfo.checkId(delete.workflowId());
         requireFormatOrFailFast(FormatFeature.RUN_DELETION, delete.shown());

@@ -77,6 +77,12 @@ public final class RequestErrors {
               "the run of workflow \""
                   + id
                   + "\" was not deleted: it has not been exported yet; try again, or skip its export (raftoral cluster skip-export)");
+      case NOT_HELD ->
+          badRequest(
+              "a workflow that should stay held may already be running: it was resumed, or the cluster was not restored with the hold. raftoral recovery status shows what is held");
+      case ALL_HELD ->
+          badRequest(
+              "all workflows are held, so none was resumed. First name those that stay held, with resumeExcept or raftoral recovery resume --except");
       case NO_EXPORTER ->
           badRequest(
               "the cluster has no exporter of this name; check the nodes' configuration, or the warnings of raftoral cluster status");

@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.apply;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.raft.membership.ConfState;
@@ -172,6 +173,11 @@ public final class Applier {
     return writer.exporters.progress();
   }
 
+  /** Returns what the last restore has recorded. */
+  public RecoveryState recovery() {
+    return writer.recovery;
+  }
+
   /** Returns the current owner table. */
   public OwnerTable owners() {
     return writer.owners;
@@ -262,6 +268,7 @@ public final class Applier {
   private void apply(Command command) {
     int firstEvent = writer.events.size();
     writer.meta = writer.meta.withClockAdvanced(command.timeMs());
+    Restores.skipLostRunNumbers(writer);
     switch (command) {
       case Command.Start start -> starts.start(start);
       case Command.StartWithOptions startWithOptions -> starts.startWithOptions(startWithOptions);
@@ -292,6 +299,7 @@ public final class Applier {
       case Command.MigrateFinished migrate -> writer.expiry.migrate(migrate);
       case Command.AdvanceExport advance -> writer.exporters.advance(advance);
       case Command.ChangeExporter change -> writer.exporters.change(change.request());
+      case Command.ChangeRecovery change -> Restores.change(writer, queues, change.request());
       case Command.Delete delete -> RunDeletion.apply(writer, delete);
       case Command.Signal signal -> signals.signal(signal);
       case Command.Cancel cancel -> signals.cancel(cancel);

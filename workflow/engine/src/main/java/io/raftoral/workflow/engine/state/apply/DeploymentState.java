@@ -124,9 +124,15 @@ public final class DeploymentState {
         .toList();
   }
 
+  /** Leaves out standbys, once every member knows them. */
   private boolean isMember(long node) {
+    NodeTypes announced = announcements.get(node);
+    boolean standby =
+        FormatFeature.RECOVERY.isIn(writer.meta.format())
+            && announced != null
+            && announced.announcement().isStandby();
     return configuration.voters().contains(node)
         || configuration.votersOutgoing().contains(node)
-        || configuration.learners().contains(node);
+        || configuration.learners().contains(node) && !standby;
   }
 }

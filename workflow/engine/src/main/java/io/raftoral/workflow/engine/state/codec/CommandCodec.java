@@ -139,6 +139,7 @@ public final class CommandCodec {
                   .setMaxRuns(e.maxRuns())
                   .setMaxLookups(e.maxLookups()));
       case Command.AdvanceExport a -> builder.setAdvanceExport(ExportCodec.encodeAdvance(a));
+      case Command.ChangeRecovery c -> builder.setChangeRecovery(WireCodec.encode(c.request()));
       case Command.ChangeExporter c -> builder.setChangeExporter(WireCodec.encode(c.request()));
       case Command.MigrateFinished m ->
           builder.setMigrateFinished(
@@ -291,6 +292,7 @@ public final class CommandCodec {
           2;
       case Command.ExpireFinished _, Command.MigrateFinished _ -> 6;
       case Command.AdvanceExport _, Command.ChangeExporter _ -> 6;
+      case Command.ChangeRecovery _ -> 7;
       case Command.Delete _ -> 5;
       case Command.AssignSlots a when a.marked() != null -> 5;
       case Command.AssignSlots _,
@@ -462,6 +464,8 @@ public final class CommandCodec {
             e.getMaxLookups());
       }
       case ADVANCE_EXPORT -> ExportCodec.decodeAdvance(timeMs, command.getAdvanceExport());
+      case CHANGE_RECOVERY ->
+          new Command.ChangeRecovery(timeMs, WireCodec.decode(command.getChangeRecovery()));
       case CHANGE_EXPORTER ->
           new Command.ChangeExporter(timeMs, WireCodec.decode(command.getChangeExporter()));
       case MIGRATE_FINISHED ->

@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'C' schedule's id                             Schedule
  * group:8 0xFFFF 'D' due:8 schedule's id                       empty: index of schedules by due time
  * group:8 0xFFFF 'F'                                           the expiry index: see {@link ExpiryKeys}
+ * group:8 0xFFFF 'G'                                           RecoveryState
+ * group:8 0xFFFF 'G' workflow id                               empty: an individually held ID
  * group:8 0xFFFF 'H' node:8 generation:8                       PlaceHolder: a process that has requested permits
  * group:8 0xFFFF 'J' node:8 generation:8 number:8              AskedPlace: a permit request, in {@link RecordPage}s
  * group:8 0xFFFF 'K' part:1                                    LogChecksum: its head (0) and its samples (1)
@@ -69,6 +71,7 @@ public final class KeyLayout {
   private static final byte DUE = 'D';
   private static final byte ENDED = 'E';
   private static final byte EXPIRY = 'F';
+  private static final byte RECOVERY = 'G';
   private static final byte ID = 'I';
   private static final byte PERMIT_HOLDER = 'H';
   private static final byte PERMIT_REQUEST = 'J';
@@ -182,6 +185,23 @@ public final class KeyLayout {
 
   public Range queues() {
     return all(GROUP_SLOT, QUEUE);
+  }
+
+  public byte[] recovery() {
+    return allocateKey(GROUP_SLOT, RECOVERY, 0);
+  }
+
+  public byte[] held(String workflowId) {
+    byte[] bytes = bytes(workflowId);
+    return slotKey(GROUP_SLOT, RECOVERY, bytes.length).put(bytes).array();
+  }
+
+  public Range heldAfter(String workflowId) {
+    return new Range(held(workflowId + '\0'), all(GROUP_SLOT, RECOVERY).to());
+  }
+
+  public static String heldId(byte[] key) {
+    return decodeString(key, SLOT_PREFIX_BYTES + 1);
   }
 
   public byte[] exporters() {

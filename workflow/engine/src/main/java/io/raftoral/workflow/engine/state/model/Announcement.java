@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state.model;
 
+import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.engine.state.model.Build.Code;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.TypeVersion;
@@ -72,6 +73,10 @@ public record Announcement(
 
   /** A limited type, and its label or {@code WorkflowType.SOME_NODES}. */
   public record Placement(TypeVersion type, String runsOn) {}
+
+  public boolean isStandby() {
+    return labels.contains(NodeSettings.STANDBY_LABEL);
+  }
 
   public boolean has(Flag flag) {
     return flags.contains(flag);

@@ -90,6 +90,9 @@ public sealed interface Applied {
   /** The runs with these numbers were removed. */
   record Removed(List<Long> runs) implements Applied {}
 
+  /** An individually held workflow ID was resumed. */
+  record Resumed(String workflowId) implements Applied {}
+
   /** A node announced the workflow types that it can execute. */
   record Announced(Command.NodeTypes node) implements Applied {}
 
@@ -227,6 +230,10 @@ public sealed interface Applied {
     /** The run that an exporter should skip is open or does not exist. */
     NO_FINISHED_RUN,
     TOO_MANY_SKIPPED,
+    /** A workflow that should stay held is not held. */
+    NOT_HELD,
+    /** Single workflows cannot be resumed while all are held. */
+    ALL_HELD,
     /** The run's inbox is full. */
     FULL,
     NO_QUEUE,

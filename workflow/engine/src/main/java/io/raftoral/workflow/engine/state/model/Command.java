@@ -317,6 +317,9 @@ public sealed interface Command {
   /** Attaches or detaches an exporter, or skips a run. Needs format 5. */
   record ChangeExporter(long timeMs, Request.ChangeExporter request) implements Command {}
 
+  /** Changes the hold of a restored cluster. Needs format 6. */
+  record ChangeRecovery(long timeMs, Request.ChangeRecovery request) implements Command {}
+
   /** Deletes one finished run, if it still exists and no other run needs it. Needs format 4. */
   record Delete(long timeMs, String workflowId, long run, String requestId) implements Command {}
 

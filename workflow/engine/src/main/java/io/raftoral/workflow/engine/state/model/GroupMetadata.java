@@ -51,6 +51,19 @@ public record GroupMetadata(
         format, applied, clockMs, nextRun + 1, openRuns + 1, endedRuns, asleepRuns, clusterId);
   }
 
+  /** Skips the run numbers below {@code run}. */
+  public GroupMetadata withNextRunAtLeast(long run) {
+    return new GroupMetadata(
+        format,
+        applied,
+        clockMs,
+        Math.max(nextRun, run),
+        openRuns,
+        endedRuns,
+        asleepRuns,
+        clusterId);
+  }
+
   /** Adds these differences to the run counts. */
   public GroupMetadata plusRuns(long open, long ended, long asleep) {
     return new GroupMetadata(

@@ -132,6 +132,11 @@ public final class QueueState {
     markDirty(queue);
   }
 
+  /** Schedules a dispatch attempt for every queue. */
+  public void scheduleAll() {
+    queues.values().forEach(this::scheduleDispatch);
+  }
+
   private void markDirty(LiveQueue queue) {
     if (!queue.isChanged) {
       queue.isChanged = true;
@@ -408,7 +413,7 @@ public final class QueueState {
       }
       purgeNext(queue);
     }
-    while (queue.waiting > 0 && !queue.paused && !queue.isFull()) {
+    while (queue.waiting > 0 && !queue.paused && !queue.isFull() && !writer.recovery.getAllHeld()) {
       int priority = scheduler.nextPriority(queue);
       if (priority == 0) {
         // Every key with waiters is at its concurrency limit.

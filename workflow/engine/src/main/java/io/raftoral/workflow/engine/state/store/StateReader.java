@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.WorkflowProto;
+import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
@@ -110,6 +111,28 @@ public sealed class StateReader permits StateWriter {
   final GroupMetadata storedMeta() {
     byte[] stored = get(keys.meta());
     return stored == null ? GroupMetadata.EMPTY : RecordCodec.meta(stored);
+  }
+
+  /** Returns what the last restore has recorded; the default instance if there was none. */
+  public RecoveryState recovery() {
+    byte[] stored = get(keys.recovery());
+    return stored == null
+        ? RecoveryState.getDefaultInstance()
+        : RecordCodec.parse(RecoveryState.parser(), stored);
+  }
+
+  /** Whether a workflow ID is held. Reads nothing unless {@code recovery} has individual IDs. */
+  public boolean isHeld(RecoveryState recovery, String workflowId) {
+    return recovery.getAllHeld() || recovery.getHeldIds() > 0 && get(keys.held(workflowId)) != null;
+  }
+
+  /** Returns a page of the individually held IDs. */
+  public List<String> heldIds(String afterId, int limit) {
+    List<String> held = new ArrayList<>();
+    scan(
+        keys.heldAfter(afterId),
+        (key, _) -> held.add(KeyLayout.heldId(key)) && held.size() < limit);
+    return held;
   }
 
   /** The number that the next run will get. */

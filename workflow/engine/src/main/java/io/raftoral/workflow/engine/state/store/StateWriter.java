@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.proto.v1.WorkflowProto.FinishedRun;
+import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
@@ -141,6 +142,7 @@ public final class StateWriter extends StateReader {
   public GroupMetadata meta = GroupMetadata.EMPTY;
 
   public OwnerTable owners = OwnerTable.NONE;
+  public RecoveryState recovery = RecoveryState.getDefaultInstance();
 
   /** The types for which every member that has them selects the cooperative scheduler. */
   public Set<TypeVersion> cooperativeTypes = Set.of();
@@ -162,6 +164,7 @@ public final class StateWriter extends StateReader {
     byte[] stored = store.get(keys.meta());
     meta = stored == null ? GroupMetadata.EMPTY : RecordCodec.meta(stored);
     owners = owners();
+    recovery = recovery();
     if (meta.nextRun() == GroupMetadata.EMPTY.nextRun()) {
       ids.markStoreEmpty();
     }

@@ -1,0 +1,147 @@
+package io.raftoral.cli.command;
+
+import io.raftoral.cli.text.Screen;
+import io.raftoral.workflow.ClusterRecovery;
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.RaftoralClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code recovery} commands. */
+@Command(
+    name = "recovery",
+    description = "Review and resume workflows after 'restore --hold'.",
+    mixinStandardHelpOptions = true)
+public final class RecoveryCommands extends ClientCommands.Group {
+  private final Screen screen;
+  private final Map<String, String> environment;
+
+  public RecoveryCommands(Screen screen, Map<String, String> environment) {
+    this.screen = screen;
+    this.environment = environment;
+  }
+
+  /** Returns this command with its subcommands. */
+  public CommandLine tree() {
+    return new CommandLine(this)
+        .addSubcommand(new Status())
+        .addSubcommand(new Held())
+        .addSubcommand(new Resume())
+        .addSubcommand(new Confirm());
+  }
+
+  @Command(name = "status", description = "Show what is held.", mixinStandardHelpOptions = true)
+  private class Status implements Callable<Integer> {
+    @Mixin final ConnectionOptions options = new ConnectionOptions(environment);
+
+    @Override
+    public Integer call() {
+      try (RaftoralClient client = options.connect()) {
+        run(client.recovery());
+      }
+      return ExitCode.OK;
+    }
+
+    void run(ClusterRecovery recovery) {
+      ClusterRecovery.Status status = recovery.status();
+      String time = Objects.toString(status.stateTime(), null);
+      if (options.json()) {
+        screen.line(
+            Json.text(
+                Json.object()
+                    .put("allHeld", status.allHeld())
+                    .put("heldIds", status.heldIds())
+                    .put("stateTime", time)
+                    .put("firstLostRun", status.firstLostRun())
+                    .put("originalGone", status.originalGone())));
+        return;
+      }
+      screen.line("held workflows    " + (status.allHeld() ? "all" : status.heldIds()));
+      if (time != null) {
+        screen.line("changes lost      after " + time + ", from run " + status.firstLostRun());
+      }
+      screen.line("original is gone  " + (status.originalGone() ? "confirmed" : "not confirmed"));
+    }
+  }
+
+  @Command(name = "held", description = "List the IDs that 'resume --except' has left held.")
+  private final class Held extends Status {
+    @Override
+    void run(ClusterRecovery recovery) {
+      if (recovery.status().allHeld()) {
+        screen.err().println("All workflows are held, including those that are not listed.");
+      }
+      recovery
+          .heldIds()
+          .forEach(
+              id ->
+                  screen.line(
+                      options.json() ? Json.text(Json.object().put("workflowId", id)) : id));
+    }
+  }
+
+  @Command(name = "resume", description = "Resume held workflows. This cannot be undone.")
+  private final class Resume extends Status {
+    @Parameters(paramLabel = "ID", description = "Workflows that --except has left held.")
+    private @Nullable List<String> ids;
+
+    @Option(
+        names = "--except",
+        paramLabel = "FILE",
+        description = "Resume all but these IDs, one per line. Earlier exceptions stay held too.")
+    private @Nullable Path except;
+
+    @Option(names = "--all", description = "Resume every workflow, including earlier exceptions.")
+    private boolean all;
+
+    @Override
+    void run(ClusterRecovery recovery) {
+      if ((ids == null ? 0 : 1) + (except == null ? 0 : 1) + (all ? 1 : 0) != 1) {
+        throw new ConfigurationException("give either workflow IDs, --except FILE or --all");
+      } else if (ids != null) {
+        recovery.resume(ids);
+      } else if (except != null) {
+        recovery.resumeExcept(readIds(except));
+      } else {
+        recovery.resumeExcept(List.of());
+        recovery.resume(recovery.heldIds().toList());
+      }
+      super.run(recovery);
+    }
+
+    private static List<String> readIds(Path file) {
+      try {
+        // With a byte order mark, the first ID would name another workflow.
+        return Files.readString(file)
+            .replaceFirst("^\uFEFF", "")
+            .lines()
+            .filter(id -> !id.isEmpty())
+            .toList();
+      } catch (IOException e) {
+        throw new ConfigurationException("nothing was resumed: cannot read " + file + ": " + e, e);
+      }
+    }
+  }
+
+  @Command(
+      name = "confirm-original-gone",
+      description = "Let this cluster delete the original cluster's unused large values.")
+  private final class Confirm extends Status {
+    @Override
+    void run(ClusterRecovery recovery) {
+      recovery.confirmOriginalGone();
+      super.run(recovery);
+    }
+  }
+}

@@ -1,0 +1,184 @@
+package io.raftoral.simulation.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.util.Collections;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Shows that the tests of the hold and the standby can fail, by changing the results of calls. */
+class PlantedRecoveryBugsIT {
+
+  private static final String GENERATED =
+      "GeneratedRestoresTest#everyWorkflowPaysExactlyOnceOrStaysHeld";
+  private static final int SEEDS = 6;
+
+  /**
+   * Inserts code after the calls of {@code callee} in the methods whose names contain {@code
+   * method}.
+   */
+  private record Change(
+      String className, String method, String callee, Consumer<CodeBuilder> after) {
+    /** Makes the calls return false. */
+    Change(String className, String method, String callee) {
+      this(className, method, callee, code -> code.pop().iconst_0());
+    }
+  }
+
+  @Test
+  void theHoldMissesNewIds() throws ReflectiveOperationException {
+    // Variable 3 is isNewRun.
+    assertThat(
+            failure(
+                GENERATED,
+                new Change(
+                    "Runs",
+                    "startReplica",
+                    "covers",
+                    code -> code.iload(3).iconst_1().ixor().iand())))
+        .contains("executed while");
+  }
+
+  @Test
+  void aRestartClearsTheHeldIds() throws ReflectiveOperationException {
+    ClassDesc state = ClassDesc.of(RecoveryState.class.getName());
+    ClassDesc builder = state.nested("Builder");
+    Consumer<CodeBuilder> forget =
+        code ->
+            code.invokevirtual(state, "toBuilder", MethodTypeDesc.of(builder))
+                .invokevirtual(builder, "clearHeldIds", MethodTypeDesc.of(builder))
+                .invokevirtual(builder, "build", MethodTypeDesc.of(state));
+    assertThat(failure(GENERATED, new Change("Hold", "<init>", "recovery", forget)))
+        .contains("executed while held");
+  }
+
+  @Test
+  void aHeldRunExpiresAsInSafeMode() throws ReflectiveOperationException {
+    assertThat(
+            failure(
+                "HoldTest#aHeldRunDoesNotTimeOut",
+                new Change("Runs", "startReplica", "covers"),
+                new Change("RunHost", "spawn", "tryAdmit")))
+        .contains("but was: TIMED_OUT");
+  }
+
+  @Test
+  void newRunsReuseLostNumbers() throws ReflectiveOperationException {
+    assertThat(
+            failure(
+                "HoldTest#restoresOfOneBackupShareNoKeyAndNoId",
+                new Change("Restores", "skipLostRunNumbers", "getAllHeld")))
+        .contains("duplicate");
+  }
+
+  @Test
+  void queuesDispatchDuringTheHold() throws ReflectiveOperationException {
+    assertThat(
+            failure(
+                "HoldTest#queuesKeepTheirRateAndTimeoutsAcrossTheHold",
+                new Change("QueueState", "dispatch", "getAllHeld")))
+        .containsAnyOf("a is COMPLETED", "expected: 2L");
+  }
+
+  @Test
+  void aStandbyGetsTypeSlots() throws ReflectiveOperationException {
+    assertThat(
+            failure(
+                "StandbyTest#aStandbyGetsNoSlotEvenIfNoOtherNodeHasTheType",
+                new Change("Ownership", "", "isStandby")))
+        .contains("[the owners]");
+  }
+
+  @Test
+  void aStandbyDelaysRollouts() throws ReflectiveOperationException {
+    assertThat(
+            failure(
+                "StandbyTest#aStandbyThatIsDownDelaysNoNewTypeMarkerOrEdition",
+                new Change("DeploymentState", "", "isStandby")))
+        .contains("but was: \"old\"");
+  }
+
+  private static String failure(String test, Change... changes)
+      throws ReflectiveOperationException {
+    String[] name = test.split("#", -1);
+    Class<?> type =
+        new PatchingLoader(changes).loadClass("io.raftoral.simulation.cluster." + name[0]);
+    Constructor<?> constructor = type.getDeclaredConstructor();
+    Method method =
+        Stream.of(type.getDeclaredMethods())
+            .filter(each -> each.getName().equals(name[1]))
+            .findFirst()
+            .orElseThrow();
+    constructor.setAccessible(true);
+    method.setAccessible(true);
+    try {
+      for (long seed = 1; seed <= SEEDS; seed++) {
+        method.invoke(
+            constructor.newInstance(),
+            Collections.nCopies(method.getParameterCount(), seed).toArray());
+      }
+      return "the bug was not found";
+    } catch (InvocationTargetException failed) {
+      return String.valueOf(failed.getCause());
+    }
+  }
+
+  private static final class PatchingLoader extends ClassLoader {
+    private final List<Change> changes;
+
+    PatchingLoader(Change... changes) {
+      super(PlantedRecoveryBugsIT.class.getClassLoader());
+      this.changes = List.of(changes);
+    }
+
+    @Override
+    protected synchronized Class<?> loadClass(String name, boolean resolve)
+        throws ClassNotFoundException {
+      if (findLoadedClass(name) != null
+          || !name.matches("io\\.raftoral\\.(workflow|simulation)\\..*")) {
+        return super.loadClass(name, resolve);
+      }
+      try (InputStream in = getResourceAsStream(name.replace('.', '/') + ".class")) {
+        if (in == null) {
+          throw new ClassNotFoundException(name);
+        }
+        byte[] bytes = in.readAllBytes();
+        for (Change change : changes) {
+          bytes = name.endsWith("." + change.className) ? patch(bytes, change) : bytes;
+        }
+        return defineClass(name, bytes, 0, bytes.length);
+      } catch (IOException unreadable) {
+        throw new ClassNotFoundException(name, unreadable);
+      }
+    }
+
+    private static byte[] patch(byte[] bytes, Change change) {
+      return ClassFile.of()
+          .transformClass(
+              ClassFile.of().parse(bytes),
+              ClassTransform.transformingMethodBodies(
+                  method -> method.methodName().stringValue().contains(change.method),
+                  (code, element) -> {
+                    code.with(element);
+                    if (element instanceof InvokeInstruction call
+                        && call.name().equalsString(change.callee)) {
+                      change.after.accept(code);
+                    }
+                  }));
+    }
+  }
+}

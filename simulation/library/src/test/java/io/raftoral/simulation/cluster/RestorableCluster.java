@@ -1,0 +1,267 @@
+package io.raftoral.simulation.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.raft.driver.Group;
+import io.raftoral.raft.driver.GroupConfig;
+import io.raftoral.raft.driver.StateMachine;
+import io.raftoral.raft.membership.ConfChange;
+import io.raftoral.raft.membership.ConfState;
+import io.raftoral.raft.message.SnapshotMetadata;
+import io.raftoral.simulation.check.Marks;
+import io.raftoral.simulation.plan.SimPlan;
+import io.raftoral.simulation.plan.SimPlan.Knobs;
+import io.raftoral.simulation.trace.Trace;
+import io.raftoral.simulation.workflow.EngineSetup;
+import io.raftoral.simulation.workflow.EngineThreads;
+import io.raftoral.simulation.workflow.ObservedState;
+import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.simulation.world.SimRandom;
+import io.raftoral.simulation.world.World;
+import io.raftoral.storage.StateStore;
+import io.raftoral.storage.table.TableStateStore;
+import io.raftoral.workflow.HistoryExporter;
+import io.raftoral.workflow.NodeListener;
+import io.raftoral.workflow.NodeSettings;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.client.ProtocolClient;
+import io.raftoral.workflow.client.Requester;
+import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.state.apply.Restores;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.store.StateImage;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+
+/** A simulated cluster of three voters and a spare node, which may start from a backup. */
+final class RestorableCluster implements EngineSetup, Requester {
+  static final int SPARE = 4;
+  private static final KeyLayout KEYS = new KeyLayout(SimCluster.GROUP);
+  private static final int SNAPSHOT_ENTRIES = 20;
+  private static final Knobs KNOBS =
+      new Knobs(
+          20,
+          20,
+          4,
+          true,
+          true,
+          true,
+          false,
+          200,
+          300,
+          0,
+          true,
+          20,
+          200,
+          SNAPSHOT_ENTRIES,
+          64,
+          GroupConfig.MESSAGE_BYTES,
+          20,
+          1);
+
+  final ClusterControl control;
+  final RaftoralClient client = new ProtocolClient(this, Duration.ofMinutes(1), List.of(), null);
+
+  // These apply when a node starts.
+  IntFunction<List<WorkflowType<?, ?>>> types;
+  BiFunction<Integer, EngineConfig, EngineConfig> settings = (_, config) -> config;
+  Map<String, HistoryExporter> exporters = Map.of();
+
+  private final World world;
+  private final SimCluster cluster;
+  private final boolean everyNode;
+  private final List<String> blocked = new ArrayList<>();
+  private long generation;
+  private String origin = "";
+
+  RestorableCluster(long seed, boolean everyNode, WorkflowType<?, ?>... registered) {
+    this.everyNode = everyNode;
+    types = _ -> List.of(registered);
+    world = new World(seed);
+    SimPlan plan = SimPlan.calm(seed, 3, Long.MAX_VALUE / 2).withNodes(3, 1).withKnobs(KNOBS);
+    cluster = new SimCluster(world, plan, Trace.recent(), new Marks(), this);
+    control = new ClusterControl(cluster);
+  }
+
+  RestorableCluster start() {
+    cluster.start();
+    IntStream.rangeClosed(1, 3).forEach(node -> engine(node).setOrigin(origin));
+    IntStream.rangeClosed(1, 3).forEach(this::announce);
+    run(2_000);
+    return this;
+  }
+
+  void addStandby() {
+    Objects.requireNonNull(cluster.node(leader()).process)
+        .group(SimCluster.GROUP)
+        .handle()
+        .proposeChange(
+            ConfChange.simple(ConfChange.Kind.ADD_LEARNER, SPARE), Group.ProposalListener.IGNORE);
+    announce(SPARE);
+  }
+
+  void announce(int node) {
+    send(
+        new Request.Announce(
+            node, "n" + node, engine(node).views().announcedTypes(), "a" + ++generation));
+  }
+
+  byte[] backup(int node) {
+    try (StateMachine.SnapshotView view = engine(node).backupView()) {
+      return view.read(StateMachine.SnapshotView.START, Integer.MAX_VALUE).data();
+    }
+  }
+
+  /** Starts a new cluster with this one's settings, a minute from now. */
+  RestorableCluster restore(long seed, byte[] backup, boolean hold) {
+    RestorableCluster next = new RestorableCluster(seed, everyNode);
+    next.types = types;
+    next.settings = settings;
+    next.exporters = exporters;
+    next.generation = generation;
+    next.origin = "backup";
+    next.control.skipTime((control.nowMs(1) - next.control.nowMs(1) + 60_000) * 1_000_000);
+    for (int node = 1; node <= 3; node++) {
+      TableStateStore store =
+          new TableStateStore(
+              new ObservedState(
+                  next.cluster.node(node).engineState, (_, _, _) -> {}, _ -> {}, () -> {}),
+              "restored");
+      try (StateImage.Staging staging =
+          new StateImage.Staging(KEYS, store, new StateImage.NewCluster(ConfState.EMPTY, null))) {
+        staging.add(backup);
+        staging.install();
+      }
+      Restores.record(KEYS, store, hold, "restored");
+      // The simulator's Raft checks need a log that starts at index 1.
+      StateStore.Batch batch = store.newBatch();
+      batch.put(
+          KEYS.meta(),
+          RecordCodec.meta(
+              RecordCodec.meta(Objects.requireNonNull(store.get(KEYS.meta())))
+                  .withApplied(SnapshotMetadata.EMPTY)));
+      batch.delete(KEYS.checksumHead());
+      batch.delete(KEYS.checksumSamples());
+      store.write(batch);
+      store.flush();
+      store.close();
+    }
+    return next.start();
+  }
+
+  WorkflowEngine engine(int node) {
+    return Objects.requireNonNull(control.engine(node));
+  }
+
+  int leader() {
+    await("a leader", () -> control.active() != 0);
+    return control.active();
+  }
+
+  void skip(Duration time) {
+    control.skipTime(time.toNanos());
+    run(1_000);
+  }
+
+  void run(long ms) {
+    run(ms, () -> false);
+  }
+
+  void await(String what, BooleanSupplier done) {
+    for (int i = 0; i < 1_200 && !done.getAsBoolean(); i++) {
+      run(50);
+    }
+    assertThat(done.getAsBoolean()).as(what).isTrue();
+  }
+
+  private void run(long ms, BooleanSupplier done) {
+    long until = world.nowNanos() + ms * 1_000_000;
+    while (world.nowNanos() < until && !done.getAsBoolean()) {
+      world.step(until);
+    }
+    assertThat(cluster.checks().violation()).isNull();
+    assertThat(blocked).isEmpty();
+  }
+
+  Answer send(Request request) {
+    for (int attempt = 0; attempt < 50; attempt++) {
+      CompletableFuture<Answer> response = control.serve(leader(), request, false, 1_000);
+      run(1_100, response::isDone);
+      Answer answer = response.getNow(new Answer.Refused(Answer.Refusal.UNAVAILABLE, ""));
+      if (!(answer instanceof Answer.Refused refused)) {
+        return answer;
+      } else if (!refused.refusal().retryable()) {
+        throw refused.refusal().toException(refused.message());
+      }
+      run(100);
+    }
+    throw new AssertionError("no response to " + request);
+  }
+
+  @Override
+  public Answer ask(Request request, Deadline deadline) {
+    return send(request);
+  }
+
+  @Override
+  public boolean needsCallerThread() {
+    return true;
+  }
+
+  @Override
+  public void close() {}
+
+  @Override
+  public EngineConfig config(int node, SimRandom random) {
+    Set<String> labels = node == SPARE ? Set.of(NodeSettings.STANDBY_LABEL) : Set.of();
+    return settings.apply(
+        node,
+        EngineConfig.of("simulated", "n" + node, SimCluster.GROUP)
+            .withSharing(
+                new EngineConfig.Sharing(
+                    everyNode, new Holder(node, ++generation), KNOBS.electionTimeoutMs(), labels)));
+  }
+
+  @Override
+  public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
+    return types.apply(node);
+  }
+
+  @Override
+  public Map<String, HistoryExporter> exporters(SimRuntime runtime) {
+    return exporters;
+  }
+
+  @Override
+  public EngineThreads.Kind threads() {
+    return EngineThreads.Kind.best();
+  }
+
+  @Override
+  public NodeListener listener(int node) {
+    return new NodeListener() {
+      @Override
+      public void runBlocked(String name, String workflowId, String problem) {
+        if (!problem.startsWith("no node is up")) {
+          blocked.add(name + ", " + workflowId + ": " + problem);
+        }
+      }
+    };
+  }
+}

@@ -1,0 +1,109 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
+import io.raftoral.storage.StateStore;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
+import io.raftoral.workflow.engine.state.queue.QueueState;
+import io.raftoral.workflow.engine.state.store.IdFilter;
+import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.Request;
+
+/** Records a restore in the state, and applies the commands that end its hold (decision 0092). */
+public final class Restores {
+  /** More than a cluster sustains, and few enough for a completion token's 48 bits until 2148. */
+  private static final long RUN_NUMBERS_PER_MS = 50;
+
+  private Restores() {}
+
+  /**
+   * Durably marks a freshly restored state, in the same way on every node. Whatever the backup
+   * holds stays held.
+   *
+   * @param clusterId the ID for a held cluster that has none yet
+   */
+  public static RecoveryState record(
+      KeyLayout keys, StateStore store, boolean hold, String clusterId) {
+    StateWriter writer = new StateWriter(keys, store, new IdFilter());
+    writer.load();
+    if (!FormatFeature.RECOVERY.isIn(writer.meta.format())) {
+      if (!hold) {
+        return writer.recovery;
+      }
+      if (!FormatFeature.SCHEMAS.isIn(writer.meta.format())) {
+        // The new format would read these as builds without version markers or schemas.
+        writer.nodes().forEach(node -> writer.delete(keys.node(node.node())));
+      }
+      // Older releases would ignore the hold, but refuse to open this format.
+      writer.raiseFormat(FormatFeature.RECOVERY.since(), clusterId);
+    }
+    RecoveryState.Builder next = writer.recovery.toBuilder();
+    // A cluster that holds everything has executed nothing, so its lost interval still applies.
+    if (hold && !next.getAllHeld()) {
+      next.setAllHeld(true).setStateTimeMs(writer.clockMs()).setFirstLostRun(writer.meta.nextRun());
+    }
+    if (!next.getRestoreId().isEmpty()) {
+      next.addEarlierRestoreIds(next.getRestoreId());
+    }
+    store(writer, next.clearOriginalGone().clearRestoreId());
+    writer.write();
+    store.flush();
+    return writer.recovery;
+  }
+
+  /**
+   * Keeps new runs from reusing the operation keys of lost ones. With a fixed gap, a second restore
+   * of the same backup would reuse the keys of the first.
+   */
+  static void skipLostRunNumbers(StateWriter writer) {
+    if (writer.recovery.getAllHeld()) {
+      writer.meta = writer.meta.withNextRunAtLeast(writer.clockMs() * RUN_NUMBERS_PER_MS);
+    }
+  }
+
+  static void change(StateWriter writer, QueueState queues, Request.ChangeRecovery request) {
+    RecoveryState.Builder next = writer.recovery.toBuilder();
+    RequestStatus status = RequestStatus.ACCEPTED;
+    switch (request.kind()) {
+      case KEEP_HELD -> {
+        for (String id : request.ids()) {
+          if (!writer.isHeld(writer.recovery, id)) {
+            status = RequestStatus.NOT_HELD;
+          } else if (writer.get(writer.keys.held(id)) == null) {
+            writer.put(writer.keys.held(id), new byte[0]);
+            next.setHeldIds(next.getHeldIds() + 1);
+          }
+        }
+      }
+      case RESUME_OTHERS -> {
+        next.clearAllHeld();
+        queues.scheduleAll();
+      }
+      case RESUME -> {
+        for (String id : request.ids()) {
+          if (next.getAllHeld()) {
+            status = RequestStatus.ALL_HELD;
+          } else if (writer.isHeld(writer.recovery, id)) {
+            writer.delete(writer.keys.held(id));
+            next.setHeldIds(next.getHeldIds() - 1);
+            writer.events.add(new Applied.Resumed(id));
+          }
+        }
+      }
+      case CONFIRM_ORIGINAL_GONE -> next.setOriginalGone(true);
+      case ASSIGN_ID ->
+          next.setRestoreId(
+              next.getRestoreId().isEmpty() ? request.requestId() : next.getRestoreId());
+    }
+    store(writer, next);
+    writer.events.add(
+        new Applied.RequestHandled(request.workflowId(), request.requestId(), status));
+  }
+
+  private static void store(StateWriter writer, RecoveryState.Builder next) {
+    writer.recovery = next.build();
+    writer.put(writer.keys.recovery(), writer.recovery.toByteArray());
+  }
+}
