@@ -4,10 +4,13 @@ import static io.raftoral.workflow.engine.Scenarios.type;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Consecutive workflow steps are batched into one command when that adds no delay. */
 class StepBatchingTest {
@@ -70,5 +73,48 @@ class StepBatchingTest {
     cluster.submit("w", "w", "\"in\"");
     cluster.advance(10);
     assertThat(cluster.describe(2, "w").summary().checkpoints()).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1,false", "1,true", "2,false", "2,true"})
+  void fiveEffectsWithAssignmentsTakeSixCommands(int edition, boolean hasHandler) {
+    WorkflowType<String, String> type =
+        type(
+            (context, input) -> {
+              ReplicatedVar<String> last = context.replicated("last", String.class, "");
+              ReplicatedVar<Integer> status = context.replicated("status", Integer.class, 0);
+              if (hasHandler) {
+                context.onSignal("note", String.class, last::set);
+              }
+              for (int step = 1; step <= 5; step++) {
+                last.set(context.sideEffect("e", String.class, _ -> "paid").call());
+                status.set(step);
+              }
+              return input;
+            });
+    TestCluster cluster = startCluster(type.withEdition(edition));
+    cluster.announceAll();
+    cluster.advance(1_000);
+
+    assertThat(countProposalsOfOneRun(cluster)).isEqualTo(6);
+  }
+
+  @Test
+  void assignmentsBeforeALongComputationAreProposedAfterAShortDelay() {
+    TestCluster cluster =
+        startCluster(
+            type(
+                (context, input) -> {
+                  ReplicatedVar<Integer> status = context.replicated("status", Integer.class, 0);
+                  status.set(1);
+                  status.set(2);
+                  while (!input.isEmpty()) {
+                    currentCluster.get().runtime.block();
+                  }
+                  return input;
+                }));
+    cluster.submit("w", "w", "\"in\"");
+    cluster.advance(10);
+    assertThat(cluster.variables(2, "w")).containsEntry("status", "2");
   }
 }

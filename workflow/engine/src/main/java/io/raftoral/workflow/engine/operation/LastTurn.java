@@ -138,10 +138,12 @@ final class LastTurn {
     long lastMessage = main.incarnation().lastKnownMessage();
     Set<String> handled = main.scope().handledNames();
     boolean mayLookAgain = journal.isHeld(missedAt);
+    // Reading the store makes the applier write its batch, and most runs never get a message.
     boolean isPending =
-        run.firstUnclaimedInStore(
-                each -> handled.contains(each.name()) || mayLookAgain && wasMissed(each))
-            != null;
+        lastMessage > 0
+            && run.firstUnclaimedInStore(
+                    each -> handled.contains(each.name()) || mayLookAgain && wasMissed(each))
+                != null;
     EndGuard.Builder guard = EndGuard.newBuilder().setLastMessage(isPending ? 0 : lastMessage);
     journal.produceEnd(
         end,

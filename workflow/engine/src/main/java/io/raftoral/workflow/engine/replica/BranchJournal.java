@@ -538,7 +538,8 @@ public final class BranchJournal {
       // The outcome of an at-most-once effect must not linger: if it is lost, the effect's result
       // is unknown.
       boolean mayLinger =
-          outcome instanceof Outcome.EffectDone && !hasIntentEntry && !reader.hasIntent();
+          outcome instanceof Outcome.Assigned
+              || outcome instanceof Outcome.EffectDone && !hasIntentEntry && !reader.hasIntent();
       EndGuard guard = endGuard == null ? null : endGuard.get();
       if (guard != null) {
         encoded =

@@ -19,9 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><b>Appending.</b> Batching follows Nagle's algorithm. An outcome is sent immediately if no
  * proposal is in flight. Otherwise outcomes are batched until that proposal is applied, the batch
- * is full, or the thread has to wait. A single assignment is therefore not delayed, and a busy
- * workflow fills its entries, without a timer. Only the outcome of an effect lingers briefly,
- * because the next outcome usually follows immediately.
+ * is full, or the thread has to wait. Assignments and the outcomes of effects also linger briefly
+ * while the thread runs, because the next outcome usually follows immediately.
  *
  * <p><b>Whole turns.</b> Once a run accepts messages, the outcomes of the current turn are held
  * until its code pauses. If the turn ends the run, the applier can then drop it in favour of a
@@ -142,7 +141,7 @@ final class JournalWriter {
     return author != null;
   }
 
-  /** Sends the batch if it is due, unless its only outcome may wait briefly for the next one. */
+  /** Sends the batch if it is due, unless its last outcome may wait briefly for the next one. */
   void send(boolean mayLinger) {
     if (holdsTurns) {
       holdLast();
@@ -252,14 +251,13 @@ final class JournalWriter {
     updateOutcomeOrder();
   }
 
-  /**
-   * Holds a single outcome back until the next one is produced, the thread waits, or the linger
-   * time expires.
-   */
+  /** Holds the batch back until it is full, the thread waits, or the linger time expires. */
   private void linger() {
-    if (inFlight.isEmpty() && batch.size() == 1) {
-      lingering = true;
-      services.lingerBuffer().add(branch);
+    if (inFlight.isEmpty() && !isBatchFull()) {
+      if (!lingering) {
+        services.lingerBuffer().add(branch);
+        lingering = true;
+      }
       updateOutcomeOrder();
     } else {
       flushIfDue();
