@@ -3,8 +3,10 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.storage.StateStore;
 import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
+import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.WorkflowCode;
@@ -20,10 +22,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +39,7 @@ class WatchdogTest {
   private final Queue<RunProblem> reportedProblems = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean released = new AtomicBoolean();
   private final CountDownLatch latch = new CountDownLatch(1);
+  private StateStore store = new MemoryStateStore(new MemoryDisk());
   private AutoCloseable log = () -> {};
 
   private WorkflowEngine startRun(WorkflowCode<String, String> code) {
@@ -46,7 +51,7 @@ class WatchdogTest {
         new WorkflowEngine(
             EngineConfig.of("test", "n1", 1).withStuckAfterMs(STUCK_AFTER_MS),
             List.of(type),
-            new MemoryStateStore(new MemoryDisk()),
+            store,
             runtime,
             new NodeListener() {
               @Override
@@ -189,5 +194,42 @@ class WatchdogTest {
     awaitRunEnd(engine);
 
     assertThat(reportedProblems).isEmpty();
+  }
+
+  @Test
+  void aThreadThatWaitsForASlowStateStoreIsNotReported() {
+    CompletableFuture<Thread> workflowThread = new CompletableFuture<>();
+    store =
+        new TableStateStore(new MemoryDisk().attach(), "slow store") {
+          @Override
+          public byte @Nullable [] get(byte[] key) {
+            if (Thread.currentThread().equals(workflowThread.getNow(null))
+                && !released.getAndSet(true)) {
+              // The watchdog's checks run on the same timer thread, in order.
+              for (int check = 0; check < 4; check++) {
+                CompletableFuture<Boolean> checked = new CompletableFuture<>();
+                runtime.schedule(STUCK_AFTER_MS, () -> checked.complete(true));
+                checked.join();
+              }
+            }
+            return super.get(key);
+          }
+        };
+    WorkflowEngine engine =
+        startRun(
+            (context, _) -> {
+              workflowThread.complete(Thread.currentThread());
+              return context.receive("go", String.class);
+            });
+    workflowThread.join();
+    var _ =
+        engine
+            .requests()
+            .execute(
+                new Request.Signal("w", "r", "go", "\"\"".getBytes(StandardCharsets.UTF_8), false));
+
+    awaitRunEnd(engine);
+    assertThat(released).isTrue();
+    assertThat(reportedProblems).noneMatch(problem -> problem.line().contains(".get("));
   }
 }

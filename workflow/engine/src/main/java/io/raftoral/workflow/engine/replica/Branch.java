@@ -67,6 +67,9 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   /** When the thread last returned from the engine to workflow code, on the monotonic clock. */
   private volatile long lastProgressNanos;
 
+  /** When the thread last got a carrier after it was parked, on the monotonic clock. */
+  private volatile long resumedNanos;
+
   /** The last point at which the code paused, or null. */
   private volatile @Nullable YieldPoint lastYield;
 
@@ -270,6 +273,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   /** Starts the thread. The caller must hold the run's lock. */
   public void start(String name, Runnable body) {
     markProgress();
+    resumedNanos = lastProgressNanos;
     host.onThreadRunning();
     thread = services.runtime().spawn(name, () -> run(body));
   }
@@ -601,6 +605,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
       }
       tracker.leave();
       services.runtime().park();
+      resumedNanos = services.runtime().nanoTime();
       tracker.enter(progressPosition());
       if (alarm != null) {
         alarm.cancel();
@@ -866,11 +871,16 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
         || thread == null
         || effects.occupiesBranchThread()
         || isTransferring()
+        || resumedNanos - sinceNanos > 0
         || lastProgressNanos - sinceNanos > 0) {
       seenOverdue = false;
       return null;
     }
     StackTraceElement[] stack = thread.stackTrace();
+    if (ThreadStacks.isReadingState(stack)) {
+      seenOverdue = false;
+      return null;
+    }
     boolean inEngine =
         !ThreadStacks.isSuspendedInEngine(stack)
             && ThreadStacks.applicationFrame(stack).isPresent();

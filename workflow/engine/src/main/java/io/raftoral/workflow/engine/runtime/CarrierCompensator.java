@@ -175,6 +175,8 @@ final class CarrierCompensator {
           Thread.ofVirtual().name("raftoral-carriers-probe").unstarted(() -> probeRan = true);
       probeRan = false;
       probe.start();
+    } else {
+      WakeupRounds.INSTANCE.begin();
     }
   }
 

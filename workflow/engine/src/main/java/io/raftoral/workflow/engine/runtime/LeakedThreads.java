@@ -18,8 +18,8 @@ public final class LeakedThreads {
   private static final Logger LOG = QueuedLog.of(LeakedThreads.class);
   private static final long SWEEP_MS = 1_000;
 
-  /** How long a discarded thread may take to unwind. */
-  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
+  /** How long a discarded thread may take to unwind before it is first inspected. */
+  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** How long until a thread that only waits for a carrier is inspected again. */
   private static final long RECHECK_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -37,7 +37,7 @@ public final class LeakedThreads {
   /** Leaked threads, each with its name and location. */
   private final Map<Thread, String> leaked = new ConcurrentHashMap<>();
 
-  private record Suspect(long dueNanos, boolean mayInterrupt) {}
+  private record Suspect(long dueNanos, boolean mayInterrupt, boolean seenRunning) {}
 
   LeakedThreads(EngineRuntime timers) {
     this.timers = timers;
@@ -55,7 +55,7 @@ public final class LeakedThreads {
 
   /** Records that a thread was discarded and is expected to end soon. */
   void discarded(Thread thread, boolean mayInterrupt) {
-    suspects.put(thread, new Suspect(System.nanoTime() + GRACE_NANOS, mayInterrupt));
+    suspects.put(thread, new Suspect(System.nanoTime() + GRACE_NANOS, mayInterrupt, false));
     scheduleSweep();
   }
 
@@ -86,10 +86,16 @@ public final class LeakedThreads {
   }
 
   private void inspect(Thread thread, Suspect suspect, long nowNanos) {
-    boolean runnable = thread.getState() == Thread.State.RUNNABLE;
+    Thread.State state = thread.getState();
     StackTraceElement[] stack = thread.getStackTrace();
-    if (runnable && ThreadStacks.isSuspendedInEngine(stack)) {
-      suspects.replace(thread, new Suspect(nowNanos + RECHECK_NANOS, suspect.mayInterrupt));
+    if (state == Thread.State.NEW
+        || state == Thread.State.RUNNABLE && ThreadStacks.isSuspendedInEngine(stack)) {
+      suspects.replace(thread, new Suspect(nowNanos + RECHECK_NANOS, suspect.mayInterrupt, false));
+      return;
+    }
+    if (!suspect.seenRunning || ThreadStacks.isReadingState(stack)) {
+      // It may be a finished run's shadow that has only just got a carrier.
+      suspects.replace(thread, new Suspect(nowNanos, suspect.mayInterrupt, true));
       return;
     }
     if (suspects.remove(thread) == null || !thread.isAlive()) {

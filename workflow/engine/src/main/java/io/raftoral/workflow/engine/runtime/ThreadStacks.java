@@ -46,6 +46,13 @@ public final class ThreadStacks {
         || stack[0].getClassName().equals("java.lang.VirtualThread") && !isInApplicationCode(stack);
   }
 
+  /** Whether the engine is reading the replicated state, which can be slow in any workflow. */
+  public static boolean isReadingState(StackTraceElement[] stack) {
+    return Arrays.stream(stack)
+        .anyMatch(
+            frame -> frame.getClassName().startsWith("io.raftoral.workflow.engine.state.store."));
+  }
+
   /** The innermost frame of application code. */
   public static Optional<StackTraceElement> applicationFrame(StackTraceElement[] stack) {
     return Arrays.stream(fromApplicationFrame(stack)).findFirst();

@@ -173,8 +173,16 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     }
 
     TrackedThread start() {
-      thread.start();
+      submit(thread::start);
       return this;
+    }
+
+    private void submit(Runnable wakeup) {
+      if (thread.isVirtual()) {
+        WakeupRounds.INSTANCE.submit(wakeup);
+      } else {
+        wakeup.run();
+      }
     }
 
     @Override
@@ -207,7 +215,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
     @Override
     public void wake() {
-      LockSupport.unpark(thread);
+      submit(() -> LockSupport.unpark(thread));
     }
 
     @Override
