@@ -11,7 +11,8 @@ import java.util.TreeMap;
  * entries are frequent, the next append usually follows soon and carries the same information. For
  * a sequential client, notifications and their responses would be half of all messages. A
  * notification is sent immediately if entries are rare, or if the follower is waiting for the
- * committed commands, since the delay would add to each of its steps.
+ * committed commands, since the delay would add to each of its steps. The leader does not know of
+ * every wait, so the state machine can {@linkplain #expedite cut} a long delay short.
  *
  * <p>To Raft, this looks like an occasionally slow network. Confined to the event loop of {@link
  * RaftDriver}.
@@ -21,7 +22,10 @@ final class CommitNotifications {
    * The maximum delay of a notification, and thus the extra apply lag of a burst's last entry on a
    * follower.
    */
-  static final long MAX_HELD_NANOS = 4_000_000;
+  static final long MAX_HELD_NANOS = 16_000_000;
+
+  /** Up to this delay, the next append is too close for {@link #expedite} to be worth a message. */
+  private static final long SHORT_DELAY_NANOS = 4_000_000;
 
   /** A notification's delay, as a multiple of the average interval between entries. */
   private static final int DELAY_INTERVALS = 2;
@@ -42,11 +46,16 @@ final class CommitNotifications {
 
   private long dueNanos;
 
+  /** The highest commit index in any append. */
+  private long commitIndex;
+
+  /** Notifications up to this index are not delayed. A slow follower may get its one later. */
+  private long expeditedIndex = -1;
+
   /**
-   * The moving average of the interval between entries. Samples are capped at twice the maximum
-   * delay.
+   * The moving average of the interval between entries. Samples are capped at the maximum delay.
    */
-  private long gapNanos = 2 * MAX_HELD_NANOS;
+  private volatile long gapNanos = MAX_HELD_NANOS;
 
   private long lastEntriesNanos;
 
@@ -61,6 +70,18 @@ final class CommitNotifications {
         follower,
         new IndexRange(index, index),
         (previous, next) -> new IndexRange(previous.first, next.last));
+  }
+
+  /** Whether notifications are delayed for long enough to {@link #expedite} them. Any thread. */
+  boolean isDelayLong() {
+    long delayNanos = DELAY_INTERVALS * gapNanos;
+    return delayNanos > SHORT_DELAY_NANOS && delayNanos <= MAX_HELD_NANOS;
+  }
+
+  /** Makes the notifications of everything that is committed so far due. */
+  void expedite() {
+    expeditedIndex = commitIndex;
+    dueNanos = host.nanoTime();
   }
 
   /** Forgets the waiting followers after a change of term or role. */
@@ -86,7 +107,10 @@ final class CommitNotifications {
     List<Message> messagesToSend = new ArrayList<>(messages.size());
     boolean hasEntries = false;
     for (Message message : messages) {
-      if (message instanceof Message.AppendRequest append) {
+      if (message instanceof Message.ReadIndexResponse && isDelayLong()) {
+        expedite();
+      } else if (message instanceof Message.AppendRequest append) {
+        commitIndex = Math.max(commitIndex, append.commit());
         if (append.entries().isEmpty()) {
           if (hold(append)) {
             continue;
@@ -103,7 +127,8 @@ final class CommitNotifications {
     }
     if (hasEntries) {
       long now = host.nanoTime();
-      gapNanos += (Math.min(now - lastEntriesNanos, 2 * MAX_HELD_NANOS) - gapNanos) / SMOOTHING;
+      long average = gapNanos;
+      gapNanos = average + (Math.min(now - lastEntriesNanos, MAX_HELD_NANOS) - average) / SMOOTHING;
       lastEntriesNanos = now;
     }
     return messagesToSend;
@@ -111,7 +136,9 @@ final class CommitNotifications {
 
   /** Holds back an append without entries, unless entries are rare or its receiver waits for it. */
   private boolean hold(Message.AppendRequest append) {
-    if (DELAY_INTERVALS * gapNanos > MAX_HELD_NANOS || reportsAwaitedCommit(append)) {
+    if (DELAY_INTERVALS * gapNanos > MAX_HELD_NANOS
+        || append.commit() <= expeditedIndex
+        || reportsAwaitedCommit(append)) {
       delayedNotifications.remove(append.to());
       return false;
     }

@@ -101,6 +101,12 @@ public interface Group {
   default void waiveLease() {}
 
   /**
+   * Hints that a follower may be waiting for an entry that this leader has just applied. The leader
+   * then sends its commit index within 4 ms, instead of waiting up to 16 ms for the next append.
+   */
+  default void announceCommit() {}
+
+  /**
    * While this node leads, asks its followers to wait {@code graceMs} longer than usual before they
    * campaign, unless its process has ended. The lease is not extended.
    *

@@ -207,6 +207,13 @@ final class GroupHandle implements Group {
   }
 
   @Override
+  public void announceCommit() {
+    if (loop.commitNotifications.isDelayLong()) {
+      driver.inbox.call(loop, loop.commitNotifications::expedite);
+    }
+  }
+
+  @Override
   public void waiveLease() {
     driver.inbox.call(loop, loop::waiveLease);
   }

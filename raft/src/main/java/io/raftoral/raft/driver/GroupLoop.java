@@ -47,7 +47,7 @@ final class GroupLoop {
   private final ApplyQueue applyQueue;
   private final Compaction compaction;
   private final SnapshotSender sender;
-  private final CommitNotifications commitNotifications;
+  final CommitNotifications commitNotifications;
   private final BootstrapControl bootstrap;
   private final int electionTicks;
   final ChecksumExchange checksums;

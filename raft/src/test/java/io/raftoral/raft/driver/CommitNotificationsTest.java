@@ -105,4 +105,30 @@ class CommitNotificationsTest {
     clock.nanos += CommitNotifications.MAX_HELD_NANOS;
     assertThat(commitNotifications.due()).containsExactly(append(3, 8));
   }
+
+  @Test
+  void aSlowClusterDelaysNotificationsUntilTheyAreExpedited() {
+    entriesEvery(6_000_000);
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8)))).isEmpty();
+    clock.nanos += 6_000_000;
+    assertThat(commitNotifications.due()).isEmpty();
+    assertThat(commitNotifications.isDelayLong()).isTrue();
+
+    commitNotifications.expedite();
+
+    assertThat(commitNotifications.due()).containsExactly(append(2, 8));
+    assertThat(commitNotifications.filterOutgoing(List.of(append(3, 8), append(2, 9))))
+        .as("a slower follower learns of the same commit at once")
+        .containsExactly(append(3, 8));
+  }
+
+  @Test
+  void aFollowersReadEndsALongDelay() {
+    entriesEvery(6_000_000);
+    Message read = new Message.ReadIndexResponse(1, 2, 5, 1, 8);
+
+    assertThat(commitNotifications.filterOutgoing(List.of(append(2, 8), read)))
+        .containsExactly(read);
+    assertThat(commitNotifications.due()).containsExactly(append(2, 8));
+  }
 }

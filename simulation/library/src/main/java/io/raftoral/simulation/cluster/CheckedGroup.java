@@ -243,6 +243,11 @@ final class CheckedGroup implements Group {
   }
 
   @Override
+  public void announceCommit() {
+    group.announceCommit();
+  }
+
+  @Override
   public void waiveLease() {
     group.waiveLease();
   }

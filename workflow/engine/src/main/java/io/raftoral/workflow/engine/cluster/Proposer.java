@@ -158,6 +158,13 @@ public final class Proposer {
     }
   }
 
+  /** See {@link Group#announceCommit}. */
+  public void announceCommit() {
+    if (isLeader()) {
+      group.announceCommit();
+    }
+  }
+
   /** Returns the last index that was passed to {@link #applied}. */
   public long appliedIndex() {
     return appliedIndex;

@@ -98,6 +98,9 @@ public final class Runs {
   private final QueryReplicas queryReplicas;
   private final VersionProbe.KnownChanges changes = new VersionProbe.KnownChanges();
 
+  /** Whether another node may wait for the batch that is being applied. Apply thread only. */
+  private boolean batchMayBeAwaited;
+
   /** The node ID of the last known leader. */
   private volatile long leader;
 
@@ -306,6 +309,7 @@ public final class Runs {
 
   /** Dispatches an applied event to the run or service that it affects. */
   public void applied(Applied event) {
+    batchMayBeAwaited |= mayBeAwaitedElsewhere(event);
     switch (event) {
       case Applied.Started started -> {
         if (started.created() && !started.queued()) {
@@ -425,8 +429,19 @@ public final class Runs {
     }
   }
 
+  /** Only its proposer waits for a step, and only the run's owner for a start. */
+  private boolean mayBeAwaitedElsewhere(Applied event) {
+    return event instanceof Applied.Started started
+        ? !services.ownership().owns(started.info().ownerSlot())
+        : !(event instanceof Applied.Advanced || event instanceof Applied.IntentHeld);
+  }
+
   /** Called after all events of a batch of entries have been {@linkplain #applied dispatched}. */
   public void onBatchApplied() {
+    if (batchMayBeAwaited) {
+      batchMayBeAwaited = false;
+      services.proposer().announceCommit();
+    }
     services.permits().processEvents();
   }
 
