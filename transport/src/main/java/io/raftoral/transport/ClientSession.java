@@ -48,12 +48,13 @@ final class ClientSession {
     this.node = node;
     this.connection = connection;
     this.channel = connection.channel;
-    this.flushTask = new CoalescingTask(channel.eventLoop(), this::flushResponses);
+    this.flushTask =
+        new CoalescingTask(control ? node.loop : node.clientLoop, this::flushResponses);
     this.limits = node.config.limits().requests();
   }
 
   /** The budget for the bodies of this connection's requests. */
-  Semaphore memory() {
+  private Semaphore memory() {
     return control ? node.controlMemory : node.requestMemory;
   }
 

@@ -6,6 +6,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.EventLoop;
 import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
@@ -80,6 +81,9 @@ abstract class Connection extends ByteToMessageDecoder {
 
   /** Whether further input is discarded. */
   private boolean discardingInput;
+
+  /** Whether the connection is between two event loops, and so leaves its input in the buffer. */
+  private boolean moving;
 
   /**
    * Creates the handler for a channel.
@@ -169,6 +173,30 @@ abstract class Connection extends ByteToMessageDecoder {
             .eventLoop()
             .scheduleAtFixedRate(
                 this::checkIdleTimeout, intervalMs, intervalMs, TimeUnit.MILLISECONDS);
+  }
+
+  /** Moves to another event loop, and runs {@code onArrival} there before any further frame. */
+  final void moveTo(EventLoop target, Runnable onArrival) {
+    cancelTimer();
+    moving = true;
+    channel.config().setAutoRead(false);
+    ChannelFutureListener resume =
+        registered -> {
+          if (registered.isSuccess() && end == null) {
+            moving = false;
+            onArrival.run();
+            channel.config().setAutoRead(true);
+            super.channelRead(channel.pipeline().context(this), Unpooled.EMPTY_BUFFER);
+          }
+        };
+    channel
+        .deregister()
+        .addListener(
+            deregistered -> {
+              if (channel.isOpen()) {
+                var ignored = target.register(channel.newPromise().addListener(resume));
+              }
+            });
   }
 
   final void allowFrames(int newMaxFrameBytes, @Nullable Semaphore newBudget) {
@@ -336,7 +364,7 @@ abstract class Connection extends ByteToMessageDecoder {
 
   @Override
   protected final void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-    if (!discardingInput) {
+    if (!discardingInput && !moving) {
       try {
         decode(in);
       } catch (ProtocolException e) {

@@ -14,6 +14,7 @@ import io.raftoral.proto.v1.Role;
 import io.raftoral.raft.message.Message;
 import io.raftoral.transport.tls.CertificateIdentity;
 import java.net.InetSocketAddress;
+import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,10 +72,6 @@ final class InboundConnection extends Connection {
 
   boolean isAdmitted() {
     return messages != null || client != null;
-  }
-
-  boolean isClient() {
-    return client != null;
   }
 
   @Override
@@ -139,15 +136,22 @@ final class InboundConnection extends Connection {
       incarnation = hello.getIncarnation();
       origin = origin(hello);
       messages = new MessageFrames(limits.link().maxMessageBytes(), this::received);
-      established(limits.link().maxFrameBytes(), null);
-    } else {
-      boolean control = node.admitControl(this, hello);
-      if (!control) {
-        node.admitClient(this);
-      }
-      client = new ClientSession(node, this, control);
-      established(limits.requests().maxBodyBytes() + Frames.MAX_CONTROL_BYTES, client.memory());
+      welcome(limits.link().maxFrameBytes(), null);
+      return;
     }
+    int maxFrameBytes = limits.requests().maxBodyBytes() + Frames.MAX_CONTROL_BYTES;
+    if (node.admitControl(this, hello)) {
+      client = new ClientSession(node, this, true);
+      welcome(maxFrameBytes, node.controlMemory);
+    } else {
+      node.admitClient(this);
+      client = new ClientSession(node, this, false);
+      moveTo(node.clientLoop, () -> welcome(maxFrameBytes, node.requestMemory));
+    }
+  }
+
+  private void welcome(int maxFrameBytes, @Nullable Semaphore budget) {
+    established(maxFrameBytes, budget);
     send(FrameType.FRAME_TYPE_WELCOME, Handshake.welcome(node.config));
     LOG.debug("{}: welcomed {}", node.config.node(), remoteDescription);
   }
@@ -223,7 +227,9 @@ final class InboundConnection extends Connection {
 
   @Override
   void closed(End ending) {
-    node.connectionClosed(this);
+    if (node.loop.inEventLoop()) {
+      node.connectionClosed(this);
+    }
     if (client != null) {
       client.closed();
     }

@@ -83,8 +83,10 @@ public final class NettyTransport implements Transport, AutoCloseable {
     requireOwnCertificate();
     requireSecure(config.peers().values());
     EventLoop loop = EventLoops.create("raftoral-io-" + config.node());
+    EventLoop clientLoop = EventLoops.create("raftoral-io-" + config.node() + "-clients");
     try {
-      NodeContext node = new NodeContext(config, stats, loop, receiver, requests, wallClock);
+      NodeContext node =
+          new NodeContext(config, stats, loop, clientLoop, receiver, requests, wallClock);
       node.observer = observer;
       InetSocketAddress bound = listen(node);
       localAddress = bound;
@@ -106,6 +108,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
           config.security() instanceof Security.Tls ? "with TLS" : "in plaintext");
     } catch (RuntimeException e) {
       EventLoops.shutdown(loop);
+      EventLoops.shutdown(clientLoop);
       throw e;
     }
     updatePeers(config.peers());
@@ -446,11 +449,12 @@ public final class NettyTransport implements Transport, AutoCloseable {
     node.channels.close(ChannelMatchers.isServerChannel()).awaitUninterruptibly(CLOSE_MS);
     node.requestChannels.values().forEach(NettyRequestChannel::close);
     node.links.values().forEach(PeerLink::close);
-    node.loop.execute(node::closeInboundConnections);
+    node.forEachChannel(node::closeIfInbound);
     node.channels.newCloseFuture().awaitUninterruptibly(CLOSE_MS);
     node.stopped = true;
     node.channels.close().awaitUninterruptibly(CLOSE_MS);
     EventLoops.shutdown(node.loop);
+    EventLoops.shutdown(node.clientLoop);
     LOG.info("{}: transport closed", config.node());
   }
 
@@ -462,11 +466,14 @@ public final class NettyTransport implements Transport, AutoCloseable {
     }
     node.stopped = true;
     node.requestChannels.values().forEach(NettyRequestChannel::kill);
-    var reset = node.loop.submit(() -> node.channels.forEach(Pipelines::reset));
-    if (!node.loop.inEventLoop() && !reset.awaitUninterruptibly(CLOSE_MS)) {
+    node.forEachChannel(Pipelines::reset);
+    if (!node.loop.inEventLoop()
+        && !node.clientLoop.inEventLoop()
+        && !node.channels.newCloseFuture().awaitUninterruptibly(CLOSE_MS)) {
       LOG.warn("some connections were not reset within {} ms", CLOSE_MS);
     }
     EventLoops.shutdown(node.loop);
+    EventLoops.shutdown(node.clientLoop);
     LOG.info("{}: transport killed", config.node());
   }
 

@@ -24,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * State shared by a running node's connections. Also handles admission: limits pending handshakes
  * and clients, and keeps one inbound connection per peer.
  *
- * <p>All of a node's connections use one event loop, which alone modifies the private fields.
+ * <p>Handshakes, Raft messages and control requests use {@link #loop}, which alone modifies the
+ * admission state.
  */
 final class NodeContext {
   /**
@@ -64,6 +66,12 @@ final class NodeContext {
   final TransportConfig config;
   final TransportStats stats;
   final EventLoop loop;
+
+  /**
+   * Serves admitted clients and forwards their requests. A burst can occupy it for seconds, and
+   * must not delay heartbeats or lease renewals.
+   */
+  final EventLoop clientLoop;
 
   /** All open channels, including the server channel. */
   final ChannelGroup channels = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE, true);
@@ -126,12 +134,14 @@ final class NodeContext {
       TransportConfig config,
       TransportStats stats,
       EventLoop loop,
+      EventLoop clientLoop,
       Transport.Receiver receiver,
       RequestHandler requests,
       LongSupplier wallClock) {
     this.config = config;
     this.stats = stats;
     this.loop = loop;
+    this.clientLoop = clientLoop;
     this.receiver = receiver;
     this.requests = requests;
     this.wallClock = wallClock;
@@ -158,7 +168,13 @@ final class NodeContext {
                   .setControl(lane.control())
                   .build();
           return new NettyRequestChannel(
-              loop, channels, () -> {}, resolver, hello, config.security(), config.limits());
+              lane.control() ? loop : clientLoop,
+              channels,
+              () -> {},
+              resolver,
+              hello,
+              config.security(),
+              config.limits());
         });
   }
 
@@ -278,7 +294,7 @@ final class NodeContext {
       for (Lane lane : lanes(id)) {
         NettyRequestChannel channel = requestChannels.get(lane);
         if (channel != null) {
-          channel.serverStarted(hello.getIncarnation());
+          channel.loop.execute(() -> channel.serverStarted(hello.getIncarnation()));
         }
       }
     }
@@ -336,6 +352,8 @@ final class NodeContext {
     }
     handshakeEnded(connection);
     stats.clients.incrementAndGet();
+    // A channel that closes between two event loops never reports that it is inactive.
+    connection.channel.closeFuture().addListener(closed -> stats.clients.decrementAndGet());
   }
 
   /** Unregisters an inbound connection that has closed. */
@@ -344,12 +362,8 @@ final class NodeContext {
       observer.handshakeFailed();
     }
     handshakeEnded(connection);
-    if (controlConnections.remove(connection)) {
-      return;
-    }
-    if (connection.isClient()) {
-      stats.clients.decrementAndGet();
-    } else if (inboundPeers.remove(connection.peer(), connection)) {
+    controlConnections.remove(connection);
+    if (inboundPeers.remove(connection.peer(), connection)) {
       stats.inboundPeers.set(inboundPeers.size());
     }
   }
@@ -370,17 +384,27 @@ final class NodeContext {
         });
   }
 
-  /** Closes all inbound connections gracefully. */
-  void closeInboundConnections() {
-    for (Channel channel : channels) {
-      InboundConnection inbound = channel.pipeline().get(InboundConnection.class);
-      if (inbound != null) {
-        inbound.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, config.node() + " is closing");
-      }
+  /** Runs an action for each channel on its own loop. Channels move only in this order. */
+  void forEachChannel(Consumer<Channel> action) {
+    Runnable onOwnChannels =
+        () ->
+            channels.stream().filter(channel -> channel.eventLoop().inEventLoop()).forEach(action);
+    loop.execute(
+        () -> {
+          onOwnChannels.run();
+          clientLoop.execute(onOwnChannels);
+        });
+  }
+
+  /** Closes a connection gracefully if it is inbound. */
+  void closeIfInbound(Channel channel) {
+    InboundConnection inbound = channel.pipeline().get(InboundConnection.class);
+    if (inbound != null) {
+      inbound.end(CloseCode.CLOSE_CODE_SHUTTING_DOWN, config.node() + " is closing");
     }
   }
 
-  void logRefusal(String verb, String who, String reason, String cause) {
+  synchronized void logRefusal(String verb, String who, String reason, String cause) {
     long second = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime());
     if (second != refusalSecond) {
       refusalSecond = second;

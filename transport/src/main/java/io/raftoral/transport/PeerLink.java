@@ -369,7 +369,7 @@ final class PeerLink extends DialedLink {
       NettyRequestChannel channel =
           node.connectsAhead && ready && !isClosed() ? node.requestChannel(lane) : null;
       if (channel != null) {
-        channel.dial();
+        channel.loop.execute(channel::dial);
       }
     }
   }
