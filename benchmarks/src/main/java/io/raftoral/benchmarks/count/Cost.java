@@ -8,6 +8,8 @@ public enum Cost {
   ALLOCATED,
   /** Times that each byte of the step's value is allocated on a heap. */
   COPIES,
+  /** Commands that the leader appends. */
+  COMMANDS,
   /** Syncs of logs. */
   SYNCS,
   /** Times that a thread went to sleep, and had to be woken. */
@@ -21,9 +23,14 @@ public enum Cost {
 
   /** Returns whether the count is reproducible. Batching across workflows depends on timing. */
   boolean isReproducible(CountedStep step) {
+    if (step == CountedStep.LONE_ORDER || step == CountedStep.LONE_PLAIN_ORDER) {
+      // These steps are not paced, so the machine's speed decides on their commit notifications.
+      return this == COMMANDS || this == SYNCS || this == LOG_BYTES;
+    }
     return step.workflows() == 1
         || switch (this) {
           case ALLOCATED, COPIES, LOG_BYTES, SENT_BYTES -> true;
+          case COMMANDS -> step != CountedStep.MANY_ASSIGNMENTS;
           case SYNCS, WAKE_UPS, FRAMES -> false;
         };
   }

@@ -14,6 +14,12 @@ public enum CountedStep {
   MANY_EFFECTS(32),
   /** A client sends a signal, and the workflow has received it. */
   SIGNAL(1),
+  /** A whole run of the headline workflow, on an otherwise idle cluster. */
+  LONE_ORDER(1),
+  /** The same in edition 1, with two assignments after each effect and no signal handler. */
+  LONE_PLAIN_ORDER(1),
+  /** Whole runs of the headline workflow, concurrently. */
+  MANY_ORDERS(32),
   /** A value is assigned in a map on every node, without the workflow engine. */
   RAW_ENTRY(1);
 

@@ -1,8 +1,12 @@
 package io.raftoral.benchmarks.count;
 
 import io.raftoral.benchmarks.cluster.EngineCluster;
+import io.raftoral.benchmarks.cluster.OrderWorkflow;
 import io.raftoral.benchmarks.count.Meter.Traffic;
+import io.raftoral.benchmarks.load.SampleOrder;
+import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowHandle;
@@ -11,10 +15,14 @@ import io.raftoral.workflow.node.Measurements;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /**
  * Runs the workflows whose costs {@link StepCounts} measures, on three nodes. Each workflow repeats
@@ -26,9 +34,21 @@ final class CountedWorkflows implements AutoCloseable {
   /** Long enough that a busy machine causes no election. */
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(5);
 
+  private static final Duration SHADOW_DELAY = Duration.ofMillis(100);
+
   private static final String SIGNAL = "next";
 
+  private static final WorkflowType<SampleOrder, SampleOrder> PLAIN_ORDER =
+      WorkflowType.of(
+              "plain-order",
+              1,
+              SampleOrder.class,
+              SampleOrder.class,
+              CountedWorkflows::runPlainOrder)
+          .withEdition(1);
+
   private final EngineCluster cluster;
+  private final Map<Integer, SampleOrders> ordersBySize = new HashMap<>();
 
   /** Signals that the active node has received. */
   private final Semaphore receivedSignals = new Semaphore(0);
@@ -41,7 +61,11 @@ final class CountedWorkflows implements AutoCloseable {
   CountedWorkflows(Path directory) {
     cluster =
         EngineCluster.start(
-            NODES, ELECTION_TIMEOUT, directory, active -> List.of(type(active)), node -> {});
+            NODES,
+            ELECTION_TIMEOUT,
+            directory,
+            active -> List.of(type(active)),
+            node -> node.register(OrderWorkflow.class).register(PLAIN_ORDER));
   }
 
   private WorkflowType<Work, Integer> type(BooleanSupplier active) {
@@ -72,7 +96,8 @@ final class CountedWorkflows implements AutoCloseable {
             receivedSignals.release();
           }
         }
-        case RAW_ENTRY -> throw new IllegalArgumentException("workflows make no " + work.step());
+        case LONE_ORDER, LONE_PLAIN_ORDER, MANY_ORDERS, RAW_ENTRY ->
+            throw new IllegalArgumentException("this workflow makes no " + work.step());
       }
     }
     return work.steps();
@@ -80,7 +105,7 @@ final class CountedWorkflows implements AutoCloseable {
 
   /**
    * Pauses inside the side effect. A pause between side effects would race with the batching delay
-   * of outcomes, which is equally long.
+   * of outcomes.
    */
   private static String body(Work work, String value) {
     if (work.step() == CountedStep.LONE_EFFECT) {
@@ -95,6 +120,44 @@ final class CountedWorkflows implements AutoCloseable {
 
   /** Runs the workflows to completion, and returns their total number of steps. */
   int runSteps(Work work) throws InterruptedException {
+    return switch (work.step()) {
+      case LONE_ORDER, LONE_PLAIN_ORDER -> runOrders(work, work.steps() / OrderWorkflow.STEPS);
+      case MANY_ORDERS -> runOrders(work, 3);
+      default -> runRepeatedSteps(work);
+    };
+  }
+
+  private static SampleOrder runPlainOrder(WorkflowContext context, SampleOrder order) {
+    ReplicatedVar<SampleOrder> last = context.replicated("last", SampleOrder.class, order);
+    ReplicatedVar<String> status = context.replicated("status", String.class, "NEW");
+    for (int step = 1; step <= OrderWorkflow.STEPS; step++) {
+      last.set(context.sideEffect("process", SampleOrder.class, _ -> order).call());
+      status.set("STEP_" + step);
+    }
+    return last.get();
+  }
+
+  private int runOrders(Work work, int runsPerCaller) throws InterruptedException {
+    SampleOrders orders = ordersBySize.computeIfAbsent(work.valueBytes(), SampleOrders::new);
+    RaftoralClient client = cluster.client();
+    for (int round = 0; round < runsPerCaller; round++) {
+      List<CompletableFuture<SampleOrder>> results = new ArrayList<>();
+      for (int i = 0; i < work.step().workflows(); i++) {
+        String id = "run-" + startedRuns++;
+        Supplier<SampleOrder> caller =
+            work.step() == CountedStep.LONE_PLAIN_ORDER
+                ? () -> client.start(PLAIN_ORDER, id, orders.next()).result()
+                : () -> client.start(OrderWorkflow::run, id, orders.next()).result();
+        results.add(CompletableFuture.supplyAsync(caller, Thread::startVirtualThread));
+      }
+      results.forEach(CompletableFuture::join);
+    }
+    // Include the work of the shadows, which are woken after a delay.
+    Thread.sleep(SHADOW_DELAY);
+    return runsPerCaller * work.step().workflows();
+  }
+
+  private int runRepeatedSteps(Work work) throws InterruptedException {
     List<WorkflowHandle<Integer>> runs = new ArrayList<>();
     for (int i = 0; i < work.step().workflows(); i++) {
       runs.add(cluster.client().start(type(() -> false), "run-" + startedRuns++, work));
@@ -113,6 +176,7 @@ final class CountedWorkflows implements AutoCloseable {
   Traffic traffic() {
     List<Measurements> all = cluster.measurements();
     return new Traffic(
+        all.stream().mapToLong(node -> node.driver().commands()).sum(),
         all.stream().mapToLong(node -> node.log().syncs()).sum(),
         all.stream().mapToLong(node -> node.log().bytes()).sum(),
         all.stream().mapToLong(node -> node.transport().framesSent()).sum(),

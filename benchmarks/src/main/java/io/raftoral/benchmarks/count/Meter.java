@@ -27,8 +27,8 @@ final class Meter {
   private final long allocatedBefore;
   private final long startNanos;
 
-  /** The cumulative log and network counters of all nodes. */
-  record Traffic(long syncs, long logBytes, long frames, long sentBytes) {}
+  /** The cumulative log and network counters of all nodes. Raw entries count no commands. */
+  record Traffic(long commands, long syncs, long logBytes, long frames, long sentBytes) {}
 
   Meter(Supplier<Traffic> traffic) throws IOException {
     this.traffic = traffic;
@@ -67,6 +67,9 @@ final class Meter {
     Traffic now = traffic.get();
     Map<Cost, Double> perStep = new EnumMap<>(Cost.class);
     perStep.put(Cost.ALLOCATED, (double) allocated / steps);
+    if (now.commands() > 0) {
+      perStep.put(Cost.COMMANDS, (double) (now.commands() - trafficBefore.commands()) / steps);
+    }
     perStep.put(Cost.SYNCS, (double) (now.syncs() - trafficBefore.syncs()) / steps);
     perStep.put(Cost.LOG_BYTES, (double) (now.logBytes() - trafficBefore.logBytes()) / steps);
     perStep.put(Cost.FRAMES, (double) (now.frames() - trafficBefore.frames()) / steps);

@@ -27,7 +27,7 @@ public final class StepCounts {
    * The pause between sequential steps. The leader announces a commit immediately if steps are
    * rare, and otherwise with the next append. That choice must not depend on the machine's speed.
    */
-  static final Duration PAUSE = Duration.ofMillis(5);
+  static final Duration PAUSE = Duration.ofMillis(10);
 
   /** A long Raft tick interval, so that the nodes are idle between steps. */
   private static final Duration SLOW_TICK = Duration.ofMillis(50);
@@ -84,7 +84,7 @@ public final class StepCounts {
 
   private static Traffic traffic(MapCluster.Counters counters) {
     return new Traffic(
-        counters.syncs(), counters.logBytes(), counters.frames(), counters.sentBytes());
+        0, counters.syncs(), counters.logBytes(), counters.frames(), counters.sentBytes());
   }
 
   private static Map<Cost, Double> count(Steps steps, Supplier<Traffic> traffic)
