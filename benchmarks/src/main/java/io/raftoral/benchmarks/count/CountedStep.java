@@ -18,8 +18,6 @@ public enum CountedStep {
   LONE_ORDER(1),
   /** The same in edition 1, with two assignments after each effect and no signal handler. */
   LONE_PLAIN_ORDER(1),
-  /** Whole runs of the headline workflow, concurrently. */
-  MANY_ORDERS(32),
   /** A value is assigned in a map on every node, without the workflow engine. */
   RAW_ENTRY(1);
 

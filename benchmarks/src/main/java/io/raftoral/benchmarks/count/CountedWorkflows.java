@@ -18,11 +18,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 
 /**
  * Runs the workflows whose costs {@link StepCounts} measures, on three nodes. Each workflow repeats
@@ -96,7 +94,7 @@ final class CountedWorkflows implements AutoCloseable {
             receivedSignals.release();
           }
         }
-        case LONE_ORDER, LONE_PLAIN_ORDER, MANY_ORDERS, RAW_ENTRY ->
+        case LONE_ORDER, LONE_PLAIN_ORDER, RAW_ENTRY ->
             throw new IllegalArgumentException("this workflow makes no " + work.step());
       }
     }
@@ -122,7 +120,6 @@ final class CountedWorkflows implements AutoCloseable {
   int runSteps(Work work) throws InterruptedException {
     return switch (work.step()) {
       case LONE_ORDER, LONE_PLAIN_ORDER -> runOrders(work, work.steps() / OrderWorkflow.STEPS);
-      case MANY_ORDERS -> runOrders(work, 3);
       default -> runRepeatedSteps(work);
     };
   }
@@ -137,24 +134,20 @@ final class CountedWorkflows implements AutoCloseable {
     return last.get();
   }
 
-  private int runOrders(Work work, int runsPerCaller) throws InterruptedException {
+  private int runOrders(Work work, int runs) throws InterruptedException {
     SampleOrders orders = ordersBySize.computeIfAbsent(work.valueBytes(), SampleOrders::new);
     RaftoralClient client = cluster.client();
-    for (int round = 0; round < runsPerCaller; round++) {
-      List<CompletableFuture<SampleOrder>> results = new ArrayList<>();
-      for (int i = 0; i < work.step().workflows(); i++) {
-        String id = "run-" + startedRuns++;
-        Supplier<SampleOrder> caller =
-            work.step() == CountedStep.LONE_PLAIN_ORDER
-                ? () -> client.start(PLAIN_ORDER, id, orders.next()).result()
-                : () -> client.start(OrderWorkflow::run, id, orders.next()).result();
-        results.add(CompletableFuture.supplyAsync(caller, Thread::startVirtualThread));
+    for (int i = 0; i < runs; i++) {
+      String id = "run-" + startedRuns++;
+      if (work.step() == CountedStep.LONE_PLAIN_ORDER) {
+        client.start(PLAIN_ORDER, id, orders.next()).result();
+      } else {
+        client.start(OrderWorkflow::run, id, orders.next()).result();
       }
-      results.forEach(CompletableFuture::join);
     }
     // Include the work of the shadows, which are woken after a delay.
     Thread.sleep(SHADOW_DELAY);
-    return runsPerCaller * work.step().workflows();
+    return runs;
   }
 
   private int runRepeatedSteps(Work work) throws InterruptedException {
