@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -47,6 +48,12 @@ final class NetworkRequester implements Requester {
   /** How many connections are kept: the given addresses, and leaders that were hinted at. */
   static final int MAX_CHANNELS = 64;
 
+  /**
+   * How many starts are sent at a time, which is just below a connection's limit. Thousands of
+   * callers that retried a full connection would use up the client's CPU.
+   */
+  static final int MAX_STARTS_IN_FLIGHT = 1_000;
+
   /** The extra time that a channel gets to report its own timeout. */
   private static final long CHANNEL_GRACE_MS = 200;
 
@@ -67,6 +74,7 @@ final class NetworkRequester implements Requester {
   /** Connections for workers and the wait session, which the application's calls cannot fill. */
   private final Map<HostPort, RequestChannel> reservedChannels = new ConcurrentHashMap<>();
 
+  private final Semaphore startPermits = new Semaphore(MAX_STARTS_IN_FLIGHT, true);
   private final NodeRoutes routes;
   private final WaitMultiplexer waits;
 
@@ -200,7 +208,10 @@ final class NetworkRequester implements Requester {
         if (closed.getCount() == 0) {
           throw finalFailure("the client was closed");
         }
-        Answer answer = attempt(target);
+        Answer answer =
+            request instanceof Request.Start || request instanceof Request.StartAgain
+                ? attemptWithPermit(target)
+                : attempt(target);
         if (answer != null) {
           return answer;
         }
@@ -216,6 +227,27 @@ final class NetworkRequester implements Requester {
         if (attemptCount % addresses.size() == 0) {
           pause();
         }
+      }
+    }
+
+    private @Nullable Answer attemptWithPermit(HostPort target) {
+      try {
+        if (!startPermits.tryAcquire(deadline.leftMs(), TimeUnit.MILLISECONDS)) {
+          throw finalFailure(
+              "this client has "
+                  + MAX_STARTS_IN_FLIGHT
+                  + " other starts in flight; try again later");
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        // Reported like an interrupt at any other moment of an attempt.
+        maybeExecuted = true;
+        throw finalFailure("the waiting thread was interrupted");
+      }
+      try {
+        return attempt(target);
+      } finally {
+        startPermits.release();
       }
     }
 

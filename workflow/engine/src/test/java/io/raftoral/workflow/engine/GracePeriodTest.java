@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -307,5 +309,30 @@ class GracePeriodTest {
     cluster.world.unblock();
     cluster.advance(100);
     assertThat(cluster.node(1).group.electionGraceMs()).isZero();
+  }
+
+  @Test
+  void aSlowRenewalDoesNotAskTheOwnerToHandOffItsSlots() {
+    startCluster();
+    isolate(2);
+    cluster.node(1).group.confirmationDelayMs = 600;
+    var response =
+        cluster
+            .engine(1)
+            .serve(
+                new Request.AskPermit(
+                    cluster.engine(2).ownership().self(),
+                    false,
+                    false,
+                    false,
+                    true,
+                    cluster.committedIndex(),
+                    new BitSet(),
+                    List.of()));
+
+    cluster.advance(700);
+
+    assertThat(response.getNow(null))
+        .isInstanceOfSatisfying(Answer.Permit.class, permit -> assertThat(permit.give()).isZero());
   }
 }

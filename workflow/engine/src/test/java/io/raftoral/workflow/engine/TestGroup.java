@@ -41,6 +41,9 @@ final class TestGroup implements Group {
   private int refusedForTerm;
   private long electionGraceMs;
 
+  /** How long a quorum takes to confirm this node's leadership. */
+  long confirmationDelayMs;
+
   TestGroup(TestCluster cluster, int node) {
     this.cluster = cluster;
     this.node = node;
@@ -154,6 +157,9 @@ final class TestGroup implements Group {
     confirmationRequests++;
     if (!cluster.leads(node) || cluster.term() != term) {
       cluster.later(listener::failed);
+    } else if (confirmationDelayMs > 0) {
+      cluster.runtime.schedule(
+          confirmationDelayMs, () -> listener.confirmed(cluster.committedIndex()));
     } else if (quorumResponds) {
       cluster.later(() -> listener.confirmed(cluster.committedIndex()));
     }

@@ -412,6 +412,10 @@ final class LeaseGrantor {
    * type busy for hours.
    */
   private Placement.@Nullable Handoff nextHandoff(Holder owner, LastRenewal renewal) {
+    if (runtime.nanoTime() - renewal.receivedNanos > times.livenessWindowMs() * NANOS_PER_MS) {
+      // After a slow confirmation the owner does not count as live, and would lose all its slots.
+      return null;
+    }
     // A closing process starts no effects, so rotate through the types: none must wait for another
     // to drain.
     long firstType = renewal.request.closing() ? renewal.grantCount / 2 : 0;

@@ -7,6 +7,7 @@ import io.raftoral.workflow.wire.TypeVersion;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -157,6 +158,6 @@ final class Placement {
   }
 
   private static Holder leastLoaded(Map<Holder, Integer> shares) {
-    return shares.entrySet().stream().min(Map.Entry.comparingByValue()).orElseThrow().getKey();
+    return Collections.min(shares.entrySet(), Map.Entry.comparingByValue()).getKey();
   }
 }
