@@ -20,8 +20,8 @@ public final class RoundedIntegers {
 
   /** Returns whether the result lacks an integer of the input, and has its rounded form instead. */
   public static boolean occurIn(byte[] result, byte[] input) {
-    Set<String> returned = largeIntegers(result);
-    Set<String> sent = returned.isEmpty() ? Set.of() : largeIntegers(input);
+    Set<String> sent = largeIntegers(input);
+    Set<String> returned = sent.isEmpty() ? Set.of() : largeIntegers(result);
     return sent.stream()
         .filter(number -> !returned.contains(number))
         .map(number -> BigDecimal.valueOf(Double.parseDouble(number)).toBigInteger().toString())

@@ -375,8 +375,13 @@ final class AttemptRunner<T extends @Nullable Object> {
           execution.timedOut() || execution.cancelled(),
           RetryRules.isInterruptOrTimeout(thrown));
     }
-    Result result = encodeResult("what effect " + options.name() + " returned", execution.value());
     RemoteBody<T> remoteBody = remote;
+    Result verified = remoteBody == null ? null : remoteBody.verifiedResult();
+    if (verified != null) {
+      attempt.codec.setVerified(verified, execution.value());
+      return verified;
+    }
+    Result result = encodeResult("what effect " + options.name() + " returned", execution.value());
     return remoteBody == null ? result : remoteBody.withUnknownProperties(result);
   }
 

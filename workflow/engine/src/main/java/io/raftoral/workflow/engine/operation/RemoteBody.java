@@ -90,6 +90,9 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   /** The JSON of the value that the worker returned; null until it has been accepted. */
   private volatile byte @Nullable [] resultJson;
 
+  /** The result if this build encodes its value to the same bytes; otherwise null. */
+  private volatile Result.@Nullable Value canonicalResult;
+
   /**
    * Offers the attempt to workers. The input counts towards the run's memory until {@link #close}.
    *
@@ -170,6 +173,11 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   /** See {@link TaskBoard.Offer#markResultUsed}. */
   void markResultUsed() {
     offer.markResultUsed();
+  }
+
+  /** Returns the result if it can be recorded as it is. An interceptor may change its value. */
+  Result.@Nullable Value verifiedResult() {
+    return context.services().config().interceptors().isEmpty() ? canonicalResult : null;
   }
 
   /** Returns whether a worker wants the task. */
@@ -401,7 +409,13 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       if (result instanceof Result.Value value) {
         T decoded =
             (T) context.payloads().decode("the result of " + type, type.resultType(), value.json());
-        TaskResults.check(context, type, input, value.json());
+        boolean canonical =
+            context.encodeResult(
+                        "what effect " + type.name() + " returned", type.resultType(), decoded)
+                    instanceof Result.Value again
+                && Arrays.equals(again.json(), value.json());
+        TaskResults.check(context, type, input, value.json(), canonical);
+        canonicalResult = canonical ? value : null;
         resultJson = value.json();
         return decoded;
       }

@@ -54,8 +54,7 @@ final class ResultCodec<T extends @Nullable Object> {
             value);
     if (result instanceof Result.Value encoded) {
       try {
-        verifiedValue = read(encoded);
-        verifiedResult = result;
+        setVerified(result, read(encoded));
       } catch (Throwable unreadable) {
         // Includes errors from the value's own code.
         return kind.equals("effect") && failsOnlyOnSetterlessProperty(encoded)
@@ -64,6 +63,12 @@ final class ResultCodec<T extends @Nullable Object> {
       }
     }
     return result;
+  }
+
+  /** Remembers the value that was decoded from a result that is about to be recorded. */
+  void setVerified(Result result, @Nullable Object value) {
+    verifiedValue = value;
+    verifiedResult = result;
   }
 
   /**

@@ -18,11 +18,15 @@ final class TaskResults {
   /**
    * Rejects a decodable result whose data would not reach the workflow, and logs a suspicious one
    * that may be correct.
+   *
+   * @param canonical whether this build would write the same JSON, whose names therefore fit
    */
-  static void check(RunEnvironment context, TaskType<?, ?> type, byte[] input, byte[] result) {
+  static void check(
+      RunEnvironment context, TaskType<?, ?> type, byte[] input, byte[] result, boolean canonical) {
     // A result that uses another build's property names is not rejected. It is recorded, and blocks
     // the run until the code is fixed.
-    if (!isRenamed(context, type, result)
+    if (!canonical
+        && !isRenamed(context, type, result)
         && PropertyNames.check("the result of " + type, type.resultType(), result)) {
       LOG.warn(
           "The result of {} of {} has none of the properties of {}, so the workflow receives only zeros and nulls",
