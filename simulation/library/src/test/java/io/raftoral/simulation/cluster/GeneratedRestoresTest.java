@@ -2,7 +2,9 @@ package io.raftoral.simulation.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
@@ -14,6 +16,7 @@ import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.payload.Envelopes;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -103,6 +106,11 @@ class GeneratedRestoresTest {
     if (random.nextBoolean()) {
       cluster.settings = (_, config) -> config.withSleep(new EngineConfig.Sleep(50, 200));
     }
+    if (seed % 3 == 0) {
+      Envelopes encrypted =
+          Envelopes.of(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k", new byte[32])));
+      cluster.settings = cluster.settings.andThen(config -> config.withEnvelopes(encrypted));
+    }
     cluster.start().addStandby();
     cluster.client.queues().put("orders", QueueLimits.atMost(3));
     cluster
@@ -176,7 +184,8 @@ class GeneratedRestoresTest {
     String payment = Objects.requireNonNull(paymentsByKey.get(key));
     String[] parts = key.split("/", -1);
     HistoryPage page = engine.views().history(payer(payment), parts[parts.length - 2] + ".");
-    return page != null && page.entries().toString().contains('"' + payment + '"');
+    return page != null
+        && engine.envelopes().showText(page.entries().toString()).contains('"' + payment + '"');
   }
 
   private void startSome(RestorableCluster cluster, Random random, int total) {

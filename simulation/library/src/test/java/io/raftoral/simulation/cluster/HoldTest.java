@@ -10,12 +10,14 @@ import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.RetentionPolicy;
@@ -78,7 +80,8 @@ class HoldTest {
           (context, input) ->
               context
                   .task(
-                      TaskType.of("ship", String.class, String.class).withRetry(RetryPolicy.NONE),
+                      TaskType.of("ship", String.class, String.class)
+                          .withRetry(RetryPolicy.exponential(3, Duration.ofMillis(10))),
                       input)
                   .call());
 
@@ -146,6 +149,51 @@ class HoldTest {
     recovery.resumeExcept(List.of());
     awaitStatus("cancelled", RunStatus.CANCELLED);
     assertThat(cluster.engine(cluster.leader()).requests().tasks().isEmpty()).isFalse();
+  }
+
+  @Test
+  void aTaskThatRanDuringTheBackupIsRepeatedWithItsKey() {
+    cluster.start().client.start(remote, "a", "");
+    Tasks.Execution lost = takeTask();
+    cluster.run(3_000);
+    ClusterRecovery recovery = restore(true);
+    cluster.run(20_000);
+    recovery.resumeExcept(List.of());
+    cluster.run(20_000);
+    assertThat(takeTask().effect().operationKey()).isEqualTo(lost.effect().operationKey());
+  }
+
+  private Tasks.Execution takeTask() {
+    cluster.run(100);
+    return cluster
+        .client
+        .tasks()
+        .take(
+            "worker",
+            List.of("ship"),
+            1,
+            Duration.ofSeconds(10),
+            Duration.ofSeconds(20),
+            () -> true)
+        .getFirst();
+  }
+
+  @Test
+  void aNodeLearnsOfAResumptionFromASnapshot() {
+    cluster.start().client.start(approval, "a", "");
+    ClusterRecovery recovery = restore(true);
+    int lagging = cluster.leader() % 3 + 1;
+    cluster.control.kill(lagging);
+    recovery.resumeExcept(List.of());
+    cluster.run(2_000);
+    for (int i = 0; i < 40; i++) {
+      cluster.client.start(pay, "p" + i, "").result();
+    }
+    cluster.run(2_000);
+    cluster.control.restart(lagging);
+    cluster.await("a snapshot", () -> cluster.engine(lagging).snapshotsInstalled() > 0);
+    assertThat(cluster.engine(lagging).views().replica("a").state())
+        .isEqualTo(RunReplica.State.SHADOW);
   }
 
   @Test

@@ -16,6 +16,7 @@ import io.raftoral.simulation.workflow.EngineSetup;
 import io.raftoral.simulation.workflow.EngineThreads;
 import io.raftoral.simulation.workflow.ObservedState;
 import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.simulation.workflow.SimWorker;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.storage.StateStore;
@@ -216,7 +217,16 @@ final class RestorableCluster implements EngineSetup, Requester {
 
   @Override
   public Answer ask(Request request, Deadline deadline) {
-    return send(request);
+    return request instanceof Request.AskMembers ? SimWorker.members(3) : send(request);
+  }
+
+  @Override
+  public CompletableFuture<Answer> askNode(String address, Request request, long timeoutMs) {
+    CompletableFuture<Answer> response =
+        control.serve(Integer.parseInt(address.substring(1)), request, true, timeoutMs);
+    run(500, response::isDone);
+    response.complete(new Answer.StillRunning());
+    return response;
   }
 
   @Override
