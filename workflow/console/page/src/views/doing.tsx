@@ -11,6 +11,7 @@ const WORDS: Record<string, string> = {
   retry: 'retrying',
   timer: 'sleeping',
   memory: 'waiting for memory',
+  held: 'held after a restore',
   signal: 'waiting for signal',
   condition: 'waiting for a condition',
   child: 'waiting for child workflow',

@@ -126,7 +126,7 @@ function Place(
       <span class={props.failed ? 'bad-text' : ''}>
         <Text value={props.label} max={80} />
       </span>
-      <span class="muted">{props.kept === null ? '' : stays ? 'kept' : 'rerun'}</span>
+      <span class="muted">{props.kept === null ? '' : stays ? 'kept' : 'not kept'}</span>
     </label>
   );
 }

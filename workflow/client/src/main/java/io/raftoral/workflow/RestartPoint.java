@@ -99,8 +99,7 @@ final class RestartPoint {
     }
     // The code may have replaced the exception, but has not continued.
     boolean isLast = lastProgress <= step.before && journal.lastWait <= step.position;
-    boolean endedHandler = journal.branchFailed.getOrDefault(journal.handler(step.branch), false);
-    return hasEndedRun(step) || (isLast && (failed || endedHandler));
+    return hasEndedRun(step) || (isLast && failed);
   }
 
   private boolean hasEndedRun(Step step) {
@@ -166,15 +165,19 @@ final class RestartPoint {
       if (sagaStart(step) >= position) {
         doubt(true, "the compensation " + step + " failed, so its saga is only partly undone");
       }
-    } else if (journal.isInAnsweredUpdate(step)
-        || (step.next != null
-            && step.next.isProgress()
-            && !journal.branchFailed.getOrDefault(step.branch, false)
-            && !hasEndedRun(step))) {
+    } else if (journal.isInAnsweredUpdate(step) || wasCaught(step)) {
       doubt(true, step + " would run again, although its failure was handled");
     } else if (step.failure.equals(RestartJournal.UNKNOWN_OUTCOME)) {
       doubt(false, step + " would run again, although it may have succeeded");
     }
+  }
+
+  private boolean wasCaught(Step step) {
+    boolean continued =
+        (step.next != null && step.next.isProgress()) || (!failed && !step.retrying);
+    return continued
+        && !journal.branchFailed.getOrDefault(step.branch, false)
+        && !hasEndedRun(step);
   }
 
   /** Reads the children that a saga would start again, or that the run's end may have cancelled. */
