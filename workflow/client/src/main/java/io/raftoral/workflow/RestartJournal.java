@@ -200,7 +200,7 @@ final class RestartJournal {
     for (Step step : steps) {
       if (step.facts.hasCompensation()) {
         compensations
-            .computeIfAbsent(step.facts.getCompensation(), _ -> new ArrayList<>())
+            .computeIfAbsent(step.facts.getCompensation(), any -> new ArrayList<>())
             .add(step);
       } else {
         unpaired.put(step.path, step);

@@ -139,7 +139,7 @@ final class ProtocolSchedules implements Schedules {
         ? Optional.empty()
         : Optional.ofNullable(found.schedules().getFirst().timing().next(from.minusMillis(1)))
             .filter(since::isAfter)
-            .map(_ -> warning);
+            .map(any -> warning);
   }
 
   @Override
