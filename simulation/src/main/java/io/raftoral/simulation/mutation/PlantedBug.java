@@ -105,6 +105,26 @@ public enum PlantedBug {
   RENEWED_TASK_LEASE_NEVER_EXPIRES(
       "the task of a worker that dies after a heartbeat is not reassigned",
       new CallAnswers(Names.TASK_LEASES, "checkLease", "watchLease", 0)),
+  WATCH_READS_FIRST(
+      "a watch registers its waiter after reading",
+      Profile.OPERATIONS,
+      WatchPatches.registersAfterReading()),
+  WATCH_IGNORES_SNAPSHOT(
+      "a snapshot wakes no watch",
+      Profile.OPERATIONS,
+      new Skips(WatchPatches.WAITS, "wakeAllWatches")),
+  WATCH_ENDS_EARLY(
+      "a watch leaves a finished run before its last page",
+      Profile.OPERATIONS,
+      new Returns(WatchPatches.CHANGES, "hasMore", 0)),
+  WATCH_SKIPS_DELETED_RUN(
+      "a watch continues with the next run that is still stored",
+      Profile.OPERATIONS,
+      new ComparesEqual(WatchPatches.CHANGES, "continues", 1)),
+  WATCH_IGNORES_RESTORE(
+      "a restored cluster accepts an earlier cursor",
+      Profile.OPERATIONS,
+      new CallAnswers(WatchPatches.CHANGES, "scope", "get", 0)),
   NO_OUTPUT_COMMIT(
       "effects begin before what they rest on is committed",
       new Skips(Names.REPLICA + "BranchJournal", "awaitOutputCommit")),

@@ -77,6 +77,7 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
                   Mark.SEARCH_PAGED,
                   Mark.ACTIVITY_CHECKED,
                   Mark.BACKUP_REPLAYED,
+                  Mark.VALUE_WATCHED,
                   Mark.DIVERGENCE_STORED,
                   Mark.PAYLOAD_STORE_FAILED,
                   Mark.EXPORTER_CHANGED,

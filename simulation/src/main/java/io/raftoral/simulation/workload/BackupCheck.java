@@ -61,7 +61,7 @@ final class BackupCheck {
   }
 
   /** Reads the next part, and restores the backup after the last. Returns whether more follow. */
-  boolean readPart(int maxBytes, SimRuntime runtime) {
+  boolean readPart(int maxBytes, SimRuntime runtime, WatchCheck watches) {
     StateMachine.SnapshotView.Part part = view.read(cursor, maxBytes);
     require(
         !values.containsPlainValue(part.data()),
@@ -78,11 +78,11 @@ final class BackupCheck {
         table.digest() == reference.digestAt(view.metadata().index()),
         "a restored backup to equal the state at its log index",
         view.metadata());
-    replayRuns(runtime);
+    replayRuns(runtime, watches);
     return false;
   }
 
-  private void replayRuns(SimRuntime runtime) {
+  private void replayRuns(SimRuntime runtime, WatchCheck watches) {
     WorkflowType<?, ?> type =
         OperatedWorkflow.type(
             effect -> {
@@ -92,9 +92,11 @@ final class BackupCheck {
             _ -> false);
     EngineConfig config =
         EngineConfig.of("sim", "replay", 1).withEnvelopes(values.withoutOutages());
-    JournalReplays replays =
-        new WorkflowEngine(config, List.of(type), store, runtime, NodeListener.NONE, _ -> 1)
-            .bindForReplay();
+    WorkflowEngine engine =
+        new WorkflowEngine(config, List.of(type), store, runtime, NodeListener.NONE, _ -> 1);
+    engine.setOrigin("backup");
+    watches.checkRestored(engine);
+    JournalReplays replays = engine.bindForReplay();
     new StateReader(KEYS, store)
         .scanRuns(
             0,

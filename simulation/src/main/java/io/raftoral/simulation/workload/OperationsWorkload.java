@@ -64,6 +64,7 @@ public final class OperationsWorkload implements EngineWorkload {
   private final Marks marks;
   private final ValueStorage values;
   private final ReadCheck reads;
+  private final WatchCheck watches;
   private final Map<Integer, NodeProcess> running = new HashMap<>();
   private final double readChance;
   private final double backupChance;
@@ -108,6 +109,8 @@ public final class OperationsWorkload implements EngineWorkload {
     runs = reference.runs();
     values = new ValueStorage(world.random("values"), marks);
     reads = new ReadCheck(cluster, reference, world.random("reads"), marks, values.isEncrypted());
+    watches = new WatchCheck(cluster, reference, world.random("watches"), marks);
+    reference.onStep(watches::onStep);
     // Reads flush a node's buffered writes, so some plans have none.
     readChance = random.pick(0.0, 0.05, 0.2);
     backupChance = random.pick(0.0, 0.01);
@@ -190,8 +193,11 @@ public final class OperationsWorkload implements EngineWorkload {
     if (random.chance(readChance)) {
       reads.check(node, engine);
     }
+    if (readChance > 0) {
+      watches.poll(node, engine);
+    }
     if (process.backup != null) {
-      if (!process.backup.readPart(random.pick(200, 5_000), process.runtime)) {
+      if (!process.backup.readPart(random.pick(200, 5_000), process.runtime, watches)) {
         process.backup = null;
       }
     } else if (random.chance(backupChance) && engine.status().appliedIndex() > 0) {
@@ -495,6 +501,7 @@ public final class OperationsWorkload implements EngineWorkload {
   @Override
   public void died(int node) {
     responses.onDied(node);
+    watches.onDied(node);
     running.remove(node);
   }
 }

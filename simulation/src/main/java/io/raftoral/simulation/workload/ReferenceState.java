@@ -29,6 +29,7 @@ import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +88,7 @@ public final class ReferenceState implements ReferenceModel {
   private Replica spare = new Replica();
 
   private @Nullable Command applying;
+  private Consumer<Step> stepListener = _ -> {};
 
   /** The checksum of the real entries. */
   private LogChecksum checksum = LogChecksum.EMPTY;
@@ -114,6 +116,10 @@ public final class ReferenceState implements ReferenceModel {
           expected,
           actual + ", after " + applying + " in entry " + (digests.size() + 1));
     }
+  }
+
+  void onStep(Consumer<Step> listener) {
+    stepListener = listener;
   }
 
   StateReader reader() {
@@ -195,6 +201,7 @@ public final class ReferenceState implements ReferenceModel {
     runs.check(step);
     schedules.check(step);
     queues.check(step);
+    stepListener.accept(step);
     require(
         applier.waitingRuns() == runs.open().stream().filter(run -> run.queued).count(),
         "the queues to count exactly the queued runs",
