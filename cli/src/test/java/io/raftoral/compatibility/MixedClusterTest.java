@@ -1,12 +1,14 @@
 package io.raftoral.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.storage.log.LogReport;
 import io.raftoral.storage.rocksdb.Inspector;
 import io.raftoral.workflow.Owners;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
@@ -84,6 +86,10 @@ class MixedClusterTest {
       }
       startMoreRuns(program, cluster, load, "2 ");
 
+      if (release.equals(Release.previous())) {
+        assertThatThrownBy(() -> cluster.client().changes("load-0", "v", "", Duration.ZERO))
+            .hasMessageContaining("newer release");
+      }
       cluster.process(last).terminate();
       cluster.startCurrent(last);
       startMoreRuns(program, cluster, load, "3 ");

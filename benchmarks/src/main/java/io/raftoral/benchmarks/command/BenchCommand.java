@@ -30,6 +30,7 @@ import picocli.CommandLine.Spec;
       MemoryCommand.class,
       SoakCommand.class,
       PagesCommand.class,
+      WatchesCommand.class,
       CompareCommand.class,
       PartsCommand.class,
     })

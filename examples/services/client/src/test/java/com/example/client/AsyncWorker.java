@@ -61,6 +61,8 @@ final class AsyncWorker {
       System.out.println("status: " + run.queryAsync(Approval::status).join());
       run.signalAsync(Approval::approve, "approval-1", "Bob").join();
       System.out.println("result: " + result.join());
+      run.watch("status", String.class, "")
+          .forEach(change -> System.out.println("watched: " + change.value()));
     }
   }
 }

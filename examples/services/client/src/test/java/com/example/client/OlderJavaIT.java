@@ -82,6 +82,7 @@ class OlderJavaIT {
           .contains(
               "task: desk in attempt 2 on Java 21",
               "remark: 5",
+              "watched: APPROVED by Bob",
               "status: WAITS",
               "result: desk: APPROVED by Bob, oak");
     }
