@@ -48,7 +48,9 @@ final class WaitMultiplexer {
 
   /** Blocks like {@link Requester#ask}. */
   Answer await(Request.Wait wait, Deadline deadline) {
-    if (directPermits.tryAcquire()) {
+    // An idle watch would hold its permit indefinitely, and repeat its request every few seconds.
+    boolean mayIdle = wait instanceof Request.AwaitChanges watch && watch.waits();
+    if (!mayIdle && directPermits.tryAcquire()) {
       return askAndRelease(wait, deadline, directPermits);
     }
     try {

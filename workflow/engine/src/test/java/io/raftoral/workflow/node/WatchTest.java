@@ -54,7 +54,7 @@ class WatchTest {
   @TempDir private Path directory;
 
   @Test
-  void moreWatchesThanDirectRequestsSurviveAFailover() throws Exception {
+  void manyWatchesSurviveAFailover() throws Exception {
     try (var threads = Executors.newVirtualThreadPerTaskExecutor();
         TestCluster cluster = new TestCluster(directory, 3, ECHO).startAll();
         RaftoralClient client = cluster.remote()) {
