@@ -86,8 +86,8 @@ class MixedClusterTest {
       }
       startMoreRuns(program, cluster, load, "2 ");
 
-      if (release.equals(Release.previous())) {
-        assertThatThrownBy(() -> cluster.client().changes("load-0", "v", "", Duration.ZERO))
+      if (release.equals(new Release("0.5.0"))) {
+        assertThatThrownBy(() -> cluster.client().changes("load-0", "v", "", Duration.ofMinutes(1)))
             .hasMessageContaining("newer release");
       }
       cluster.process(last).terminate();
