@@ -12,6 +12,7 @@ import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.workflow.EngineWorkload;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -51,13 +52,16 @@ final class CheckedGroup implements Group {
     this.engine = engine;
   }
 
-  /** Checks the grant of an owner lease. */
-  void checkLeaseGrant(Holder holder) {
+  /**
+   * Checks the grant of an owner lease. One that can never take effect covers only its grace slots.
+   */
+  void checkLeaseGrant(Holder holder, Answer.Permit lease) {
     Revocation revocation = revocations.get(holder);
     OwnerTable owners = engine.ownership().owners();
     if (revocation != null
         && revocation.term == confirmedTerm
         && revocation.slots.stream()
+            .filter(slot -> lease.version() != Long.MAX_VALUE || lease.grace().get(slot))
             .anyMatch(
                 slot ->
                     holder.equals(owners.owner(slot))

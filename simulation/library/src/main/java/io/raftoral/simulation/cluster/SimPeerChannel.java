@@ -66,7 +66,7 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
         response -> {
           CheckedGroup peerGroup = cluster.node(to).watched;
           if (peerGroup != null && response instanceof Answer.Permit lease) {
-            peerGroup.checkLeaseGrant(request.holder());
+            peerGroup.checkLeaseGrant(request.holder(), lease);
             EngineChecks checks = cluster.engineChecks();
             if (checks != null) {
               checks.owners.onGranted(to, request.holder(), arrivedNanos, lease);

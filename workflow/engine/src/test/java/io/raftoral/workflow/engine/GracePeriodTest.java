@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.engine.owners.OwnerLease;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Answer;
@@ -334,5 +335,27 @@ class GracePeriodTest {
 
     assertThat(response.getNow(null))
         .isInstanceOfSatisfying(Answer.Permit.class, permit -> assertThat(permit.give()).isZero());
+  }
+
+  @Test
+  void anOwnerKeepsItsGracePeriodWhileABusyLeaderRevokesItsIdleSlots() {
+    startCluster();
+    String idleId = idOwnedBy(2, "idle-");
+    String id = startLongEffectOn(2);
+    // The leader's apply backlog delays the revocation that this pause causes.
+    cluster.node(1).hangs = true;
+    isolate(2);
+    cluster.advance(1_300);
+    cluster.cut.clear();
+    cluster.advance(2_700);
+
+    assertThat(cluster.world.interruptions()).isZero();
+    assertThat(cluster.engine(2).ownership().lease().expiryNanos()).isEqualTo(OwnerLease.NONE);
+    assertThat(cluster.engine(3).ownership().owners().owner(KeyLayout.slot(idleId)))
+        .isNotEqualTo(cluster.engine(2).ownership().self());
+    cluster.node(1).hangs = false;
+    reconnect(2);
+    cluster.advance(5_000);
+    assertThat(executions(id)).containsExactly("n2");
   }
 }

@@ -46,7 +46,7 @@ import org.slf4j.Logger;
  *       assumes that all were renewed at the last moment at which one of its voters followed a
  *       leader, or was one.
  *   <li><b>Hold</b>: an owner gets no lease between the decision to revoke its slots and the
- *       application of that decision.
+ *       application of that decision. It can renew the grace period of the slots that it keeps.
  *   <li><b>Grace</b>: {@linkplain GraceMarks marked} slots are revoked only after the grace period,
  *       or when the process is gone.
  *   <li><b>Poll</b>: before the grace period is over, slots are revoked only if a majority confirms
@@ -63,6 +63,9 @@ final class LeaseGrantor {
   private static final long NANOS_PER_MS = 1_000_000;
   private static final long NO_TERM = 0;
   private static final long NOT_APPENDED = Long.MAX_VALUE;
+
+  /** A lease for this table version never takes effect, so it only carries a grace period. */
+  private static final long UNREACHABLE_VERSION = Long.MAX_VALUE;
 
   /**
    * How many members, including the leader, must see a process as gone. A single one may just be
@@ -100,11 +103,11 @@ final class LeaseGrantor {
 
   private final Map<Holder, LastRenewal> renewals = new HashMap<>();
 
-  /**
-   * The owners whose slots are being revoked, each with the log index of that command; {@link
-   * #NOT_APPENDED} if not known yet.
-   */
-  private final Map<Holder, Long> revoking = new HashMap<>();
+  /** The owners whose slots are being revoked. */
+  private final Map<Holder, Revocation> revoking = new HashMap<>();
+
+  /** A proposed revocation, with its log index or {@link #NOT_APPENDED}. */
+  private record Revocation(List<Assignment> assignments, long index) {}
 
   private GraceMarks marks;
 
@@ -231,7 +234,7 @@ final class LeaseGrantor {
     appliedIndex = index;
     marks.appliedUpTo(index);
     if (!revoking.isEmpty()) {
-      revoking.values().removeIf(at -> at <= index);
+      revoking.values().removeIf(revocation -> revocation.index <= index);
     }
   }
 
@@ -369,10 +372,25 @@ final class LeaseGrantor {
     return new Answer.Refused(Refusal.NO_LEADER, message);
   }
 
+  private static Answer reassigning(Holder holder) {
+    return refused("the workflows of " + holder + " are being reassigned");
+  }
+
   private synchronized Answer grant(Holder holder, BitSet longRunning, long requestTerm) {
     LastRenewal renewal = renewals.get(holder);
-    if (term != requestTerm || renewal == null || revoking.containsKey(holder)) {
-      return refused("the workflows of " + holder + " are being reassigned");
+    if (term != requestTerm || renewal == null) {
+      return reassigning(holder);
+    }
+    BitSet grace = marks.grantable(longRunning, owners.marked());
+    // Some slots may have been revoked since the request, and the process may not have applied that
+    // yet.
+    grace.and(owners.slots(holder));
+    if (revoking.containsKey(holder)) {
+      // Under load, applying the revocation can take longer than a grace period.
+      revoking.get(holder).assignments.forEach(assignment -> grace.andNot(assignment.slots()));
+      return grace.isEmpty()
+          ? reassigning(holder)
+          : new Answer.Permit(UNREACHABLE_VERSION, 0, null, new BitSet(), true, grace, false);
     }
     renewals.put(holder, renewal.withGrant(renewal.typeHandoffRequested));
     Placement.Handoff handoff = owners.isInEffect() ? nextHandoff(holder, renewal) : null;
@@ -381,10 +399,6 @@ final class LeaseGrantor {
         renewal.request.closing()
             && liveProcesses(Request.AskPermit::busy).stream()
                 .anyMatch(other -> !other.equals(holder));
-    BitSet grace = marks.grantable(longRunning, owners.marked());
-    // Some slots may have been revoked since the request, and the process may not have applied that
-    // yet.
-    grace.and(owners.slots(holder));
     return handoff == null
         ? new Answer.Permit(
             owners.version(), 0, null, new BitSet(), othersBusy, grace, allowsExtensions())
@@ -557,13 +571,13 @@ final class LeaseGrantor {
           "{}: its workflows go to {}",
           isUnowned ? "Nobody acted" : holder + " is silent",
           assignments.stream().map(Assignment::to).toList());
-      revoking.put(holder, NOT_APPENDED);
+      revoking.put(holder, new Revocation(assignments, NOT_APPENDED));
       propose(
           assignments,
           List.of(),
           index -> {
             if (index > appliedIndex) {
-              revoking.put(holder, index);
+              revoking.put(holder, new Revocation(assignments, index));
             } else {
               revoking.remove(holder);
             }
