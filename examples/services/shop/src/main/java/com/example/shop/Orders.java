@@ -29,6 +29,13 @@ class Orders {
     return client.start(Checkout::run, id, id, cents).result();
   }
 
+  /** Returns once the order is durable. {@link OrderEvents} reports its progress. */
+  @PutMapping(path = "/orders/{id}", headers = "Prefer=respond-async")
+  ResponseEntity<Void> place(@PathVariable String id, @RequestParam int cents) {
+    client.start(Checkout::run, id, id, cents);
+    return ResponseEntity.accepted().build();
+  }
+
   @GetMapping("/orders/{id}")
   String status(@PathVariable String id) {
     return client.find(Checkout.class, id).query(Checkout::status);

@@ -94,13 +94,15 @@ record Instance(int port, Process process, Path log) {
     }
   }
 
-  HttpResponse<String> send(HttpClient http, String method, String path)
+  HttpResponse<String> send(HttpClient http, String method, String path, String... headers)
       throws IOException, InterruptedException {
-    HttpRequest request =
+    HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
-            .method(method, HttpRequest.BodyPublishers.noBody())
-            .build();
-    return http.send(request, HttpResponse.BodyHandlers.ofString());
+            .method(method, HttpRequest.BodyPublishers.noBody());
+    if (headers.length > 0) {
+      request.headers(headers);
+    }
+    return http.send(request.build(), HttpResponse.BodyHandlers.ofString());
   }
 
   /** Stops the process with SIGTERM, as Kubernetes does. */

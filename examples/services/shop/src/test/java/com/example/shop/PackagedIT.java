@@ -49,8 +49,32 @@ class PackagedIT {
     try (HttpClient http = HttpClient.newHttpClient()) {
       service.awaitReady(http);
       assertThat(service.send(http, "PUT", "/orders/o-1?cents=4200").body()).endsWith(" L-o-1");
+      checkLiveStatus(service, http);
     } finally {
       service.stop();
     }
+  }
+
+  private static void checkLiveStatus(Instance service, HttpClient http) throws Exception {
+    assertThat(service.send(http, "GET", "/").body()).contains("EventSource");
+    assertThat(service.send(http, "GET", "/orders/none/events").body())
+        .contains("event:end", "UNKNOWN_WORKFLOW");
+    assertThat(
+            service
+                .send(http, "PUT", "/orders/o-1?cents=4200", "Prefer", "respond-async")
+                .statusCode())
+        .isEqualTo(202);
+    String events = service.send(http, "GET", "/orders/o-1/events").body();
+    assertThat(events).containsSubsequence("PAID", "SHIPPED", "event:end");
+    String cursor =
+        events
+            .lines()
+            .filter(line -> line.startsWith("id:"))
+            .findFirst()
+            .orElseThrow()
+            .substring(3);
+    assertThat(service.send(http, "GET", "/orders/o-1/events", "Last-Event-ID", cursor).body())
+        .contains("SHIPPED")
+        .doesNotContain("PAID");
   }
 }
