@@ -38,6 +38,7 @@ import io.raftoral.workflow.engine.index.SearchableFields;
 import io.raftoral.workflow.engine.lifecycle.Hold;
 import io.raftoral.workflow.engine.lifecycle.JournalReplays;
 import io.raftoral.workflow.engine.lifecycle.PayloadCollector;
+import io.raftoral.workflow.engine.lifecycle.PayloadFolders;
 import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.owners.LeaseTimes;
 import io.raftoral.workflow.engine.owners.Ownership;
@@ -285,16 +286,25 @@ public final class WorkflowEngine implements StateMachine {
                 .with(
                     new LargeValues(
                         large.store(),
-                        () -> LargeValues.folderOf(clusterId),
+                        () -> payloadFolders().uploads(),
                         () -> clock().nowMs(),
                         runtime::randomLong)));
+  }
+
+  private PayloadFolders payloadFolders() {
+    return new PayloadFolders(clusterId, capabilities.format(), !origin.isEmpty(), recovery());
   }
 
   private void startPayloadCollector() {
     LargeValues large = config.envelopes().largeValues();
     if (large != null) {
       PayloadCollector collector =
-          new PayloadCollector(large, runtime, components().proposer::isLeader, this::backupView);
+          new PayloadCollector(
+              large,
+              this::payloadFolders,
+              runtime,
+              components().proposer::isLeader,
+              this::backupView);
       payloadCollector = collector;
       healthChecks.register(
           "payload-cleanup", NodeProblem.Severity.DEGRADED, collector::healthProblem);
