@@ -129,6 +129,38 @@ class PayloadStoreTest {
   }
 
   @Test
+  void aRestoredClusterCleansOnlyItsOwnFolderUntilTheOriginalIsGone() throws IOException {
+    TestCluster cluster = cluster(Format.SIXTH, KEEP);
+    cluster.submit("w", "in-backup", json(2_000));
+    cluster.settle();
+    for (int node = 1; node <= 3; node++) {
+      cluster.engine(node).setOrigin("backup");
+    }
+    cluster.elect(2);
+    cluster.settle();
+    String originalFolder = "values/" + cluster.engine(1).clusterId();
+    String file = "/0-" + "a".repeat(32);
+    objects().put(originalFolder + "-sibling" + file, new byte[1]);
+    List<String> permanent = objectNames();
+    objects().put(originalFolder + file, new byte[1]);
+    List<String> ofOthers = objectNames();
+
+    cluster.submit("w", "own", json(2_000));
+    signal(cluster, "own", "go", "\"\"");
+    execute(cluster, new Request.Delete("own", cluster.describe(1, "own").summary().run(), "d"));
+    assertThat(objectNames()).hasSize(ofOthers.size() + 2);
+    cluster.advance(15 * HOUR_MS);
+    assertThat(objectNames()).isEqualTo(ofOthers);
+
+    execute(
+        cluster,
+        new Request.ChangeRecovery(
+            Request.ChangeRecovery.Kind.CONFIRM_ORIGINAL_GONE, List.of(), "c"));
+    cluster.advance(15 * HOUR_MS);
+    assertThat(objectNames()).isEqualTo(permanent);
+  }
+
+  @Test
   void aFailingCleanupIsAHealthProblemUntilItSucceeds() throws IOException {
     TestCluster cluster = cluster(Format.FIFTH, KEEP);
     Files.delete(directory);

@@ -54,12 +54,17 @@ public final class PayloadCollector {
   /** Leaves an S3 store capacity to look ahead within one request of 1,000 names. */
   private static final int PAGE = 900;
 
+  private static final String INHERITED =
+      ", because the cluster from which this one was restored may still need it; if that cluster is"
+          + " gone, run 'raftoral recovery confirm-original-gone'";
+
   private static final int SCAN_BYTES = 256 << 10;
   private static final String UNUSED = ".unused-";
   private static final Pattern OWN_NAME =
       Pattern.compile("(" + LargeValues.FILE_NAME + ")(\\" + UNUSED + "\\d{1,18})?");
 
   private final LargeValues values;
+  private final Supplier<PayloadFolders> folders;
   private final PayloadStore store;
   private final EngineRuntime runtime;
   private final BooleanSupplier isLeader;
@@ -70,15 +75,17 @@ public final class PayloadCollector {
   private volatile @Nullable String problem;
 
   /**
-   * Creates a collector for the folder to which {@code values} uploads, and for the folder {@link
+   * Creates a collector for the cluster's folders, and for the folder {@link
    * LargeValues#TRANSFERS}.
    */
   public PayloadCollector(
       LargeValues values,
+      Supplier<PayloadFolders> folders,
       EngineRuntime runtime,
       BooleanSupplier isLeader,
       Supplier<SnapshotView> state) {
     this.values = values;
+    this.folders = folders;
     store = values.store();
     this.runtime = runtime;
     this.isLeader = isLeader;
@@ -112,7 +119,14 @@ public final class PayloadCollector {
 
   private void pass() {
     try {
-      collect(values.folder().get(), store.backupWindow());
+      PayloadFolders current = folders.get();
+      for (String folder : current.all()) {
+        if (current.mayDeleteIn(folder)) {
+          collect(folder, store.backupWindow());
+        } else if (!list(folder, "").isEmpty()) {
+          LOG.warn("nothing in {} of {} is cleaned up{}", folder, store, INHERITED);
+        }
+      }
       collect(LargeValues.TRANSFERS, DAY);
       Duration interval = store.backupWindow().dividedBy(4);
       nextPassMs =
@@ -178,12 +192,15 @@ public final class PayloadCollector {
    * @param cursor what the previous call returned; empty at first
    * @param barrier is run between listing objects and searching the state for them
    * @return empty at the end
-   * @throws RefusedException if the state refers to such an object
+   * @throws RefusedException if the state refers to such an object, or another cluster may need it
    */
   public String erase(List<String> tags, String cursor, Runnable barrier) throws IOException {
-    String own = values.folder().get();
-    String folder = cursor.startsWith(own) ? own : LargeValues.TRANSFERS;
-    List<String> page = list(folder, cursor.equals(own) ? "" : cursor);
+    PayloadFolders current = folders.get();
+    List<String> order = new ArrayList<>(current.all());
+    // A refusal ends the erasure, so it begins with what may be deleted.
+    order.add(current.mayDeleteIn(LargeValues.TRANSFERS) ? 0 : 1, LargeValues.TRANSFERS);
+    String folder = order.stream().filter(cursor::startsWith).findFirst().orElse(order.getFirst());
+    List<String> page = list(folder, cursor.equals(folder) ? "" : cursor);
     Set<String> objects =
         page.stream()
             .filter(
@@ -191,6 +208,15 @@ public final class PayloadCollector {
                     name.substring(folder.length()).matches(LargeValues.FILE_NAME)
                         && tags.contains(LargeValues.tagIn(name)))
             .collect(Collectors.toCollection(TreeSet::new));
+    if (!objects.isEmpty() && !current.mayDeleteIn(folder)) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST,
+          "the erasure is incomplete: "
+              + objects.iterator().next()
+              + " is kept"
+              + INHERITED
+              + ", and repeat this erasure");
+    }
     barrier.run();
     Set<String> unused = findUnreferenced(objects);
     if (stopped) {
@@ -207,7 +233,9 @@ public final class PayloadCollector {
               + objects.iterator().next()
               + "; erase that workflow too, and then repeat this erasure");
     }
-    return !page.isEmpty() ? page.getLast() : folder.equals(own) ? "" : own;
+    return !page.isEmpty()
+        ? page.getLast()
+        : folder.equals(order.getLast()) ? "" : order.get(order.indexOf(folder) + 1);
   }
 
   private static long createdMs(String fileName) {
