@@ -29,16 +29,24 @@ final class ClusterLookup implements Runnable {
     return cluster;
   }
 
-  /** Runs until the ID is known or the thread is interrupted. */
-  @Override
-  public void run() {
-    for (long backoffMs = FIRST_BACKOFF_MS; ; backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs)) {
+  /** Asks the cluster unless its ID is known. Returns the ID, which may still be empty. */
+  String lookUpId() {
+    if (cluster.id().isEmpty()) {
       try {
         cluster = outbox.bind(client.clusterStatus(false));
         outbox.dispatchSignal().signal();
       } catch (RuntimeException failed) {
         Transactions.LOG.debug("the cluster did not report its name and ID; retrying", failed);
       }
+    }
+    return cluster.id();
+  }
+
+  /** Runs until the ID is known or the thread is interrupted. */
+  @Override
+  public void run() {
+    for (long backoffMs = FIRST_BACKOFF_MS; ; backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs)) {
+      lookUpId();
       firstAttempt.countDown();
       if (!cluster.id().isEmpty()) {
         return;

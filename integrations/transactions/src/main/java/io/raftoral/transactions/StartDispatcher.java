@@ -67,7 +67,8 @@ public final class StartDispatcher implements AutoCloseable {
   private List<ClusterIdentity> reportedOverdueClusters = List.of();
 
   /** The outcome of sending a start. {@code problem} is null if the cluster accepted it. */
-  private record SendResult(StartTable.Row row, @Nullable String problem, boolean permanent) {}
+  private record SendResult(
+      StartTable.Row row, long run, @Nullable String problem, boolean permanent) {}
 
   StartDispatcher(DataSource database, RaftoralClient client, StartOutbox outbox) {
     // At a higher isolation level, the gap locks of MySQL and MariaDB would block inserts.
@@ -161,11 +162,11 @@ public final class StartDispatcher implements AutoCloseable {
     for (StartTable.Row each : rows) {
       sent.add(senders.submit(() -> send(each)));
     }
-    List<StartTable.Row> started = new ArrayList<>();
+    List<SendResult> started = new ArrayList<>();
     for (Future<SendResult> each : sent) {
       SendResult result = awaitResult(each);
       if (result.problem() == null) {
-        started.add(result.row());
+        started.add(result);
       } else if (result.permanent()) {
         Transactions.LOG.warn(
             "workflow \"{}\" was started in a transaction, but the cluster rejected it: {}",
@@ -177,15 +178,30 @@ public final class StartDispatcher implements AutoCloseable {
       }
     }
     if (!started.isEmpty()) {
-      StartTable.delete(connection, started);
+      keepForRecovery(connection, started);
+      StartTable.delete(connection, started.stream().map(SendResult::row).toList());
     }
     return rows.size() == BATCH_SIZE;
   }
 
+  private void keepForRecovery(Connection connection, List<SendResult> started)
+      throws SQLException {
+    if (SentStartTable.exists(connection)) {
+      String clusterId = lookup.lookUpId();
+      long nowMs = System.currentTimeMillis();
+      SentStartTable.insert(
+          connection,
+          started.stream()
+              .map(each -> new SentStartTable.Sent(nowMs, clusterId, each.run(), each.row()))
+              .toList());
+    }
+  }
+
   private SendResult send(StartTable.Row row) {
     try {
-      client.start(row.type(), row.workflowId(), row.input(), row.options());
-      return new SendResult(row, null, false);
+      long run =
+          client.start(row.type(), row.workflowId(), row.input(), row.options()).startedRun();
+      return new SendResult(row, run, null, false);
     } catch (RefusedException refused) {
       // For a start, UNKNOWN_WORKFLOW means that its queue does not exist.
       boolean isMissing =
@@ -195,9 +211,9 @@ public final class StartDispatcher implements AutoCloseable {
       // An access denial is not permanent: the start succeeds once the access file is corrected.
       boolean denied = Caller.isDenial(String.valueOf(refused.getMessage()));
       return new SendResult(
-          row, refused.getMessage(), !refused.retryable() && !mayBeDeployedSoon && !denied);
+          row, 0, refused.getMessage(), !refused.retryable() && !mayBeDeployedSoon && !denied);
     } catch (RuntimeException failed) {
-      return new SendResult(row, String.valueOf(failed), false);
+      return new SendResult(row, 0, String.valueOf(failed), false);
     }
   }
 

@@ -158,18 +158,22 @@ final class StartTable {
       List<Row> rows = new ArrayList<>();
       try (ResultSet resultSet = select.executeQuery()) {
         while (resultSet.next()) {
-          rows.add(
-              new Row(
-                  resultSet.getString(1),
-                  resultSet.getString(2),
-                  resultSet.getString(3),
-                  resultSet.getString(4),
-                  resultSet.getString(5),
-                  resultSet.getLong(6)));
+          rows.add(row(resultSet));
         }
       }
       return rows;
     }
+  }
+
+  /** Reads the first six columns. */
+  static Row row(ResultSet columns) throws SQLException {
+    return new Row(
+        columns.getString(1),
+        columns.getString(2),
+        columns.getString(3),
+        columns.getString(4),
+        columns.getString(5),
+        columns.getLong(6));
   }
 
   private static StartOptions options(@Nullable String json, String id) {

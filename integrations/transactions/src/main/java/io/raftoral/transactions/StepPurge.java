@@ -11,9 +11,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,10 +29,13 @@ final class StepPurge {
   /** How long a partitioned node may still attempt a step of a finished run. */
   private static final Duration LATE_STEP_GRACE = Duration.ofHours(1);
 
+  private static final Duration MAX_CLOCK_SKEW = Duration.ofHours(1);
+
   private final TransactionScope scope;
   private final RaftoralClient client;
   private final ClusterIdentity cluster;
   private final long cutoffMs;
+  private final Set<String> heldIds = new HashSet<>();
 
   /**
    * Caches the end time of each run; null for open runs. Not every database sorts a run's steps
@@ -57,6 +62,16 @@ final class StepPurge {
 
   /** Goes through all steps; returns how many it has deleted. */
   long run() throws SQLException {
+    // The rows of held workflows are the evidence for their review.
+    if (client.recovery().status().allHeld()) {
+      return 0;
+    }
+    client.recovery().heldIds().forEach(heldIds::add);
+    if (heldIds.isEmpty()) {
+      long sentBeforeMs = cutoffMs - MAX_CLOCK_SKEW.toMillis();
+      scope.inTransaction(
+          connection -> SentStartTable.purge(connection, cluster.id(), sentBeforeMs));
+    }
     long deleted = 0;
     String last = "";
     while (true) {
@@ -108,10 +123,10 @@ final class StepPurge {
     }
   }
 
-  /** When the run of a step ended; null if it is open, or another cluster's. */
+  /** When the run of a step ended; null if it is open, held or another cluster's. */
   private @Nullable Long runEndMs(String key) {
     StepKey.Run run = StepKey.run(key);
-    if (run == null || !run.isOf(cluster)) {
+    if (run == null || !run.isOf(cluster) || heldIds.contains(run.workflowId())) {
       return null;
     }
     if (!endTimesByRun.containsKey(run)) {

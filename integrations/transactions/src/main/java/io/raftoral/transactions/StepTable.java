@@ -4,6 +4,9 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +75,32 @@ final class StepTable {
       update.setString(1, outcome);
       update.setString(2, key);
       return update.executeUpdate() == 1;
+    }
+  }
+
+  /** Returns the next page of keys; empty at the end. */
+  static List<String> keysAfter(Connection connection, String key) throws SQLException {
+    try (PreparedStatement select =
+        connection.prepareStatement(
+            "SELECT operation_key FROM raftoral_steps WHERE operation_key > ? ORDER BY operation_key LIMIT 1000")) {
+      select.setString(1, key);
+      List<String> keys = new ArrayList<>();
+      try (ResultSet resultSet = select.executeQuery()) {
+        while (resultSet.next()) {
+          keys.add(resultSet.getString(1));
+        }
+      }
+      return keys;
+    }
+  }
+
+  /** Clears the end times that {@link StepPurge} cached for runs that a restore has reopened. */
+  static int forgetRunEnds(Connection connection, Instant since) throws SQLException {
+    try (PreparedStatement update =
+        connection.prepareStatement(
+            "UPDATE raftoral_steps SET run_ended_ms = NULL WHERE run_ended_ms >= ?")) {
+      update.setLong(1, since.toEpochMilli());
+      return update.executeUpdate();
     }
   }
 

@@ -30,18 +30,24 @@ final class Tables {
     if (!exist(connection)) {
       createInitial(connection);
     }
-    if (hasClusterColumns(connection)) {
+    migrate(connection, 2, Tables::hasClusterColumns);
+    migrate(connection, 3, SentStartTable::exists);
+  }
+
+  private static void migrate(
+      Connection connection, int number, TransactionBody<Boolean, RuntimeException> isApplied)
+      throws SQLException {
+    if (isApplied.run(connection)) {
       return;
     }
     try (Statement alter = connection.createStatement()) {
-      alter.execute(migration(connection, "-2"));
+      alter.execute(migration(connection, "-" + number));
     } catch (SQLException | IllegalStateException failed) {
-      // The tables work without the columns, and an application that only uses existing tables may
-      // lack the right to alter them.
-      if (!hasClusterColumns(connection)) {
+      // The tables work without it, and an application that only uses existing tables may lack the
+      // right to alter them.
+      if (!isApplied.run(connection)) {
         Transactions.LOG.warn(
-            "the cluster columns could not be added to raftoral_starts: run migration 2 as the table's owner",
-            failed);
+            "the tables could not be upgraded: run migration {} as their owner", number, failed);
       }
     }
   }

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>Requires the tables {@code raftoral_steps} and {@code raftoral_starts}. This package contains
- * two migrations per database that create them: {@code postgresql.sql} and {@code
- * postgresql-2.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
+ * three migrations per database: {@code postgresql.sql}, {@code postgresql-2.sql} and {@code
+ * postgresql-3.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
  * commits durable before it acknowledges them.
  */
 public final class Transactions extends WorkflowStarts {
@@ -597,7 +597,8 @@ public final class Transactions extends WorkflowStarts {
    *
    * <p>A step is deleted if its run ended at least an hour ago and before the oldest cluster backup
    * that may still be restored, because a restored cluster repeats steps with the same keys. Steps
-   * of other clusters are kept, even if those clusters have the same name.
+   * of other clusters are kept, even if those clusters have the same name, and so are those of held
+   * workflows. Starts that were sent before that backup are deleted too.
    *
    * @param oldestBackup when the oldest such backup was taken, or the current time if there are no
    *     backups
@@ -610,6 +611,27 @@ public final class Transactions extends WorkflowStarts {
           .run();
     } catch (SQLException failed) {
       throw transactionFailure("the purge of steps", failed);
+    }
+  }
+
+  /**
+   * Compares a restored cluster with this database. Resends the outbox starts that the restore has
+   * lost, and reports the workflows with committed steps that the cluster does not know. Pass
+   * {@link RecoveryReport#workflowIds} to {@link
+   * io.raftoral.workflow.ClusterRecovery#resumeExcept}.
+   *
+   * <p>Stop the original cluster first. The call is safe to repeat until workflows are resumed. It
+   * cannot detect side effects other than {@link #once}, or lost messages.
+   *
+   * @throws IllegalStateException unless the cluster holds all workflows
+   */
+  public RecoveryReport reconcile(RaftoralClient client) {
+    try {
+      return new RestoreReconciler(
+              new DataSourceScope(database, DataSourceScope.AS_CONFIGURED), client)
+          .run();
+    } catch (SQLException failed) {
+      throw transactionFailure("the reconciliation", failed);
     }
   }
 
