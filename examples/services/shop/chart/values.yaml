@@ -21,6 +21,7 @@ encryption:
   secretName: ""
 
 # Additional environment variables of nodes and workers, in the format of a container's env.
+# Set RAFTORAL_RETENTION here: by default, finished runs are kept until the volumes are full.
 env: []
 
 nodes:
@@ -83,6 +84,8 @@ backup:
 restore:
   # A file on the backup volume. Setting or changing this replaces the cluster's state, once.
   from: ""
+  # Holds the restored workflows until you resume them. Recommended; set it together with "from".
+  hold: false
 
 # The jobs that change the members, take backups and request restores. They run in the nodes' image.
 jobs:

@@ -28,6 +28,10 @@ spec:
         - {{ $values.jobs.classPath | quote }}
         - io.raftoral.workflow.node.kubernetes.ChartJobs
         - {{ .job }}
+        {{- /* An image without the hold rejects this argument, but would ignore a variable. */}}
+        {{- if and (eq .job "restore") $values.restore.hold }}
+        - --hold
+        {{- end }}
       env:
         - { name: RAFTORAL_CLUSTER, value: {{ quote $release }} }
         - { name: RAFTORAL_PEERS, value: {{ include "shop.peers" .root | quote }} }

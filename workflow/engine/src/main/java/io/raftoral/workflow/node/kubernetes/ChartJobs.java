@@ -39,7 +39,8 @@ public final class ChartJobs {
       switch (String.join(" ", arguments)) {
         case "members" -> changeMembers();
         case "backup" -> backUp();
-        case "restore" -> requestRestore();
+        case "restore" -> requestRestore(false);
+        case "restore --hold" -> requestRestore(true);
         default -> throw new ConfigurationException("name one job: members, backup or restore");
       }
     } catch (RaftoralException e) {
@@ -74,7 +75,7 @@ public final class ChartJobs {
     log.info("Wrote " + file.getFileName());
   }
 
-  private static void requestRestore() throws IOException {
+  private static void requestRestore(boolean hold) throws IOException {
     String file = required("RESTORE_FROM");
     // Tools that render the chart without access to the cluster run this job on every deployment.
     if (file.equals(optional("DEPLOYED_RESTORE_FROM"))) {
@@ -83,7 +84,7 @@ public final class ChartJobs {
     }
     var backup =
         RestoreRequest.create(
-            Path.of(required("RESTORE_REQUEST")), file, cluster().pods().keySet());
+            Path.of(required("RESTORE_REQUEST")), file, cluster().pods().keySet(), hold);
     log.info("The nodes will restore the state of " + backup.takenAt() + " when they next start");
   }
 

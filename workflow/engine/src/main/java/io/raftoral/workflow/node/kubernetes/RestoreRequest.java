@@ -29,14 +29,15 @@ import org.slf4j.Logger;
  * acknowledged entries, and two such nodes would roll the cluster back.
  *
  * <pre>
- * DIR/request       the backup's file name, the origin and the members, one line each
+ * DIR/request       the backup's file name, the origin, the members and optionally "hold", one line each
  * DIR/NODE.pending  exists until that node has restored the backup
  * </pre>
  *
  * @param origin identifies the restored cluster. It differs between restores of the same backup,
  *     because the cluster that is being replaced may still be running
  */
-record RestoreRequest(Path directory, Path backup, String origin, SortedSet<String> members) {
+record RestoreRequest(
+    Path directory, Path backup, String origin, SortedSet<String> members, boolean hold) {
   private static final Logger log = QueuedLog.of(RestoreRequest.class);
   private static final String REQUEST = "request";
 
@@ -45,7 +46,8 @@ record RestoreRequest(Path directory, Path backup, String origin, SortedSet<Stri
    *
    * @throws ConfigurationException if the backup is unusable, or has been restored before
    */
-  static Backup create(Path directory, String fileName, Set<String> members) throws IOException {
+  static Backup create(Path directory, String fileName, Set<String> members, boolean hold)
+      throws IOException {
     Path file = directory.resolveSibling(fileName);
     Path volume = directory.resolveSibling("");
     if (!Files.isRegularFile(file)) {
@@ -59,6 +61,7 @@ record RestoreRequest(Path directory, Path backup, String origin, SortedSet<Stri
     RestoreRequest earlier = read(directory);
     if (earlier != null) {
       if (earlier.members.equals(members)
+          && earlier.hold == hold
           && members.stream().allMatch(node -> Files.exists(pending(directory, node)))) {
         return backup;
       }
@@ -73,9 +76,14 @@ record RestoreRequest(Path directory, Path backup, String origin, SortedSet<Stri
     String unique = UUID.randomUUID().toString().substring(0, 8);
     Path staged =
         Files.createDirectory(directory.resolveSibling(directory.getFileName() + "." + unique));
-    Files.write(
+    Files.writeString(
         staged.resolve(REQUEST),
-        List.of(fileName, backup.id() + "-" + unique, String.join(",", members)),
+        String.join(
+            "\n",
+            fileName,
+            backup.id() + "-" + unique,
+            String.join(",", members),
+            hold ? "hold\n" : ""),
         StandardOpenOption.CREATE_NEW,
         StandardOpenOption.SYNC);
     for (String node : members) {
@@ -93,7 +101,8 @@ record RestoreRequest(Path directory, Path backup, String origin, SortedSet<Stri
       return null;
     }
     List<String> lines = Files.readAllLines(directory.resolve(REQUEST));
-    if (lines.size() != 3) {
+    boolean hold = lines.size() == 4 && lines.get(3).equals("hold");
+    if (lines.size() != 3 && !hold) {
       throw new ConfigurationException(
           "the restore request " + directory + " is damaged; delete it");
     }
@@ -101,7 +110,8 @@ record RestoreRequest(Path directory, Path backup, String origin, SortedSet<Stri
         directory,
         directory.resolveSibling(lines.get(0)),
         lines.get(1),
-        new TreeSet<>(List.of(lines.get(2).split(","))));
+        new TreeSet<>(List.of(lines.get(2).split(","))),
+        hold);
   }
 
   /**
@@ -120,7 +130,8 @@ record RestoreRequest(Path directory, Path backup, String origin, SortedSet<Stri
       NodeStarter.restore(
           new NodeProvider.Restored(dataDir, cluster, node, NodeSettings.ids(members)),
           backup,
-          origin);
+          origin,
+          hold);
       log.info("Node {} has restored {}", node, backup);
     }
     Files.delete(pending(directory, node));
