@@ -58,7 +58,7 @@ record ProtocolRecovery(Function<Request, Answer> sender) implements ClusterReco
 
   private void send(Kind kind, List<String> ids) {
     Request change = new Request.ChangeRecovery(kind, ids, ProtocolClient.requestId());
-    var _ = ProtocolClient.expected(Answer.Accepted.class, sender.apply(change));
+    var ignored = ProtocolClient.expected(Answer.Accepted.class, sender.apply(change));
   }
 
   private Answer.RecoveryPage read(String afterId) {

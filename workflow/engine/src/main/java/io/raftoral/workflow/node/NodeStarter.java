@@ -77,10 +77,6 @@ public final class NodeStarter implements NodeProvider {
     return restore(node, file, null, true);
   }
 
-  public static Backup restore(Restored node, Path file, String origin) {
-    return restore(node, file, origin, false);
-  }
-
   /**
    * Like {@link #restore(Restored, Path)}, but a non-null {@code origin} replaces the backup's ID
    * as the new cluster's origin.
