@@ -186,6 +186,16 @@ class WatchedWorkflowTest {
   }
 
   @Test
+  void theRunsBeforeADeletedNewestRunAreStillRead() {
+    var run = start("a/b/c");
+    run.result();
+    cluster.client().delete("w");
+    var changes = run.watch("status", String.class, "").map(Change::value).iterator();
+    assertThat(List.of(changes.next(), changes.next())).containsExactly("a", "b");
+    assertThatThrownBy(changes::next).hasMessageContaining("was deleted");
+  }
+
+  @Test
   void aCollectionIsWatchedByItsVariableName() {
     var run = start("sleep note a note");
     assertThatThrownBy(() -> run.watch("notes", List.class, ""))

@@ -139,7 +139,7 @@ public final class VariableChanges {
     if (!status.ended() || hasMore(at, last)) {
       return new Answer.Changes(entries, at.encode(), false);
     }
-    RunInfo next = reader.info(info.workflowId(), reader.successor(info));
+    RunInfo next = reader.isNewest(info) ? null : nextStoredRun(info);
     if (next != null && continues(next, info)) {
       boolean restarted = at.restarted() || next.origin().restartOf() == info.run();
       at = new WatchCursor(at.scope(), next.run(), 0, next.startedMs(), restarted);
@@ -195,6 +195,19 @@ public final class VariableChanges {
 
   private static boolean hasMore(WatchCursor at, long last) {
     return at.position() <= last;
+  }
+
+  /** Unlike {@link StateReader#successor}, also works after the ID's newest run was deleted. */
+  private @Nullable RunInfo nextStoredRun(RunInfo info) {
+    @Nullable RunInfo[] next = {null};
+    reader.scanRuns(
+        info.slot(),
+        info.run() + 1,
+        (later, _) -> {
+          next[0] = later.workflowId().equals(info.workflowId()) ? later : null;
+          return next[0] == null && later.slot() == info.slot();
+        });
+    return next[0];
   }
 
   /** Whether a run directly continues or restarts another. A reused ID has no start input. */
