@@ -87,6 +87,7 @@ function BatchDialog({
     filter: chosen === 'matching' ? JSON.stringify(matching) : undefined,
     reason: reason === '' ? undefined : JSON.stringify(reason),
     position: action === 'RESTART' && anew ? '0' : undefined,
+    onlyIfSafe: action === 'RESTART' && !anew ? 'true' : undefined,
     signal: action === 'SIGNAL' ? JSON.stringify(signal) : undefined,
     value: action === 'SIGNAL' ? (value.json ?? undefined) : undefined,
   };

@@ -67,7 +67,8 @@ final class BatchRoutes {
       @Nullable String reason,
       @Nullable Long position,
       @Nullable String signal,
-      @Nullable JsonNode value) {}
+      @Nullable JsonNode value,
+      @Nullable Boolean onlyIfSafe) {}
 
   private HttpAnswer start(Call call) {
     Start start = call.body(Start.class);
@@ -77,7 +78,13 @@ final class BatchRoutes {
           "the body needs \"action\", and either \"ids\" or \"filter\"");
     }
     BatchTask task =
-        new BatchTask(action, start.reason(), start.position(), start.signal(), start.value());
+        new BatchTask(
+            action,
+            start.reason(),
+            start.position(),
+            start.signal(),
+            start.value(),
+            start.onlyIfSafe());
     String command = command(task, start);
     String user = call.caller().user();
     Instant asOf = start.asOf() == null ? Instant.now() : start.asOf();

@@ -1,5 +1,6 @@
 package io.raftoral.console;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -16,13 +17,24 @@ import tools.jackson.databind.JsonNode;
  * @param position for {@code RESTART}; null to restart each run at its suggested point
  * @param signal the signal's name, for {@code SIGNAL}
  * @param value the signal's value
+ * @param onlyIfSafe whether {@code RESTART} also refuses runs whose suggested point has a warning
  */
 record BatchTask(
     BatchAction action,
     @Nullable String reason,
     @Nullable Long position,
     @Nullable String signal,
-    @Nullable JsonNode value) {
+    @Nullable JsonNode value,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean onlyIfSafe) {
+  BatchTask(
+      BatchAction action,
+      @Nullable String reason,
+      @Nullable Long position,
+      @Nullable String signal,
+      @Nullable JsonNode value) {
+    this(action, reason, position, signal, value, null);
+  }
+
   BatchTask {
     if (position != null && position < 0) {
       throw ProblemException.badRequest("position must not be negative, and is " + position);
@@ -46,14 +58,16 @@ record BatchTask(
       }
       case RESTART ->
           client.restart(
-              workflow,
-              position == null ? safePosition(client.restartPlan(workflow, 0)) : position,
-              key);
+              workflow, position == null ? suggestedPosition(client, workflow) : position, key);
       case SIGNAL -> client.signal(workflow, name(), key, json());
     }
   }
 
-  private static long safePosition(RestartPlan plan) {
+  private long suggestedPosition(RaftoralClient client, String workflow) {
+    if (!Boolean.TRUE.equals(onlyIfSafe)) {
+      return client.restartPoint(workflow);
+    }
+    RestartPlan plan = client.restartPlan(workflow, 0);
     if (!plan.warning().isEmpty()) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST, plan.warning() + ". Restart it individually");
