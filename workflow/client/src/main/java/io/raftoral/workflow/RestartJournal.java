@@ -23,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  * the main branch: that of the entry itself, or of the fork or message that led to it.
  */
 final class RestartJournal {
-  static final List<String> UNKNOWN_OUTCOME = List.of(OutcomeUnknownException.class.getName());
-
   private static final Set<String> WAIT_KINDS =
       Set.of("timer-set", "signal", "update", "child-end", "cancel");
   private static final Set<String> BETWEEN_ATTEMPT_KINDS =
@@ -51,6 +49,9 @@ final class RestartJournal {
 
     boolean retrying;
 
+    /** Whether an attempt timed out or has an unknown outcome, and was not compensated. */
+    boolean mayHaveSucceeded;
+
     /** The next step of the same branch. */
     @Nullable Step next;
 
@@ -63,6 +64,11 @@ final class RestartJournal {
       path = path(branch + entry.position());
       before = path[0] - 1;
       state = facts.hasCompensation() ? State.COMPENSATION : State.DONE;
+    }
+
+    void undo() {
+      state = state == State.DONE ? State.UNDONE : state;
+      mayHaveSucceeded = false;
     }
 
     /** Whether it succeeded, and is not part of a compensation. */
@@ -94,6 +100,9 @@ final class RestartJournal {
 
   /** The last position at which the main code waited or was cancelled, outside a compensation. */
   long lastWait;
+
+  /** The position of the last cancellation; 0 if there is none. */
+  long lastCancel;
 
   /** The kinds of the received messages, by the label that the branch of their handler has. */
   private final Map<String, String> messages = new HashMap<>();
@@ -134,6 +143,7 @@ final class RestartJournal {
         return;
       }
       case "signal", "update" -> messages.put(location + ".0.", entry.kind());
+      case "cancel" -> lastCancel = Math.max(lastCancel, position);
       case "child-end" -> childEnds.put(entry.name(), position);
       case "branch-end", "answer" -> {
         if (!branch.isEmpty()) {
@@ -161,10 +171,11 @@ final class RestartJournal {
   private void addStep(Step step, String value) {
     if (step.kind.equals("effect") && !isSuccess(value)) {
       step.state = State.FAILED;
+      step.mayHaveSucceeded = value.equals("unknown") || value.contains("TimeoutException");
       // Without the key, only the stack frames of a failure are legible.
       step.failure =
           value.equals("unknown")
-              ? UNKNOWN_OUTCOME
+              ? List.of(OutcomeUnknownException.class.getName())
               : value
                   .lines()
                   .limit(2)
@@ -180,6 +191,7 @@ final class RestartJournal {
           && !last.facts.getLastAttempt()
           && last.name.equals(step.name)) {
         retriedAttempts.add(last);
+        step.mayHaveSucceeded |= last.mayHaveSucceeded;
         step.before = adjacent ? last.before : step.before;
       }
     }
@@ -220,11 +232,8 @@ final class RestartJournal {
               .filter(step -> handler(step.branch).equals(handler(branch)))
               .findFirst()
               .map(step -> unpaired.remove(step.path))
-              .filter(
-                  step ->
-                      step.state == State.DONE
-                          && undo.stream().noneMatch(each -> each.state == State.FAILED))
-              .ifPresent(step -> step.state = State.UNDONE);
+              .filter(step -> undo.stream().noneMatch(each -> each.state == State.FAILED))
+              .ifPresent(Step::undo);
         });
     return this;
   }

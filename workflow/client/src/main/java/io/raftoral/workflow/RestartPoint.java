@@ -71,6 +71,11 @@ final class RestartPoint {
     point.checkChildren(client);
     point.checkSteps();
     point.checkParent(client, description);
+    for (RunActivity activity : description.activities()) {
+      if (activity.kind().equals("effect")) {
+        point.doubt(false, "effect " + activity.name() + " is in flight, and would get a new key");
+      }
+    }
     String warning = "workflow \"" + id + "\" has no clearly safe restart point: ";
     return new RestartPlan(
         point.position,
@@ -137,6 +142,11 @@ final class RestartPoint {
   }
 
   private void checkSteps() {
+    if (journal.end.equals("cancelled")
+        && journal.lastCancel > 0
+        && journal.lastCancel <= position) {
+      doubt(false, "the cancellation at position " + journal.lastCancel + " would end it again");
+    }
     Step kept = last(step -> step.state == State.DONE && step.position <= position).orElse(null);
     for (Step step : steps) {
       if (step.position <= position) {
@@ -152,7 +162,7 @@ final class RestartPoint {
         } else if (journal.lastWait > cause.position) {
           doubt(false, step + " would run again, although the code continued after " + cause);
         }
-      } else if (step.state == State.DONE && (movedBeforeSaga || step.before != position)) {
+      } else if (step.state == State.DONE) {
         doubt(
             movedBeforeSaga,
             step + " would run again, but no compensation is known to have undone it");
@@ -167,8 +177,9 @@ final class RestartPoint {
       }
     } else if (journal.isInAnsweredUpdate(step) || wasCaught(step)) {
       doubt(true, step + " would run again, although its failure was handled");
-    } else if (step.failure.equals(RestartJournal.UNKNOWN_OUTCOME)) {
-      doubt(false, step + " would run again, although it may have succeeded");
+    }
+    if (step.mayHaveSucceeded) {
+      doubt(false, step + " would run again with a new key, although it may have succeeded");
     }
   }
 

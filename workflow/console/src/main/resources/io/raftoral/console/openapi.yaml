@@ -1991,7 +1991,8 @@ components:
         filter: {$ref: "#/components/schemas/BatchFilter"}
         asOf: {type: string, format: date-time, description: "Leave out runs that started later"}
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
-        position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. By default, each run repeats the side effect that failed last"}
+        position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. Defaults to the suggested point of each run"}
+        onlyIfSafe: {type: boolean, description: "For `RESTART` without a position: also refuse runs whose suggested point only has a warning"}
         signal: {type: string, description: "The signal's name, for `SIGNAL`"}
         value: {description: "The signal's value"}
 

@@ -98,16 +98,8 @@ final class Laws {
           body);
     }
     for (String tag : successes(source).filter(executed::contains).toList()) {
-      // A documented limit: a fork or handler that fails is repeated as a whole.
-      String unit =
-          tag.startsWith("run") ? tag.replaceFirst("/.branch/.*", "") : tag.split("/", 2)[0];
-      boolean unitFailed =
-          source.journal().stream()
-              .anyMatch(entry -> entry.value().contains("Declined: " + unit + "/"));
       require(
-          (unitFailed && !tag.startsWith("update"))
-              || isCleanup(tag)
-              || compensatedBodies.stream().anyMatch(body -> isWithin(tag, body)),
+          isCleanup(tag) || compensatedBodies.stream().anyMatch(body -> isWithin(tag, body)),
           Rule.RESTART_REPEATS_ONLY_UNDONE_CALLS,
           tag);
     }

@@ -84,8 +84,8 @@ class SuggestedRestartTest {
   }
 
   private void run(WorkflowType<?, ?>... types) {
-    cluster = RacingCluster.running(types);
-    cluster.finish();
+    cluster = new RacingCluster(Format.NEWEST, types);
+    cluster.start().finish();
   }
 
   private void assertRestartCalls(String... expected) {
@@ -305,6 +305,45 @@ class SuggestedRestartTest {
     } else {
       assertRestartCalls();
     }
+  }
+
+  @Test
+  void theSuccessfulBranchesOfAFailedForkAreNotRepeated() {
+    run(
+        Rules.EDITION_2.type(
+            (context, _) ->
+                context.all(List.of("charge", "ship"), 1, name -> call(context, name)).toString()));
+    assertRefused("w", "charge (position 2) would run again");
+  }
+
+  @Test
+  void anEffectThatIsInFlightOrTimedOutIsNotRepeated() {
+    run(
+        Rules.EDITION_2.type(
+            (context, _) ->
+                context
+                    .sideEffect(
+                        "charge",
+                        String.class,
+                        _ -> {
+                          while (true) {
+                            cluster.nodes.runtime.block();
+                          }
+                        })
+                    .withTimeout(Duration.ofSeconds(15))
+                    .call()));
+    assertRefused("w", "charge is in flight");
+    cluster.finish();
+    assertRefused("w", "charge", "may have succeeded");
+  }
+
+  @Test
+  void aCancellationIsNotSilentlyKept() {
+    run(
+        Rules.EDITION_2.type(
+            (context, _) -> call(context, "charge") + context.receive("go", String.class)));
+    cluster.cancel();
+    assertRefused("w", "the cancellation at position 2");
   }
 
   @Test
