@@ -418,8 +418,13 @@ final class LostState {
         return UnwrittenFields.name(field)
             + " is not written as JSON, because the class is a collection; keep the elements in a field instead, or mark it transient";
       }
+      if (found != null && fields.unwritten().contains(field)) {
+        return UnwrittenFields.describe(field);
+      }
       if (found != null) {
-        return fields.unwritten().contains(field) ? UnwrittenFields.describe(field) : found;
+        // A nested field also changes if the enclosing one keeps its default value.
+        String name = UnwrittenFields.name(field);
+        return found.endsWith(CHANGED) && !found.contains(name) ? name + " or its " + found : found;
       }
     }
     return null;
