@@ -75,6 +75,7 @@ abstract class RestoreContract {
   private RaftoralNode node;
   private RaftoralClient client;
   private int clusters;
+  private volatile boolean usesBusinessKeys;
   private @Nullable ValueCodec codec;
 
   abstract DataSource source();
@@ -83,6 +84,7 @@ abstract class RestoreContract {
   void startCluster(@TempDir Path temporary) {
     directory = temporary;
     codec = null;
+    usesBusinessKeys = false;
     failingChecks.set(0);
     failingBookings.set(0);
     database = new Database(source());
@@ -134,6 +136,27 @@ abstract class RestoreContract {
     deposit("other", 100, 100);
     assertThat(client.history("child")).isEmpty();
     assertThat(booked()).isEqualTo(95);
+  }
+
+  @Test
+  void workflowsWithIrreversibleStepsContinueWithBusinessKeys() {
+    open("parent");
+    backUp();
+    deposit("parent", 100, 100);
+    deposit("parent", -5, 95);
+    restore();
+    RecoveryReport report = reconcileAndResume("child", "parent");
+
+    usesBusinessKeys = true;
+    report.lostSteps().values().stream()
+        .flatMap(List::stream)
+        .forEach(
+            key ->
+                database.execute("DELETE FROM raftoral_steps WHERE operation_key = '" + key + "'"));
+    List.of(7, 100, -5, 0).forEach(cents -> signal("parent", cents));
+    client.recovery().resume(report.workflowIds());
+    assertThat(client.handle("parent", Integer.class).result()).isEqualTo(102);
+    assertThat(booked()).isEqualTo(102);
   }
 
   @Test
@@ -270,7 +293,10 @@ abstract class RestoreContract {
                 transactions.<Integer, RuntimeException>once(
                     Integer.class,
                     connection -> {
-                      Database.update(connection, "INSERT INTO ledger VALUES (" + cents + ")");
+                      String earlier = "SELECT count(*) FROM ledger WHERE cents = " + cents;
+                      if (!usesBusinessKeys || Database.read(connection, earlier) == 0) {
+                        Database.update(connection, "INSERT INTO ledger VALUES (" + cents + ")");
+                      }
                       return cents + failIfAnyLeft(failingBookings);
                     }))
         .withRetry(RetryPolicy.exponential(20, Duration.ofMillis(1)))
