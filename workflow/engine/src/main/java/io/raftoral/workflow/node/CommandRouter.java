@@ -43,6 +43,9 @@ final class CommandRouter {
   /** Whether an attempt is in flight or ended with an unknown outcome. */
   private volatile boolean maybeExecuted;
 
+  /** Whether the command had to wait in the {@link StartWindow}. */
+  private volatile boolean queued;
+
   /** The number of retries so far, which determines the backoff. */
   private volatile int retries;
 
@@ -70,7 +73,28 @@ final class CommandRouter {
 
   void run() {
     threads.completeAtDeadline(deadline, answer, this::timeoutResponse);
+    if (isPaced()) {
+      boolean entered = threads.startWindow().enter(this);
+      queued = !entered;
+      Futures.whenEnded(answer, this::leaveWindow);
+      if (!entered) {
+        return;
+      }
+    }
     attempt();
+  }
+
+  /** A forwarded start has already passed the first node's window. */
+  private boolean isPaced() {
+    return !forwarded
+        && (request instanceof Request.Start || request instanceof Request.StartAgain);
+  }
+
+  private void leaveWindow() {
+    CommandRouter next = isPaced() ? threads.startWindow().leave(this) : null;
+    if (next != null) {
+      threads.schedule(0, next::attempt);
+    }
   }
 
   private void attempt() {
@@ -276,6 +300,8 @@ final class CommandRouter {
 
   @SuppressWarnings("NonAtomicVolatileUpdate") // attempts are sequential
   private void scheduleRetry() {
+    // A start that no node can execute must not hold up the others.
+    leaveWindow();
     threads.schedule(Math.min(threads.backoffMs(retries++), deadline.leftMs()), this::attempt);
   }
 
@@ -287,6 +313,9 @@ final class CommandRouter {
   }
 
   private Answer timeoutResponse() {
+    if (queued && !maybeExecuted && lastFailure == null) {
+      return RequestThreads.OVERLOADED;
+    }
     String last =
         "; last: "
             + (lastFailure == null ? members.self().name() + " knows no leader" : lastFailure);

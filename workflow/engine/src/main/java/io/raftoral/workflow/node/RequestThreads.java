@@ -64,6 +64,7 @@ final class RequestThreads implements AutoCloseable {
 
   private final StuckWorkers stuckWorkers;
   private final QueryExecutor queries;
+  private final StartWindow startWindow = new StartWindow();
   private final Runnable stopThreads;
   private volatile boolean closed;
 
@@ -137,6 +138,10 @@ final class RequestThreads implements AutoCloseable {
    */
   Executor workers() {
     return task -> workers.execute(() -> stuckWorkers.run(null, task));
+  }
+
+  StartWindow startWindow() {
+    return startWindow;
   }
 
   /** Runs the code of queries. */

@@ -114,9 +114,9 @@ class BurstIT {
 
       List<WorkflowHandle<String>> burst = startAtOnce(client, SHORT, STARTS, "done");
 
-      burst.forEach(run -> assertThat(run.result(MAX_WAIT)).isEqualTo("done"));
       Files.delete(ledger);
       running.forEach(run -> assertThat(run.result(MAX_WAIT)).isEqualTo("done"));
+      burst.forEach(run -> assertThat(run.result(MAX_WAIT)).isEqualTo("done"));
     }
   }
 

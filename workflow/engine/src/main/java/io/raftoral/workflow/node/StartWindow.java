@@ -1,0 +1,55 @@
+package io.raftoral.workflow.node;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftoral.workflow.engine.runtime.ShortLock;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Limits how many starts of a node's clients are in flight. A start passes through the log behind
+ * the steps of earlier runs, so a burst enters only as fast as the cluster applies it. Otherwise
+ * the apply backlog would grow until leases lapse. Thread-safe.
+ */
+final class StartWindow {
+  /** Enough to fill several replication rounds. */
+  static final int SIZE = 256;
+
+  private final ShortLock lock = ShortLock.inner();
+
+  @GuardedBy("lock")
+  private final Set<CommandRouter> inFlight = new HashSet<>();
+
+  /** Bounded by the node's limit on concurrent requests. */
+  @GuardedBy("lock")
+  private final SequencedSet<CommandRouter> waiting = new LinkedHashSet<>();
+
+  /** Returns whether the start may proceed now. Otherwise it is queued. */
+  boolean enter(CommandRouter start) {
+    lock.lock();
+    try {
+      boolean fits = inFlight.size() < SIZE;
+      (fits ? inFlight : waiting).add(start);
+      return fits;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Removes a start if it is present, and returns the one that may proceed instead, or null. */
+  @Nullable CommandRouter leave(CommandRouter start) {
+    lock.lock();
+    try {
+      waiting.remove(start);
+      if (!inFlight.remove(start) || waiting.isEmpty()) {
+        return null;
+      }
+      inFlight.add(waiting.getFirst());
+      return waiting.removeFirst();
+    } finally {
+      lock.unlock();
+    }
+  }
+}
