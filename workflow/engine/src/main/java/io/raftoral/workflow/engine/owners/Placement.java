@@ -75,10 +75,20 @@ final class Placement {
 
   private static void spread(
       BitSet slots, Map<Holder, Integer> shares, Map<Holder, BitSet> slotsByRecipient) {
+    // Plain arrays, because this rarely used code is interpreted while lease renewals wait for it.
+    List<Holder> holders = List.copyOf(shares.keySet());
+    int[] counts = shares.values().stream().mapToInt(Integer::intValue).toArray();
+    BitSet[] received = new BitSet[counts.length];
     for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-      Holder leastLoaded = leastLoaded(shares);
-      shares.merge(leastLoaded, 1, Integer::sum);
-      slotsByRecipient.computeIfAbsent(leastLoaded, any -> new BitSet()).set(slot);
+      int least = 0;
+      for (int i = 1; i < counts.length; i++) {
+        least = counts[i] < counts[least] ? i : least;
+      }
+      if (received[least] == null) {
+        received[least] = slotsByRecipient.computeIfAbsent(holders.get(least), any -> new BitSet());
+      }
+      counts[least]++;
+      received[least].set(slot);
     }
   }
 
