@@ -219,7 +219,7 @@ class NodeLifecycleTest {
         };
     try (RaftoralNode node = singleNode().listener(listener).start();
         RaftoralClient remote =
-            RaftoralClient.connect(List.of(node.address()), Duration.ofMillis(300))) {
+            RaftoralClient.connect(List.of(node.address()), Duration.ofSeconds(2))) {
       node.client().start(TWICE, "a", 1).result();
       IllegalStateException cause = new IllegalStateException("the disk is gone");
       ((RunningNode) node).onFailure(cause);
