@@ -7,6 +7,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.Workflow;
@@ -435,6 +436,56 @@ class MarkerRolloutTest {
       cluster.client().restart("old", 1);
       assertThat(finish(List.of(run))).containsExactly("fee 1");
       assertThat(effects).containsExactly("charge old", "fee1 old");
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("owners")
+  void aLoopThatKeepsTheOldPathAfterTheRolloutHasAWarning(Owners owners) {
+    WorkflowType<String, String> before =
+        order(
+            (context, id) -> {
+              while (context.receive("next", Boolean.class)) {
+                call(context, "charge");
+              }
+              return id;
+            });
+    WorkflowType<String, String> after =
+        order(
+            (context, id) -> {
+              while (context.receive("next", Boolean.class)) {
+                call(context, context.changed("fraud") ? "check" : "charge");
+              }
+              return id;
+            });
+    try (SimulatedCluster cluster = open(owners, before)) {
+      SimulatedRun<String> old = cluster.start(before, "old", "");
+      old.signal("next", true);
+      cluster.advance(SHORT_WAIT);
+      cluster.deployTo(List.of("n1", "n2"), after);
+      old.signal("next", true);
+      cluster.advance(SHORT_WAIT);
+      cluster.deploy(after);
+      SimulatedRun<String> fresh = cluster.start(after, "fresh", "");
+      assertThat(cluster.client().warnings("old", old.describe().summary().run()))
+          .as("after a canary and replays")
+          .isEmpty();
+
+      for (SimulatedRun<String> run : List.of(old, fresh)) {
+        List.of(true, true, false).forEach(more -> run.signal("next", more));
+        run.result();
+      }
+
+      assertThat(effects).contains("check fresh").doesNotContain("check old");
+      assertThat(cluster.client().warnings("fresh", fresh.describe().summary().run())).isEmpty();
+      assertThat(cluster.client().warnings("old", old.describe().summary().run()))
+          .singleElement()
+          .satisfies(
+              warning -> {
+                assertThat(warning.kind()).isEqualTo(RunWarning.CODE);
+                assertThat(warning.count()).isOne();
+                assertThat(warning.message()).contains("fraud", "continueAsNew");
+              });
     }
   }
 }

@@ -493,10 +493,11 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
     Branch branch = branch();
     branch.scope().checkNotNested();
     Integer existing = branch.scope().version(changeId);
+    Operation.MarkVersion operation = new Operation.MarkVersion(changeId, newest);
     if (existing != null) {
+      branch.journal().warnIfOutdated(operation, existing);
       return existing;
     }
-    Operation.MarkVersion operation = new Operation.MarkVersion(changeId, newest);
     int version = branch.journal().replayVersion(operation);
     if (version == BranchJournal.NO_VERSION) {
       version = branch.journal().chooseVersion(operation);

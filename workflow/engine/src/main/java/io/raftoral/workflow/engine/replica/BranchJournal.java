@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
@@ -15,6 +16,7 @@ import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.FormatFeature;
 import java.lang.reflect.Type;
+import java.util.HashSet;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -53,6 +55,9 @@ public final class BranchJournal {
 
   /** When the entry that was replayed last was first applied, on the group's clock. */
   private long replayedEntryMs;
+
+  /** The change IDs for which {@link #warnIfOutdated} has stored a warning. */
+  private Set<String> outdatedChanges = Set.of();
 
   /** The notes for the next entry that this branch produces. */
   private EntryNotes nextNotes = EntryNotes.getDefaultInstance();
@@ -182,6 +187,25 @@ public final class BranchJournal {
                 operation,
                 Math.max(reader.lastOutcomeMs(), services.reader().dispatchedMs(host.info())))
             == 0;
+  }
+
+  /** Warns if a repeated marker, as in a loop, keeps a run from taking a deployed change. */
+  public void warnIfOutdated(Operation.MarkVersion operation, int version) {
+    if (version < operation.newest()
+        && !outdatedChanges.contains(operation.changeId())
+        && isLive()
+        && version < activeVersion(operation, Deployments.NOW)) {
+      outdatedChanges = new HashSet<>(outdatedChanges);
+      outdatedChanges.add(operation.changeId());
+      branch
+          .incarnation()
+          .warn(
+              RunWarning.CODE,
+              "the run stays on the old code path of change \""
+                  + operation.changeId()
+                  + "\", because it first passed that marker before the change was deployed."
+                  + " A loop takes the change after continueAsNew");
+    }
   }
 
   private int activeVersion(Operation.MarkVersion operation, long lastEventMs) {
