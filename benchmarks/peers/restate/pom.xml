@@ -18,5 +18,10 @@
   </properties>
   <dependencies>
     <dependency><groupId>dev.restate</groupId><artifactId>sdk-java-http</artifactId><version>2.4.0</version></dependency>
+    <!-- The SDK's version, which is needed at compile time to choose the listen address. -->
+    <dependency>
+      <groupId>io.vertx</groupId><artifactId>vertx-core</artifactId><version>4.5.18</version>
+      <exclusions><exclusion><groupId>com.fasterxml.jackson.core</groupId><artifactId>*</artifactId></exclusion></exclusions>
+    </dependency>
   </dependencies>
 </project>

@@ -3,6 +3,7 @@ package io.raftoral.benchmarks.checkpoint;
 import io.raftoral.benchmarks.cluster.AssigningWorkflows;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.workflow.LogStoreType;
+import io.raftoral.workflow.Standby;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -34,10 +35,10 @@ import org.openjdk.jmh.infra.ThreadParams;
  * <p>JMH's threads are virtual, like those of workflows: handing over between them takes
  * microseconds.
  */
-@Warmup(iterations = 8, time = 5)
-@Measurement(iterations = 5, time = 5)
+@Warmup(iterations = 12, time = 5)
+@Measurement(iterations = 8, time = 5)
 @Fork(
-    value = 1,
+    value = 3,
     jvmArgsPrepend = {
       "-Xms4g",
       "-Xmx4g",
@@ -70,6 +71,10 @@ public class CheckpointBenchmark {
     @Param("rocksdb")
     public String store = "rocksdb";
 
+    /** Whether the other nodes shadow each run ({@code HOT}) or only store it ({@code COLD}). */
+    @Param("HOT")
+    public Standby standby = Standby.HOT;
+
     private @Nullable Path directory;
     private @Nullable AssigningWorkflows workflows;
 
@@ -85,7 +90,9 @@ public class CheckpointBenchmark {
       }
       directory = created;
       try {
-        workflows = AssigningWorkflows.start(created, log, concurrency, callers, valueBytes, batch);
+        workflows =
+            AssigningWorkflows.start(
+                created, log, standby, concurrency, callers, valueBytes, batch);
       } finally {
         // JMH skips the teardown if the setup fails.
         if (workflows == null) {

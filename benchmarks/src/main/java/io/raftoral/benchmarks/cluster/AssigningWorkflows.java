@@ -6,6 +6,7 @@ import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.workflow.LogStoreType;
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.Standby;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.AllowNondeterminism;
@@ -57,7 +58,13 @@ public final class AssigningWorkflows implements AutoCloseable {
    * @param batch the number of assignments per commit
    */
   public static AssigningWorkflows start(
-      Path directory, LogStoreType log, int workflows, int callers, int valueBytes, int batch)
+      Path directory,
+      LogStoreType log,
+      Standby standby,
+      int workflows,
+      int callers,
+      int valueBytes,
+      int batch)
       throws InterruptedException {
     if (workflows < 1 || workflows > 10_000) {
       throw new IllegalArgumentException("concurrency must be 1 to 10000, but is " + workflows);
@@ -72,7 +79,8 @@ public final class AssigningWorkflows implements AutoCloseable {
     if (valueBytes < 2 || valueBytes > 1 << 20) {
       throw new IllegalArgumentException("valueBytes must be 2 to 1048576, but is " + valueBytes);
     }
-    AssigningWorkflows started = new AssigningWorkflows(directory, log, callers, valueBytes, batch);
+    AssigningWorkflows started =
+        new AssigningWorkflows(directory, log, standby, callers, valueBytes, batch);
     boolean complete = false;
     try {
       new BulkStarter<>(started.cluster.client(), started.type(() -> false), count -> {})
@@ -87,7 +95,7 @@ public final class AssigningWorkflows implements AutoCloseable {
   }
 
   private AssigningWorkflows(
-      Path directory, LogStoreType log, int callers, int valueBytes, int batch) {
+      Path directory, LogStoreType log, Standby standby, int callers, int valueBytes, int batch) {
     this.batch = batch;
     values = new SampleOrders(valueBytes);
     handshakes =
@@ -101,7 +109,7 @@ public final class AssigningWorkflows implements AutoCloseable {
             NODES,
             ELECTION_TIMEOUT,
             directory,
-            active -> List.of(type(active)),
+            active -> List.of(type(active).withStandby(standby)),
             node -> node.retention(RETENTION).logStore(log));
   }
 

@@ -27,8 +27,8 @@ import picocli.CommandLine.Option;
       "Run the same load on Raftoral and on other systems, one after the other, each in its own JVM with the same"
           + " flags. A system whose server is not installed is skipped, with instructions for installing it.",
       "",
-      "Assignments: raftoral (the RaftServer API), raftoral-segments, raftoral-remote, raftoral-driver, aeron, sofajraft, ratis,"
-          + " microraft.",
+      "Assignments: raftoral (the RaftServer API), raftoral-segments, raftoral-remote, raftoral-driver, aeron, sofajraft,"
+          + " sofajraft-batched, ratis, microraft.",
       "Workflow steps: raftoral-assign, raftoral-effect, restate, dbos, temporal (the in-memory test server),"
           + " temporal-server.",
       "Enqueued workflows: raftoral-put, dbos-put. Enqueued and completed: raftoral-queue, dbos-queue.",
@@ -36,6 +36,8 @@ import picocli.CommandLine.Option;
       "Five-step workflows: raftoral-five-defaults, raftoral-five-processes, raftoral-five-segments,"
           + " raftoral-five, raftoral-five-workers, restate-five, dbos-five, temporal-five,"
           + " temporal-five-workers.",
+      "Order workflows: raftoral-orders, raftoral-orders-single, raftoral-orders-remote, restate-orders,"
+          + " dbos-orders, dbos-orders-pool.",
     },
     footer = {
       "",
@@ -69,6 +71,12 @@ final class CompareCommand extends MeasuringCommand {
   private boolean fiveSteps;
 
   @Option(
+      names = "--orders",
+      description =
+          "Compare typical application workflows: five steps with arguments, retries and a status.")
+  private boolean orders;
+
+  @Option(
       names = "--temporal",
       paramLabel = "FILE",
       description =
@@ -85,7 +93,7 @@ final class CompareCommand extends MeasuringCommand {
       names = "--outstanding",
       split = ",",
       description =
-          "Concurrent operations (default: 1,16,256,1024; --workflows: 16,256; --transactions and --five-steps:"
+          "Concurrent operations (default: 1,16,256,1024; --workflows: 16,256; --transactions, --five-steps and --orders:"
               + " 1,16,64).")
   private List<Integer> outstanding = List.of();
 
@@ -204,7 +212,7 @@ final class CompareCommand extends MeasuringCommand {
     return switch (operation) {
       case ASSIGNMENTS -> List.of(1, 16, 256, 1024);
       case STEPS, PUTS, QUEUED -> List.of(16, 256);
-      case ROWS, FIVE_STEPS -> List.of(1, 16, 64);
+      case ROWS, FIVE_STEPS, ORDERS -> List.of(1, 16, 64);
     };
   }
 
@@ -214,14 +222,17 @@ final class CompareCommand extends MeasuringCommand {
       if (selectedSystems.stream()
           .anyMatch(each -> !each.operation().canRunWith(selectedSystems.getFirst().operation()))) {
         throw usage(
-            "--only names systems that do different things: choose assignments, workflow steps, transactional steps or"
-                + " five-step workflows");
+            "--only names systems that do different things: choose assignments, workflow steps, transactional steps,"
+                + " five-step workflows or order workflows");
       }
       if (workflows && transactions) {
         throw usage("--workflows and --transactions compare different things: give one of them");
       }
       if (fiveSteps && (workflows || transactions)) {
         throw usage("--five-steps cannot be combined with --workflows or --transactions");
+      }
+      if (orders && (fiveSteps || workflows || transactions)) {
+        throw usage("--orders cannot be combined with --five-steps, --workflows or --transactions");
       }
       ComparedOperation operation = selectedOperation();
       return selectedSystems.isEmpty()
@@ -233,8 +244,8 @@ final class CompareCommand extends MeasuringCommand {
   }
 
   private ComparedOperation selectedOperation() {
-    if (fiveSteps) {
-      return ComparedOperation.FIVE_STEPS;
+    if (orders || fiveSteps) {
+      return orders ? ComparedOperation.ORDERS : ComparedOperation.FIVE_STEPS;
     }
     return workflows
         ? ComparedOperation.STEPS

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -56,6 +57,13 @@ abstract class MeasuringCommand implements Callable<Integer> {
     } finally {
       deleteDirectory();
     }
+  }
+
+  /**
+   * The entry point for {@code benchmarks/versus}: other benchmarks may not load on an old release.
+   */
+  final void main(String[] args) {
+    System.exit(new CommandLine(this).execute(args));
   }
 
   final Path parentDirectory() {

@@ -8,6 +8,7 @@ import io.raftoral.benchmarks.cluster.BulkStarter;
 import io.raftoral.benchmarks.cluster.EngineCluster;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
 import io.raftoral.benchmarks.load.Await;
+import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.benchmarks.load.Footprint;
 import io.raftoral.benchmarks.load.ScratchDirectories;
 import io.raftoral.benchmarks.load.Usage;
@@ -61,6 +62,12 @@ final class MemoryCommand extends InProcessCommand {
       defaultValue = "100000",
       description = "Number of warm-up workflows (default: ${DEFAULT-VALUE}).")
   private int warmUpWorkflows;
+
+  @Option(
+      names = "--cold-cache",
+      description =
+          "Evict the nodes' files from the page cache before the wiped follower catches up (Linux).")
+  private boolean coldCache;
 
   @Override
   int run() throws IOException, InterruptedException {
@@ -231,11 +238,19 @@ final class MemoryCommand extends InProcessCommand {
   }
 
   private void measureRecovery(EngineCluster cluster, Path directory, ResultRow result)
-      throws IOException {
+      throws IOException, InterruptedException {
     long restartMs = cluster.restart(cluster.killFollower());
     show(result, "Catch-up of a killed follower, ms", "killed_node_ms", restartMs);
     String wiped = cluster.killFollower();
     ScratchDirectories.delete(directory.resolve(wiped));
+    if (coldCache) {
+      String evict =
+          "find \"$0\" -ignore_readdir_race -type f -exec dd if={} iflag=nocache count=0 ';'";
+      ChildProcess.run(
+          directory,
+          Duration.ofMinutes(2),
+          List.of("sh", "-c", evict, directory.toAbsolutePath().toString()));
+    }
     show(result, "Catch-up of a wiped follower, ms", "wiped_node_ms", cluster.restart(wiped));
   }
 

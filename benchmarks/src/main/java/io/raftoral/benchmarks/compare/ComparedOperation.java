@@ -13,7 +13,9 @@ public enum ComparedOperation {
   /** Steps of workflows, each of which commits with a row of the application in PostgreSQL. */
   ROWS("Workflow steps with a row in PostgreSQL/s", "concurrent workflows"),
   /** Complete workflows of five steps, from the client's start request to its result. */
-  FIVE_STEPS("Five-step workflows/s", "concurrent workflows");
+  FIVE_STEPS("Five-step workflows/s", "concurrent workflows"),
+  /** Complete workflows that pass an order through five steps, and publish their status. */
+  ORDERS("Order workflows/s", "concurrent workflows");
 
   private final String title;
   private final String load;
@@ -32,7 +34,7 @@ public enum ComparedOperation {
    * Returns the number of steps in each workflow, for the operations that run multi-step workflows.
    */
   int steps() {
-    return this == FIVE_STEPS ? 5 : 100;
+    return this == FIVE_STEPS || this == ORDERS ? 5 : 100;
   }
 
   /**

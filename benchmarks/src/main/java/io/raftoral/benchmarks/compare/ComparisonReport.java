@@ -125,7 +125,7 @@ public final class ComparisonReport {
     return switch (each.system().operation()) {
       case ASSIGNMENTS -> each.system().durable();
       case STEPS, PUTS, QUEUED -> each.outstanding() == DRAWN_STEPS_LOAD;
-      case ROWS, FIVE_STEPS -> true;
+      case ROWS, FIVE_STEPS, ORDERS -> true;
     };
   }
 

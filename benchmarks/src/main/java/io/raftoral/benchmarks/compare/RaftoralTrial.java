@@ -1,6 +1,8 @@
 package io.raftoral.benchmarks.compare;
 
+import io.raftoral.benchmarks.cluster.EngineCluster;
 import io.raftoral.benchmarks.cluster.MapCluster;
+import io.raftoral.benchmarks.cluster.OrderWorkflow;
 import io.raftoral.benchmarks.cluster.ProcessLoad;
 import io.raftoral.benchmarks.cluster.QueueLoad;
 import io.raftoral.benchmarks.cluster.StepWorkflows;
@@ -17,21 +19,15 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /**
  * The main class of Raftoral's own {@linkplain Trial trials} in a comparison with other systems.
- * The plan's variant selects the workload, which runs on three nodes.
+ * The plan's variant selects the workload.
  */
 final class RaftoralTrial {
-  static final String ASSIGNMENTS = "assignments";
-  static final String ASSIGN_STEPS = "assign-steps";
-  static final String EFFECT_STEPS = "effect-steps";
-  static final String SERVICE_EFFECTS = "service-effects";
-  static final String DEFAULTS = "defaults";
-  static final String PROCESSES = "processes";
-  static final String SEGMENTS = "segments";
-
   private static final int NODES = 3;
 
   /**
@@ -46,23 +42,26 @@ final class RaftoralTrial {
     Trial.main(arguments, RaftoralTrial::start);
   }
 
-  private static Workload start(TrialPlan plan)
+  static Workload start(TrialPlan plan)
       throws IOException, InterruptedException, Trial.UnavailableException {
-    if (!plan.durable() && !plan.variant().equals(ASSIGNMENTS)) {
+    if (!plan.durable() && !plan.variant().equals("assignments")) {
       throw new Trial.UnavailableException(
           "workflow nodes always sync their logs; omit --durable false");
     }
     return switch (plan.variant()) {
-      case ASSIGNMENTS ->
+      case "assignments" ->
           MapCluster.start(
               new MapCluster.Options(NODES, 1, plan.durable(), false, plan.valueBytes()),
               plan.directory());
-      case ASSIGN_STEPS -> workflows(plan, StepWorkflows.Kind.ASSIGN);
-      case EFFECT_STEPS -> workflows(plan, StepWorkflows.Kind.EFFECT);
-      case SERVICE_EFFECTS -> service(plan, effects(plan));
-      case DEFAULTS -> cluster(plan, effects(plan), _ -> {});
-      case SEGMENTS -> cluster(plan, effects(plan), node -> node.logStore(LogStoreType.SEGMENTS));
-      case PROCESSES -> new ProcessLoad(plan.directory(), plan.steps(), plan.valueBytes());
+      case "assign-steps" -> workflows(plan, StepWorkflows.Kind.ASSIGN);
+      case "effect-steps" -> workflows(plan, StepWorkflows.Kind.EFFECT);
+      case "service-effects" -> service(plan, effects(plan));
+      case "defaults" -> cluster(plan, effects(plan), _ -> {});
+      case "segments" -> cluster(plan, effects(plan), node -> node.logStore(LogStoreType.SEGMENTS));
+      case "processes" -> new ProcessLoad(plan.directory(), plan.steps(), plan.valueBytes());
+      case "orders" -> orders(plan, NODES, EngineCluster::client);
+      case "orders-single" -> orders(plan, 1, EngineCluster::client);
+      case "orders-remote" -> orders(plan, 1, EngineCluster::connect);
       case Trial.WORKERS -> withWorker(plan);
       case Trial.INTO_QUEUE -> queue(plan, false);
       case Trial.THROUGH_QUEUE -> queue(plan, true);
@@ -81,7 +80,28 @@ final class RaftoralTrial {
 
   /** Starts a cluster that is configured like a production service. */
   private static WorkflowLoad service(TrialPlan plan, WorkflowType<Integer, Integer> type) {
-    return cluster(plan, type, node -> node.owners(Owners.EVERY_NODE).retention(RETENTION));
+    return cluster(plan, type, RaftoralTrial::configureService);
+  }
+
+  private static void configureService(NodeBuilder node) {
+    node.owners(Owners.EVERY_NODE).retention(RETENTION);
+  }
+
+  private static Workload orders(
+      TrialPlan plan, int nodes, Function<EngineCluster, RaftoralClient> connect) {
+    EngineCluster cluster =
+        EngineCluster.start(
+            nodes,
+            EngineCluster.ELECTION_TIMEOUT,
+            plan.directory(),
+            _ -> List.of(WorkflowType.of(OrderWorkflow.class)),
+            RaftoralTrial::configureService);
+    RaftoralClient client = connect.apply(cluster);
+    return new OrderLoad(
+        plan,
+        (id, order) -> client.start(OrderWorkflow::run, id, order).result(),
+        id -> client.handle(id).query("status", String.class),
+        cluster::kill);
   }
 
   /**

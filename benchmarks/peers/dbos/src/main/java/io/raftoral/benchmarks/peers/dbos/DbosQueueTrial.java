@@ -2,7 +2,6 @@ package io.raftoral.benchmarks.peers.dbos;
 
 import dev.dbos.transact.DBOS;
 import dev.dbos.transact.StartWorkflowOptions;
-import dev.dbos.transact.config.DBOSConfig;
 import dev.dbos.transact.workflow.Queue;
 import io.raftoral.benchmarks.compare.Postgres;
 import io.raftoral.benchmarks.compare.Trial;
@@ -33,13 +32,7 @@ public final class DbosQueueTrial implements Workload {
   private DbosQueueTrial(TrialPlan plan) throws Exception {
     awaitResults = plan.variant().equals(Trial.THROUGH_QUEUE);
     postgres = Postgres.start(plan.directory(), plan.durable());
-    dbos =
-        new DBOS(
-            DBOSConfig.defaults("bench")
-                .withDatabaseUrl(postgres.url())
-                .withDbUser(Postgres.USER)
-                .withDbPassword("unused: local connections are trusted")
-                .withAppVersion("1"));
+    dbos = new DBOS(DbosTrial.config(postgres));
     Queue baseQueue = new Queue("bench");
     // The enqueue-only variant effectively disables polling.
     queue =

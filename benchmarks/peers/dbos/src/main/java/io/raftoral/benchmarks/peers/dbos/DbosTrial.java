@@ -25,17 +25,19 @@ public final class DbosTrial implements Workload {
 
   private DbosTrial(TrialPlan plan) throws Exception {
     postgres = Postgres.start(plan.directory(), plan.durable());
-    dbos =
-        new DBOS(
-            DBOSConfig.defaults("bench")
-                .withDatabaseUrl(postgres.url())
-                .withDbUser(Postgres.USER)
-                .withDbPassword("unused: local connections are trusted")
-                .withAppVersion("1"));
+    dbos = new DBOS(config(postgres));
     workflow = new StepsWorkflow(dbos, new SampleOrders(plan.valueBytes()));
     steps = dbos.registerProxy(Steps.class, workflow);
     stepsPerWorkflow = plan.steps();
     dbos.launch();
+  }
+
+  static DBOSConfig config(Postgres postgres) {
+    return DBOSConfig.defaults("bench")
+        .withDatabaseUrl(postgres.url())
+        .withDbUser(Postgres.USER)
+        .withDbPassword("unused: local connections are trusted")
+        .withAppVersion("1");
   }
 
   public static void main(String[] arguments) {

@@ -72,6 +72,7 @@ public final class RatisTrial implements Workload {
   private static RaftProperties properties(RaftPeer peer, Path directory, boolean durable) {
     RaftProperties properties = new RaftProperties();
     RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.GRPC);
+    GrpcConfigKeys.Server.setHost(properties, "127.0.0.1");
     GrpcConfigKeys.Server.setPort(
         properties, NetUtils.createSocketAddr(peer.getAddress()).getPort());
     RaftServerConfigKeys.setStorageDir(

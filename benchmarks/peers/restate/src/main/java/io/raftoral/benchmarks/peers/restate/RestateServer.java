@@ -1,5 +1,9 @@
 package io.raftoral.benchmarks.peers.restate;
 
+import dev.restate.sdk.HandlerRunner;
+import dev.restate.sdk.endpoint.Endpoint;
+import dev.restate.sdk.endpoint.definition.ServiceDefinition;
+import dev.restate.sdk.http.vertx.RestateHttpServer;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.Trial.UnavailableException;
 import io.raftoral.benchmarks.load.Await;
@@ -14,12 +18,16 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /** Runs a single-node Restate server process for one benchmark trial, and calls its HTTP APIs. */
 final class RestateServer implements AutoCloseable {
+  static final HandlerRunner.Options VIRTUAL_THREADS =
+      HandlerRunner.Options.withExecutor(Executors.newVirtualThreadPerTaskExecutor());
+
   private static final String PROGRAM = "restate-server";
 
   /** Where npm puts the program, below the directory into which its package is installed. */
@@ -73,6 +81,7 @@ final class RestateServer implements AutoCloseable {
                 String.valueOf(PARTITIONS),
                 "RESTATE_LOG_FILTER",
                 "warn"));
+    builder.environment().put("RESTATE_ADVERTISED_HOST", "127.0.0.1");
     if (!durable) {
       builder.environment().put("RESTATE_BIFROST__LOCAL__ROCKSDB_DISABLE_WAL_FSYNC", "true");
     }
@@ -93,9 +102,16 @@ final class RestateServer implements AutoCloseable {
                         + " @restatedev/restate-server-linux-x64@1.7.12"));
   }
 
-  /** Registers a service in this JVM, retrying until the server is up. */
-  void register(int servicePort) {
-    Await.until("Restate", () -> tryRegister(servicePort));
+  /** Serves a service from this JVM, and registers it as soon as the server is up. */
+  void deploy(ServiceDefinition service) {
+    int port = FreePorts.next();
+    // The SDK's own listen method binds every interface.
+    RestateHttpServer.fromEndpoint(Endpoint.builder().bind(service).build())
+        .listen(port, "127.0.0.1")
+        .toCompletionStage()
+        .toCompletableFuture()
+        .join();
+    Await.until("Restate", () -> tryRegister(port));
   }
 
   private boolean tryRegister(int servicePort) {

@@ -2,17 +2,14 @@ package io.raftoral.benchmarks.peers.restate;
 
 import dev.restate.sdk.Context;
 import dev.restate.sdk.HandlerRunner;
-import dev.restate.sdk.endpoint.Endpoint;
 import dev.restate.sdk.endpoint.definition.HandlerDefinition;
 import dev.restate.sdk.endpoint.definition.HandlerType;
 import dev.restate.sdk.endpoint.definition.ServiceDefinition;
 import dev.restate.sdk.endpoint.definition.ServiceType;
-import dev.restate.sdk.http.vertx.RestateHttpServer;
 import dev.restate.serde.jackson.JacksonSerdeFactory;
 import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.load.ClosedLoop;
-import io.raftoral.benchmarks.load.FreePorts;
 import io.raftoral.benchmarks.load.SampleOrder;
 import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.benchmarks.load.Workload;
@@ -34,9 +31,7 @@ public final class RestateTrial implements Workload {
   private RestateTrial(TrialPlan plan) throws Exception {
     steps = plan.steps();
     server = RestateServer.start(plan.directory(), plan.durable());
-    int port = FreePorts.next();
-    RestateHttpServer.listen(Endpoint.builder().bind(service(plan)), port);
-    server.register(port);
+    server.deploy(service(plan));
   }
 
   private ServiceDefinition service(TrialPlan plan) {
@@ -57,7 +52,7 @@ public final class RestateTrial implements Workload {
               return count;
             },
             json,
-            HandlerRunner.Options.DEFAULT);
+            RestateServer.VIRTUAL_THREADS);
     return ServiceDefinition.of(
         SERVICE,
         ServiceType.SERVICE,

@@ -23,14 +23,19 @@ import java.util.function.Consumer;
 
 /**
  * The benchmark's replicated map as a SOFAJRaft state machine. It stores each command under the key
- * in its first four bytes.
+ * in its first four bytes. A log entry holds one or more commands of equal size.
  */
 final class MapMachine extends StateMachineAdapter {
   private static final String FILE = "values";
 
+  private final int commandBytes;
   private final HeapValues values = new HeapValues();
   private volatile Runnable requestSnapshot = () -> {};
   private long bytesSinceSnapshot;
+
+  MapMachine(int commandBytes) {
+    this.commandBytes = commandBytes;
+  }
 
   /** SOFAJRaft schedules snapshots only by time, so the state machine requests them by size. */
   void takeSnapshotsOn(Node node, Consumer<Status> done) {
@@ -47,7 +52,9 @@ final class MapMachine extends StateMachineAdapter {
         bytesSinceSnapshot = 0;
         requestSnapshot.run();
       }
-      data.get(values.bufferFor(data.getInt(data.position()), data.remaining()));
+      while (data.hasRemaining()) {
+        data.get(values.bufferFor(data.getInt(data.position()), commandBytes));
+      }
       if (entries.done() != null) {
         entries.done().run(Status.OK());
       }
