@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.Change;
 import io.raftoral.workflow.IdReuse;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.ReplicatedList;
@@ -30,11 +31,18 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class WatchedWorkflowTest {
   private static final Duration HOUR = Duration.ofHours(1);
 
+  record Price(int cents, String currency) {}
+
+  record Cents(int cents) {}
+
+  record Weight(int grams) {}
+
   /** Performs the steps of its input, and assigns those that it does not know. */
   @DistributedWorkflow(edition = 2)
   public static class Steps {
     @Replicated private String status = "NEW";
     @Replicated private int count;
+    @Replicated private Price price = new Price(0, "");
     private final ReplicatedList<String> notes = new ReplicatedList<>("remarks");
     private boolean plain;
 
@@ -50,6 +58,7 @@ class WatchedWorkflowTest {
               count++;
             }
           }
+          case "price" -> price = new Price(++count, price.currency());
           case "fail" -> throw new IllegalStateException("declined");
           default -> status = step;
         }
@@ -196,10 +205,20 @@ class WatchedWorkflowTest {
   }
 
   @Test
+  void aTypeMayReadPartOfAValueButNotMisreadIt() {
+    var run = start("price");
+    assertThat(run.awaitValue("price", Cents.class, _ -> true, HOUR)).isEqualTo(new Cents(1));
+    assertThatThrownBy(() -> run.awaitValue("price", Weight.class, _ -> true, HOUR))
+        .isInstanceOf(PayloadException.class);
+    assertThatThrownBy(() -> run.awaitValue("count", Boolean.class, _ -> true, HOUR))
+        .isInstanceOf(PayloadException.class);
+  }
+
+  @Test
   void aCollectionIsWatchedByItsVariableName() {
     var run = start("sleep note a note");
     assertThatThrownBy(() -> run.watch("notes", List.class, ""))
-        .hasMessageContaining("[count, remarks, status]");
+        .hasMessageContaining("[count, price, remarks, status]");
     assertThat(run.watch("remarks", new TypeRef<List<String>>() {}, "").map(Change::value))
         .containsExactly(List.of("NEW"), List.of("NEW", "a"));
   }

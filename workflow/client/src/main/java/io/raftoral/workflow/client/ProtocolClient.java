@@ -457,6 +457,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   /** Runs one call that uses a new watch through the interceptors. */
   <T extends @Nullable Object> T watch(
       String id, long firstRun, String variable, String cursor, Function<Watch, T> body) {
+    Objects.requireNonNull(cursor, "cursor must not be null: pass \"\" or Change.LATEST");
     var first =
         new Request.AwaitChanges(
             id, firstRun, variable, cursor, false, Request.AwaitChanges.MAX_ENTRIES);

@@ -2,11 +2,15 @@ package io.raftoral.workflow.client;
 
 import io.raftoral.workflow.Change;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.base.Futures;
+import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.ResultViews;
+import io.raftoral.workflow.payload.TypedValue;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -238,6 +242,16 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
 
   private <T extends @Nullable Object> Function<byte[], T> decoder(
       String variable, TypeRef<T> type) {
-    return json -> this.<T>decoded("variable " + variable, type.type(), Payloads.text(json));
+    return json -> {
+      T value = this.<T>decoded("variable " + variable, type.type(), Payloads.text(json));
+      // As for results, the type may be a partial view, but must read something.
+      TypedValue read = new TypedValue(ProtocolClient.PAYLOADS, type.type(), value);
+      String loss = DecodingLoss.find(read, json, DecodingLoss.ALL_DECLARED);
+      if (loss != null && (value instanceof Boolean || ResultViews.readsNothing(read, json))) {
+        throw new PayloadException(
+            "variable " + variable + " of workflow \"" + id + "\" cannot be read: " + loss);
+      }
+      return value;
+    };
   }
 }
