@@ -109,7 +109,7 @@ public final class AssigningWorkflows implements AutoCloseable {
             NODES,
             ELECTION_TIMEOUT,
             directory,
-            active -> List.of(type(active).withStandby(standby)),
+            active -> List.of(type(active).withEdition(1).withStandby(standby)),
             node -> node.retention(RETENTION).logStore(log));
   }
 
