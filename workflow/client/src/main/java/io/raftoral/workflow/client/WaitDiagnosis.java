@@ -79,6 +79,12 @@ final class WaitDiagnosis {
                         case ACTIVE, ASLEEP, ENDED -> true;
                         case BLOCKED, SHADOW, COLD, UNKNOWN, UNREACHABLE -> false;
                       });
+      if (!isRunnableOrEnded
+          && response.replicas().stream().allMatch(replica -> replica.problem() == null)
+          && requester.ask(new Request.Describe(id), deadline) instanceof Answer.Described run
+          && run.description().activities().stream().anyMatch(each -> each.kind().equals("held"))) {
+        return "it is held after a restore, until raftoral recovery resume";
+      }
       return isRunnableOrEnded
           ? ""
           : response.replicas().stream()
