@@ -57,6 +57,12 @@ public record LiveRun(RunHost host, RunServices services, String node) {
     }
   }
 
+  /** Whether a run with these activities may be executing a side effect; true if none is known. */
+  public static boolean mayBeInEffect(List<RunActivity> activities) {
+    return activities.isEmpty()
+        || activities.stream().map(RunActivity::kind).anyMatch(List.of("effect", "code")::contains);
+  }
+
   /** A busy thread and its activity. */
   private record BusyThread(RunActivity activity, EngineRuntime.EngineThread thread) {}
 

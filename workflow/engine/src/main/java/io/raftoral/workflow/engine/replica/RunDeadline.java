@@ -191,7 +191,9 @@ final class RunDeadline {
         FormatFeature.OWNERS.isIn(services.capabilities().format())
             ? host.activeEpoch()
             : Epoch.NONE;
-    services.propose(new Command.Expire(nowMs, info.run(), info.slot(), compensate, epoch));
+    boolean busy =
+        LiveRun.mayBeInEffect(new LiveRun(host, services, "").activities(Integer.MAX_VALUE));
+    services.propose(new Command.Expire(nowMs, info.run(), info.slot(), compensate, epoch, busy));
     scheduleCheckIn(RETRY_MS);
   }
 
