@@ -52,6 +52,12 @@ final class RestartJournal {
     /** Whether an attempt timed out or has an unknown outcome, and was not compensated. */
     boolean mayHaveSucceeded;
 
+    /** The position at which the code received this child's failure; 0 if it did not. */
+    long childFailedAt;
+
+    /** The step with which this compensation is paired. */
+    @Nullable Step target;
+
     /** The next step of the same branch. */
     @Nullable Step next;
 
@@ -69,6 +75,11 @@ final class RestartJournal {
     void undo() {
       state = state == State.DONE ? State.UNDONE : state;
       mayHaveSucceeded = false;
+    }
+
+    RestartPlan.Step preview() {
+      boolean failedChild = state == State.DONE && childFailedAt > 0;
+      return new RestartPlan.Step(position, kind, name, failedChild ? State.FAILED : state);
     }
 
     /** Whether it succeeded, and is not part of a compensation. */
@@ -94,6 +105,7 @@ final class RestartJournal {
   String end = "";
 
   String endValue = "";
+  boolean endedDuringEffect;
 
   /** The position that keeps all steps and all entries of the main branch. */
   long lastPosition;
@@ -107,6 +119,7 @@ final class RestartJournal {
   /** The kinds of the received messages, by the label that the branch of their handler has. */
   private final Map<String, String> messages = new HashMap<>();
 
+  private final Map<String, Step> children = new HashMap<>();
   private final Map<String, Step> lastSteps = new HashMap<>();
   private final Set<String> branchesBetweenAttempts = new HashSet<>();
   private final Set<Step> retriedAttempts = new HashSet<>();
@@ -136,6 +149,7 @@ final class RestartJournal {
       case "completed", "failed", "cancelled", "terminated", "timed-out", "continued-as-new" -> {
         end = entry.kind();
         endValue = entry.value();
+        endedDuringEffect = facts.getEffectInFlight();
         return;
       }
       case "effect", "child-start", "signal-sent", "cancel-sent" -> {
@@ -144,7 +158,13 @@ final class RestartJournal {
       }
       case "signal", "update" -> messages.put(location + ".0.", entry.kind());
       case "cancel" -> lastCancel = Math.max(lastCancel, position);
-      case "child-end" -> childEnds.put(entry.name(), position);
+      case "child-end" -> {
+        childEnds.put(entry.name(), position);
+        Step child = children.get(entry.name());
+        if (child != null && !isSuccess(entry.value())) {
+          child.childFailedAt = position;
+        }
+      }
       case "branch-end", "answer" -> {
         if (!branch.isEmpty()) {
           branchFailed.put(branch, !isSuccess(entry.value()));
@@ -169,7 +189,9 @@ final class RestartJournal {
   }
 
   private void addStep(Step step, String value) {
-    if (step.kind.equals("effect") && !isSuccess(value)) {
+    if (step.kind.equals("child-start")) {
+      children.put(step.name, step);
+    } else if (step.kind.equals("effect") && !isSuccess(value)) {
       step.state = State.FAILED;
       step.mayHaveSucceeded = value.equals("unknown") || value.contains("TimeoutException");
       // Without the key, only the stack frames of a failure are legible.
@@ -233,7 +255,11 @@ final class RestartJournal {
               .findFirst()
               .map(step -> unpaired.remove(step.path))
               .filter(step -> undo.stream().noneMatch(each -> each.state == State.FAILED))
-              .ifPresent(Step::undo);
+              .ifPresent(
+                  step -> {
+                    step.undo();
+                    undo.forEach(each -> each.target = step);
+                  });
         });
     return this;
   }

@@ -30,7 +30,7 @@ public record RestartPlan(
   public enum State {
     /** It succeeded, and no saga is known to have undone it. */
     DONE,
-    /** Its last attempt failed, or has an unknown outcome. */
+    /** Its last attempt failed or has an unknown outcome, or it is a child that failed. */
     FAILED,
     /** It succeeded, and the compensation that was registered before it has run. */
     UNDONE,

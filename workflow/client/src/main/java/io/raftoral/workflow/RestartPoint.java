@@ -3,6 +3,7 @@ package io.raftoral.workflow;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RestartJournal.Step;
 import io.raftoral.workflow.RestartPlan.State;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -82,9 +83,7 @@ final class RestartPoint {
         point.doubt.isEmpty() ? "" : warning + point.doubt,
         point.positionRequired
             || (!point.doubt.isEmpty() && client.edition(id, description.summary().run()) >= 2),
-        point.steps.stream()
-            .map(step -> new RestartPlan.Step(step.position, step.kind, step.name, step.state))
-            .toList());
+        point.steps.stream().map(Step::preview).toList());
   }
 
   private boolean isUnhandled(Step step) {
@@ -147,12 +146,16 @@ final class RestartPoint {
         && journal.lastCancel <= position) {
       doubt(false, "the cancellation at position " + journal.lastCancel + " would end it again");
     }
+    if (journal.endedDuringEffect) {
+      doubt(false, "an effect may have been in flight when the run ended, and would get a new key");
+    }
     Step kept = last(step -> step.state == State.DONE && step.position <= position).orElse(null);
     for (Step step : steps) {
       if (step.position <= position) {
-        continue;
-      }
-      if (step.state == State.FAILED) {
+        checkKeptChildFailure(step);
+      } else if (step.state == State.COMPENSATION) {
+        checkDroppedCompensation(step);
+      } else if (step.state == State.FAILED) {
         checkRepeatedFailure(step);
       } else if (step.state == State.DONE && cause != null && journal.follows(step, cause)) {
         if (kept != null) {
@@ -167,6 +170,28 @@ final class RestartPoint {
             movedBeforeSaga,
             step + " would run again, but no compensation is known to have undone it");
       }
+    }
+  }
+
+  private void checkKeptChildFailure(Step step) {
+    // The code may have replaced the exception, but has not continued.
+    boolean isLast =
+        cause == null && Math.max(lastProgress, journal.lastWait) <= step.childFailedAt;
+    if (journal.end.equals("failed")
+        && step.childFailedAt > 0
+        && step.childFailedAt <= position
+        && (isLast || journal.endValue.contains("child workflow \"" + step.name + "\""))) {
+      doubt(false, "the failure of " + step + " would end it again");
+    }
+  }
+
+  /** A compensation without a successful step of its own may be meant for the preceding one. */
+  private void checkDroppedCompensation(Step undo) {
+    if (undo.target == null || !undo.target.isProgress() || undo.target.childFailedAt > 0) {
+      long[] registered = RestartJournal.path(undo.facts.getCompensation().getRegistered());
+      last(step -> Arrays.compare(step.path, registered) <= 0 && journal.follows(undo, step))
+          .filter(step -> step.state == State.DONE && step.position <= position)
+          .ifPresent(step -> doubt(false, undo + " may have undone " + step + ", which is kept"));
     }
   }
 
@@ -195,17 +220,21 @@ final class RestartPoint {
   private void checkChildren(RaftoralClient client) {
     boolean cancelsChildren =
         EXCEPTIONAL_ENDS.contains(journal.end) && (failed || position < journal.lastPosition);
+    boolean terminated = journal.end.equals("terminated");
     for (Step step : steps) {
       boolean kept = step.position <= position;
       boolean open = journal.childEnds.getOrDefault(step.name, Long.MAX_VALUE) > position;
       if (!step.kind.equals("child-start")
           || step.state != State.DONE
-          || !(kept ? open && cancelsChildren : movedBeforeSaga)) {
+          || !(kept ? open && (cancelsChildren || terminated) : movedBeforeSaga)) {
         continue;
       }
       RestartJournal child = readIfRetained(client, step.name);
       boolean compensated = child.steps.stream().anyMatch(each -> each.facts.hasCompensation());
-      if (kept
+      if (kept && child.end.equals("terminated")) {
+        doubt(false, step + " would be kept, although that child was terminated");
+      } else if (kept
+          && cancelsChildren
           && (child.end.equals("cancelled")
               || (child.end.isEmpty() && step.facts.getCancelledWithParent()))) {
         doubt(compensated, step + " would be kept, although that child was cancelled");

@@ -147,6 +147,9 @@ public enum FormatFeature {
   /** A restored cluster may hold its workflows, and rollouts ignore standby members. */
   RECOVERY(Format.SIXTH),
 
+  /** The end of a run notes whether it may have interrupted a side effect. */
+  INTERRUPTED_EFFECTS(Format.SIXTH),
+
   /** Runs record their edition. */
   EDITIONS(Format.SIXTH),
 

@@ -8,7 +8,9 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.Saga;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.client.ProtocolClient;
@@ -335,6 +337,138 @@ class SuggestedRestartTest {
     assertRefused("w", "charge is in flight");
     cluster.finish();
     assertRefused("w", "charge", "may have succeeded");
+  }
+
+  private void assertDoubt(Rules rules, String id, long position, String reason) {
+    assertThat(client.restartPlan(id, 0).warning()).contains(reason);
+    if (rules == Rules.EDITION_2) {
+      assertRefused(id, reason);
+    } else {
+      assertThat(client.restartPoint(id)).isEqualTo(position);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aStepBeforeItsSagaIsNotSilentlyKept(Rules rules) {
+    var child = rules.type("child", (context, _) -> call(context, "ship"));
+    for (String failure : List.of("effect", "later effect", "child", "code")) {
+      run(
+          child,
+          rules.type(
+              (context, _) ->
+                  call(context, "charge")
+                      + context.saga(
+                          saga -> {
+                            saga.compensateWith(() -> call(context, "refund"));
+                            return switch (failure) {
+                              case "effect" -> call(context, "ship");
+                              case "later effect" ->
+                                  undoable(context, saga, "reserve") + call(context, "ship");
+                              case "child" -> context.startChild(child, "c", "").result();
+                              default -> throw new IllegalStateException();
+                            };
+                          })));
+      assertDoubt(rules, "w", 1, "may have undone effect charge");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theCompensationOfALaterFailedStepRaisesNoDoubt(Rules rules) {
+    run(
+        rules.type(
+            (context, _) ->
+                call(context, "validate")
+                    + context.saga(
+                        saga ->
+                            undoable(context, saga, "charge") + undoable(context, saga, "ship"))));
+    assertRestartCalls("charge", "ship");
+  }
+
+  private String hang(WorkflowContext context, String input) {
+    return context
+        .sideEffect(
+            "charge",
+            String.class,
+            _ -> {
+              while (true) {
+                cluster.nodes.runtime.block();
+              }
+            })
+        .call();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anEffectInFlightAtATerminationIsNotSilentlyRepeated(Rules rules) {
+    run(rules.type(this::hang));
+    client.terminate("w", "stuck");
+    assertThat(cluster.finish().failureMessage()).isEqualTo("stuck");
+    assertDoubt(rules, "w", 0, "in flight");
+
+    var child = rules.type("child", this::hang);
+    run(child, rules.type((context, _) -> context.startChild(child, "c", "").result()));
+    client.terminate("w", "stuck");
+    assertDoubt(rules, "c", 0, "in flight");
+    assertDoubt(rules, "w", 1, "that child was terminated");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aTimeoutRaisesADoubtOnlyDuringAnEffect(Rules rules) {
+    var type =
+        rules.type(
+            (context, input) ->
+                input.equals("busy") ? hang(context, input) : context.receive("go", String.class));
+    run(type);
+    for (String id : List.of("busy", "idle")) {
+      client.start(type, id, id, StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(50)));
+    }
+    cluster.nodes.advance(60_000);
+    client.terminate("w", "asleep");
+    assertDoubt(rules, "busy", 0, "in flight when the run ended");
+    assertThat(client.restartPlan("idle", 0).warning()).isEmpty();
+    assertThat(client.restartPlan("w", 0).warning()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aChildsFailureIsKeptSilentlyOnlyIfItWasHandled(Rules rules) {
+    var child = rules.type("child", (context, name) -> call(context, name));
+    run(child, rules.type((context, _) -> context.startChild(child, "c", "ship").result()));
+    assertThat(client.restartPlan("w", 0).steps())
+        .map(step -> step.state().name())
+        .containsExactly("FAILED");
+    assertDoubt(rules, "w", 2, "would end it again");
+
+    run(
+        child,
+        rules.type(
+            (context, _) -> {
+              try {
+                return context
+                    .all(
+                        List.of("charge", "ship"),
+                        name -> context.startChild(child, name, name).result())
+                    .toString();
+              } finally {
+                call(context, "notify");
+              }
+            }));
+    assertThat(client.restartPlan("w", 0).warning()).contains("child-start ship");
+
+    run(
+        child,
+        rules.type(
+            (context, _) -> {
+              try {
+                return context.startChild(child, "c", "upgrade").result();
+              } catch (WorkflowFailedException _) {
+                return call(context, "ship");
+              }
+            }));
+    assertRestartCalls("ship");
   }
 
   @Test

@@ -386,7 +386,8 @@ public final class EngineViews {
   }
 
   private @Nullable RestartFacts restartFacts(RunInfo info, Outcome.JournalEntry entry) {
-    RestartFacts.Builder facts = RestartFacts.newBuilder();
+    RestartFacts.Builder facts =
+        RestartFacts.newBuilder().setEffectInFlight(entry.tag().notes().getEffectInFlight());
     if (entry.tag().notes().hasCompensation()) {
       facts.setCompensation(entry.tag().notes().getCompensation());
     }

@@ -20,6 +20,7 @@ import io.raftoral.workflow.engine.cluster.SchemaChanges;
 import io.raftoral.workflow.engine.cluster.SchemaRegistry;
 import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.lifecycle.Runs;
+import io.raftoral.workflow.engine.replica.LiveRun;
 import io.raftoral.workflow.engine.schedule.Timings;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -135,7 +136,8 @@ final class Commands {
             reason,
             cancel.terminate(),
             cancel.run(),
-            storedRequester(cancel.by()));
+            storedRequester(cancel.by()),
+            cancel.terminate() && mayBeInEffect(cancel.workflowId(), runs));
       }
       case Request.Restart restart -> {
         checkRunTargetSupported(restart, restart.run());
@@ -1035,5 +1037,15 @@ final class Commands {
               + " bytes of UTF-8, but has "
               + bytes);
     }
+  }
+
+  private boolean mayBeInEffect(String workflowId, Runs runs) {
+    RunInfo info = reader.info(workflowId);
+    RunHead head = info == null ? null : reader.headOrNull(info.slot(), info.run());
+    return info != null
+        && head != null
+        && FormatFeature.INTERRUPTED_EFFECTS.isIn(capabilities.format())
+        && LiveRun.mayBeInEffect(
+            head.isAsleep() ? head.activities() : runs.activities(info.run(), Integer.MAX_VALUE));
   }
 }

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.state.apply;
 
 import com.google.protobuf.ByteString;
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
@@ -301,7 +302,7 @@ public final class Signals {
               c.terminate() ? "terminate" : "cancel", c.reason(), c.requester()),
           fingerprint);
       if (c.terminate()) {
-        endAndCloseChildren(run, RunStatus.TERMINATED, c.reason());
+        endAndCloseChildren(run, RunStatus.TERMINATED, c.reason(), c.effectInFlight());
       } else {
         requestCancel(run, c.reason());
       }
@@ -345,7 +346,8 @@ public final class Signals {
       return;
     }
     if (!e.compensate()) {
-      endAndCloseChildren(run, RunStatus.TIMED_OUT, Outcome.Ended.TIMEOUT_REASON);
+      endAndCloseChildren(
+          run, RunStatus.TIMED_OUT, Outcome.Ended.TIMEOUT_REASON, e.effectInFlight());
     } else if (!run.asks().timedOut()) {
       run.asks(run.asks().withTimedOut());
       requestCancel(run, Outcome.Ended.TIMEOUT_REASON);
@@ -357,24 +359,33 @@ public final class Signals {
    * position records the end, authored by no incarnation.
    */
   public void endAndCloseChildren(OpenRun run, RunStatus status, String reason) {
+    // No replica has reported what the run is doing.
+    endAndCloseChildren(run, status, reason, !run.isAsleep());
+  }
+
+  private void endAndCloseChildren(OpenRun run, RunStatus status, String reason, boolean busy) {
     String type =
         switch (status) {
           case TIMED_OUT -> TimeoutException.class.getName();
           case CANCELLED -> WorkflowCancelledException.class.getName();
           default -> "io.raftoral.workflow.Terminated";
         };
-    end(run, status, new Result.Failure(type, reason, List.of()));
+    end(run, status, new Result.Failure(type, reason, List.of()), busy);
     closeChildren(run);
   }
 
   /** Ends a run externally without affecting its children. */
-  void end(OpenRun run, RunStatus status, Result result) {
+  void end(OpenRun run, RunStatus status, Result result, boolean effectInFlight) {
     writer.recordChange(run);
     RunInfo info = run.info;
     Author systemAuthor = new Author(Epoch.ofTerm(writer.entryTerm), 0);
     long position = run.branch(BranchPath.MAIN).next();
     ByteString outcome =
         ByteString.copyFrom(OutcomeCodec.encode(new Outcome.Ended(status, result)));
+    if (effectInFlight && FormatFeature.INTERRUPTED_EFFECTS.isIn(writer.meta.format())) {
+      outcome =
+          OutcomeCodec.addNotes(outcome, EntryNotes.newBuilder().setEffectInFlight(true).build());
+    }
     RecordCodec.put(
         writer.batch,
         writer.keys.journal(info.slot(), info.run(), BranchPath.MAIN, position),

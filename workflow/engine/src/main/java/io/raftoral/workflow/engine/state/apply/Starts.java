@@ -279,7 +279,7 @@ final class Starts {
     if (open != null) {
       // End it like a continue-as-new: callers keep waiting for the result, and its children keep
       // running.
-      signals.end(open, RunStatus.CONTINUED_AS_NEW, new Result.Value(source.input()));
+      signals.end(open, RunStatus.CONTINUED_AS_NEW, new Result.Value(source.input()), false);
     }
     byte[] input = r.input().length == 0 ? source.input() : r.input();
     RunInfo.Origin origin =

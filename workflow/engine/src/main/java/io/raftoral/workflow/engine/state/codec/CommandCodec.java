@@ -74,6 +74,7 @@ public final class CommandCodec {
                   .setRequestId(c.requestId())
                   .setReason(c.reason())
                   .setTerminate(c.terminate())
+                  .setEffectInFlight(c.effectInFlight())
                   .setRun(c.run())
                   .setBy(c.requester()));
       case Command.Expire e ->
@@ -81,6 +82,7 @@ public final class CommandCodec {
               WorkflowProto.Expire.newBuilder()
                   .setRun(ref(e.run(), e.slot()))
                   .setUndo(e.compensate())
+                  .setEffectInFlight(e.effectInFlight())
                   .setEpoch(e.epoch().value()));
       case Command.AssignSlots a -> {
         WorkflowProto.Assign.Builder assign =
@@ -378,12 +380,18 @@ public final class CommandCodec {
             c.getReason(),
             c.getTerminate(),
             c.getRun(),
-            c.getBy());
+            c.getBy(),
+            c.getEffectInFlight());
       }
       case EXPIRE -> {
         WorkflowProto.Expire e = command.getExpire();
         yield new Command.Expire(
-            timeMs, e.getRun().getRun(), e.getRun().getSlot(), e.getUndo(), Epoch.of(e.getEpoch()));
+            timeMs,
+            e.getRun().getRun(),
+            e.getRun().getSlot(),
+            e.getUndo(),
+            Epoch.of(e.getEpoch()),
+            e.getEffectInFlight());
       }
       case ASSIGN -> {
         WorkflowProto.Assign a = command.getAssign();

@@ -170,8 +170,21 @@ public sealed interface Command {
       String reason,
       boolean terminate,
       long run,
-      String requester)
+      String requester,
+      boolean effectInFlight)
       implements Command {
+    /** Creates a request that interrupts no side effect. */
+    public Cancel(
+        long timeMs,
+        String id,
+        String requestId,
+        String reason,
+        boolean terminate,
+        long run,
+        String requester) {
+      this(timeMs, id, requestId, reason, terminate, run, requester, false);
+    }
+
     /** Creates a request for the current run of the ID. */
     public Cancel(
         long timeMs, String workflowId, String requestId, String reason, boolean terminate) {
@@ -186,8 +199,14 @@ public sealed interface Command {
    * @param epoch the {@link Author#epoch} under which this was decided; under another owner the run
    *     may have started work that needs compensation. {@link Epoch#NONE} in older formats
    */
-  record Expire(long timeMs, long run, int slot, boolean compensate, Epoch epoch)
-      implements Command {}
+  record Expire(
+      long timeMs, long run, int slot, boolean compensate, Epoch epoch, boolean effectInFlight)
+      implements Command {
+    /** Creates a timeout that interrupts no side effect. */
+    public Expire(long timeMs, long run, int slot, boolean compensate, Epoch epoch) {
+      this(timeMs, run, slot, compensate, epoch, false);
+    }
+  }
 
   /**
    * Assigns slots to processes.
