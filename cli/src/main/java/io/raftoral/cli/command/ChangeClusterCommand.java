@@ -51,7 +51,8 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
       return name
           + " is a member; start it with: raftoral node --id "
           + name
-          + " --join … (the address of any member)";
+          + " --join … (the address of any member)"
+          + (learner ? "; for a standby, which executes nothing, add --standby" : "");
     }
 
     @Override

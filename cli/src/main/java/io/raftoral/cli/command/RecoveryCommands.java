@@ -4,13 +4,23 @@ import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.ScheduleDescription;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -41,6 +51,41 @@ public final class RecoveryCommands extends ClientCommands.Group {
         .addSubcommand(new Confirm());
   }
 
+  /** Describes the work that resuming the selected workflows would drop. */
+  private static List<String> overdue(RaftoralClient client, Predicate<String> selected) {
+    ClusterRecovery.Status status = client.recovery().status();
+    Instant now = Instant.now();
+    List<String> warnings = new ArrayList<>();
+    Stream<RunSummary> runs =
+        status.allHeld() || status.heldIds() > 0
+            ? client.stream(
+                RunFilter.ALL.withStatus(RunStatus.RUNNING).withPageSize(RunFilter.MAX_PAGE_SIZE))
+            : Stream.empty();
+    runs.filter(
+            run ->
+                selected.test(run.workflowId())
+                    && run.activity() != null
+                    && run.activity().kind().equals("held")
+                    && run.activity().until() != null
+                    && run.activity().until().isBefore(now))
+        .forEach(
+            run ->
+                warnings.add(
+                    "Workflow \""
+                        + run.workflowId()
+                        + "\" times out when resumed, even with pending messages. A restart renews its timeout, but gives lost steps new keys."));
+    if (status.allHeld()) {
+      for (ScheduleDescription schedule : client.schedules().list()) {
+        if (schedule.next() != null && schedule.next().isBefore(now)) {
+          warnings.add(
+              "A schedule may skip overdue times. After resuming: raftoral schedule backfill %s --from %s"
+                  .formatted(schedule.id(), schedule.next()));
+        }
+      }
+    }
+    return warnings;
+  }
+
   @Command(name = "status", description = "Show what is held.", mixinStandardHelpOptions = true)
   private class Status implements Callable<Integer> {
     @Mixin final ConnectionOptions options = new ConnectionOptions(environment);
@@ -48,9 +93,14 @@ public final class RecoveryCommands extends ClientCommands.Group {
     @Override
     public Integer call() {
       try (RaftoralClient client = options.connect()) {
+        check(client);
         run(client.recovery());
       }
       return ExitCode.OK;
+    }
+
+    void check(RaftoralClient client) {
+      overdue(client, _ -> true).forEach(screen.err()::println);
     }
 
     void run(ClusterRecovery recovery) {
@@ -105,14 +155,43 @@ public final class RecoveryCommands extends ClientCommands.Group {
     @Option(names = "--all", description = "Resume every workflow, including earlier exceptions.")
     private boolean all;
 
+    @Option(
+        names = "--allow-overdue",
+        description = "Let overdue runs time out, and schedules skip times.")
+    private boolean allowOverdue;
+
+    private List<String> exceptions = List.of();
+
     @Override
-    void run(ClusterRecovery recovery) {
+    void check(RaftoralClient client) {
       if ((ids == null ? 0 : 1) + (except == null ? 0 : 1) + (all ? 1 : 0) != 1) {
         throw new ConfigurationException("give either workflow IDs, --except FILE or --all");
-      } else if (ids != null) {
+      } else if (ids != null && client.recovery().status().allHeld()) {
+        return; // The cluster refuses this.
+      }
+      exceptions = except == null ? List.of() : readIds(except);
+      Set<String> named = Set.copyOf(ids == null ? List.of() : ids);
+      Set<String> held = new HashSet<>(exceptions);
+      client.recovery().heldIds().forEach(held::add);
+      List<String> unknown = named.stream().filter(id -> !held.contains(id)).sorted().toList();
+      if (!unknown.isEmpty()) {
+        throw new ConfigurationException("nothing was resumed: these IDs are not held: " + unknown);
+      }
+      List<String> warnings =
+          overdue(client, id -> all || named.contains(id) || !held.contains(id));
+      warnings.forEach(screen.err()::println);
+      if (!warnings.isEmpty() && !allowOverdue) {
+        throw new ConfigurationException(
+            "nothing was resumed: to accept this, add --allow-overdue");
+      }
+    }
+
+    @Override
+    void run(ClusterRecovery recovery) {
+      if (ids != null) {
         recovery.resume(ids);
       } else if (except != null) {
-        recovery.resumeExcept(readIds(except));
+        recovery.resumeExcept(exceptions);
       } else {
         recovery.resumeExcept(List.of());
         recovery.resume(recovery.heldIds().toList());

@@ -102,7 +102,8 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     Backup backup =
         rejoin ? node.rejoin(file) : hold ? node.restoreAndHold(file) : node.restore(file);
-    if (!rejoin && !hold) {
+    boolean held = hold || (!rejoin && NodeStarter.holdsAll(data));
+    if (!rejoin && !held) {
       command.getErr().println("Warning: " + NodeStarter.WITHOUT_HOLD + ".");
     }
     if (json) {
@@ -112,7 +113,7 @@ public final class RestoreCommand implements Callable<Integer> {
     } else {
       BackupCommand.print(screen, backup);
       screen.line("Restored for " + id + " in " + data.toAbsolutePath(), Tone.GOOD);
-      if (hold) {
+      if (held) {
         screen.line("All workflows are held. Start the nodes, then see: raftoral recovery status");
       }
     }

@@ -1,15 +1,23 @@
 package io.raftoral.cli.command;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftoral.storage.DataDirectory;
+import io.raftoral.transport.testing.FreePorts;
 import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.ScheduleOptions;
+import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -52,6 +60,73 @@ class RecoveryCommandsTest {
     return CommandResult.of(Stream.concat(first.stream(), Stream.of(rest)).toArray(String[]::new));
   }
 
+  private RaftoralNode startHeld() {
+    try (RaftoralNode node = start("old")) {
+      node.client().backup(directory.resolve("backup"), false);
+    }
+    assertThat(restore("held", "--hold").exitCode()).isZero();
+    return start("held");
+  }
+
+  @Test
+  void overdueWorkIsResumedOnlyOnRequest() throws IOException {
+    try (RaftoralNode node = startHeld()) {
+      node.client().start(ECHO, "late", "", StartOptions.DEFAULT.withTimeout(Duration.ofMillis(1)));
+      node.client().start(ECHO, "early", "", StartOptions.DEFAULT.withTimeout(Duration.ofDays(1)));
+      node.client()
+          .schedules()
+          .create(
+              "s", ScheduleTiming.every(Duration.ofSeconds(1)), ECHO, "", ScheduleOptions.DEFAULT);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> recovery(node, "status").err().contains("schedule backfill s --from 2"));
+      assertThat(recovery(node, "resume", "--all").err())
+          .contains("\"late\"", "nothing was resumed")
+          .doesNotContain("early");
+      String except = "--except=" + Files.writeString(directory.resolve("ids"), "late\nearly");
+      assertThat(recovery(node, "resume", except).err())
+          .contains("backfill")
+          .doesNotContain("\"late\"");
+      assertThat(node.client().recovery().status().allHeld()).isTrue();
+
+      assertThat(recovery(node, "resume", except, "--allow-overdue").exitCode()).isZero();
+      assertThat(recovery(node, "resume", "early").exitCode()).isZero();
+      assertThat(recovery(node, "resume", "late").exitCode()).isEqualTo(ExitCode.USAGE);
+      assertThat(node.client().recovery().heldIds()).containsExactly("late");
+    }
+  }
+
+  @Test
+  void messagesAccountForTheHoldAndTheStandby() throws IOException {
+    try (RaftoralNode node = startHeld();
+        RaftoralClient client =
+            RaftoralClient.connect(List.of(node.address()), Duration.ofSeconds(3))) {
+      node.client().start(ECHO, "a", "");
+      // On a busy machine, the diagnosis can miss its own deadline.
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .untilAsserted(
+              () ->
+                  assertThatThrownBy(() -> client.update("a", "note", "u", "1"))
+                      .hasMessageContaining("held after a restore"));
+      Files.delete(directory.resolve("backup"));
+      node.client().backup(directory.resolve("backup"), false);
+      assertThat(
+              run(List.of(
+                      "cluster",
+                      "add",
+                      "dr=127.0.0.1:" + FreePorts.next(),
+                      "--learner",
+                      "--peers",
+                      node.address()))
+                  .out())
+          .contains("--standby");
+    }
+    CommandResult restored = restore("again");
+    assertThat(restored.err()).isEmpty();
+    assertThat(restored.out()).contains("All workflows are held");
+  }
+
   @Test
   void heldWorkflowsAreResumedInSteps() throws IOException {
     try (RaftoralNode node = start("old")) {
@@ -78,6 +153,8 @@ class RecoveryCommandsTest {
       assertThat(recovery(node, "held").out().lines()).containsExactly("a", "b c");
       assertThat(CommandResult.of("workflow", "describe", "a", "--peers", node.address()).out())
           .contains("held after a restore");
+      assertThat(recovery(node, "resume", "a", "typo").err())
+          .contains("nothing was resumed", "typo");
       assertThat(recovery(node, "resume", "a").out()).contains("held workflows    1");
       assertThat(run.result()).isEqualTo("done");
       assertThat(recovery(node, "resume", "--all").out()).contains("held workflows    0");

@@ -40,7 +40,9 @@ public interface ClusterRecovery {
 
   /**
    * Resumes all workflows except these IDs and the current {@link #heldIds}. The IDs need not have
-   * runs. Timers and timeouts keep their deadlines, so overdue ones fire immediately.
+   * runs. Timers and timeouts keep their deadlines, so overdue ones fire immediately, and schedules
+   * may skip overdue times. Check {@link RunActivity#until}, which is a held run's deadline, and
+   * {@link ScheduleDescription#next} first.
    *
    * @throws RefusedException with code {@code BAD_REQUEST} if one of the IDs is not held
    */

@@ -137,6 +137,20 @@ class HoldTest {
   }
 
   @Test
+  void aRestartRenewsAnOverdueTimeoutAndKeepsPendingSignals() {
+    cluster
+        .start()
+        .client
+        .start(approval, "a", "", StartOptions.DEFAULT.withTimeout(Duration.ofMinutes(5)));
+    ClusterRecovery recovery = restore(true);
+    cluster.skip(Duration.ofDays(1));
+    cluster.client.handle("a").signal("decision", "approved");
+    cluster.client.restart("a", cluster.client.describe("a").summary().checkpoints());
+    recovery.resumeExcept(List.of());
+    assertThat(cluster.client.handle("a", String.class).result()).isEqualTo("approved");
+  }
+
+  @Test
   void aHeldRunOffersNoTaskAndDefersItsCancellation() {
     cluster.start().client.start(remote, "task", "");
     cluster.client.start(approval, "cancelled", "");

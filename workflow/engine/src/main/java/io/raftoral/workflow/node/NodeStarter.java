@@ -22,6 +22,7 @@ import io.raftoral.workflow.engine.state.apply.Restores;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateImage.NewCluster;
+import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.BackupFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -105,6 +106,13 @@ public final class NodeStarter implements NodeProvider {
           }
         });
     return backup;
+  }
+
+  /** Whether the directory of a stopped node holds all workflows. */
+  public static boolean holdsAll(Path dataDir) {
+    try (RocksStateStore store = RocksStateStore.open(DataDirectory.statePath(dataDir))) {
+      return new StateReader(KEYS, store).recovery().getAllHeld();
+    }
   }
 
   /**

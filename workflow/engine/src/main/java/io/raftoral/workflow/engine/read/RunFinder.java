@@ -366,7 +366,10 @@ public final class RunFinder {
     if (!head.status().ended() && local != null && local.hold().covers(info.workflowId())) {
       Instant since =
           Instant.ofEpochMilli(Math.max(info.startedMs(), local.hold().state().getStateTimeMs()));
-      return List.of(new RunActivity("", "held", "", 0, since, null, "", null, "", null));
+      long deadlineMs = info.origin().deadlineMs();
+      Instant until =
+          deadlineMs == RunInfo.Origin.NO_DEADLINE ? null : Instant.ofEpochMilli(deadlineMs);
+      return List.of(new RunActivity("", "held", "", 0, since, until, "", null, "", null));
     }
     return withOverdueCancel(
         diagnosis.annotate(info, head, rawActivities(info, head)), cancelledMs(head));
