@@ -11,6 +11,7 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
+import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
@@ -44,6 +45,9 @@ final class NetworkRequester implements Requester {
    * split into attempts of this length, which rotate over the nodes.
    */
   static final long ATTEMPT_MS = 5_000;
+
+  /** The longest attempt of a request with a large value, whose transfer each retry repeats. */
+  private static final long MAX_TRANSFER_ATTEMPT_MS = 60_000;
 
   /** How many connections are kept: the given addresses, and leaders that were hinted at. */
   static final int MAX_CHANNELS = 64;
@@ -172,6 +176,17 @@ final class NetworkRequester implements Requester {
     }
   }
 
+  private static boolean hasLargeValue(Request request) {
+    return switch (request) {
+      case Request.Start start -> ValueReference.is(start.inputJson());
+      case Request.StartAgain again ->
+          hasLargeValue(again.start()) || ValueReference.is(again.signalJson());
+      case Request.Signal signal -> ValueReference.is(signal.json());
+      case Request.Query query -> ValueReference.is(query.argumentJson());
+      default -> false;
+    };
+  }
+
   /** The retry state of one request. Confined to the caller's thread. */
   private final class Attempts {
     private final Request request;
@@ -253,7 +268,11 @@ final class NetworkRequester implements Requester {
 
     /** Sends the request to one node. Returns null if another node should be tried. */
     private @Nullable Answer attempt(HostPort target) {
-      long timeoutMs = Math.clamp(deadline.leftMs(), 1, ATTEMPT_MS);
+      long limitMs =
+          hasLargeValue(request)
+              ? Math.clamp(deadline.leftMs() / 2, ATTEMPT_MS, MAX_TRANSFER_ATTEMPT_MS)
+              : ATTEMPT_MS;
+      long timeoutMs = Math.clamp(deadline.leftMs(), 1, limitMs);
       try {
         byte[] reply =
             channel(channels, target)

@@ -316,9 +316,11 @@ final class CommandRouter {
     if (queued && !maybeExecuted && lastFailure == null) {
       return RequestThreads.OVERLOADED;
     }
-    String last =
-        "; last: "
-            + (lastFailure == null ? members.self().name() + " knows no leader" : lastFailure);
+    String withoutFailure =
+        maybeExecuted
+            ? "the attempt was still in progress"
+            : members.self().name() + " knows no leader";
+    String last = "; last: " + (lastFailure == null ? withoutFailure : lastFailure);
     return maybeExecuted
         ? new Answer.Refused(
             Refusal.OUTCOME_UNKNOWN,
