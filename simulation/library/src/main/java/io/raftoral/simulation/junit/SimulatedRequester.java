@@ -38,10 +38,10 @@ final class SimulatedRequester implements Requester {
         switch (request.plain()) {
           case Request.Command command -> send(request, command);
           case Request.Wait wait -> await(wait, deadline);
-          case Request.Read _ -> read(request);
+          case Request.Read ignored -> read(request);
           case Request.Replicas replicas when replicas.decision() == Decision.NONE -> read(request);
           // Discovery works even if all nodes are down.
-          case Request.AskMembers _ -> SimWorker.members(cluster.session().size());
+          case Request.AskMembers ignored -> SimWorker.members(cluster.session().size());
           default ->
               throw new UnsupportedOperationException(
                   "operator requests are not simulated; use SimulatedCluster to find the leader and the running nodes");
