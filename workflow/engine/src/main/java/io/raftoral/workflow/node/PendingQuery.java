@@ -18,12 +18,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingQuery {
   /**
-   * How many polls are a millisecond apart. A busy run settles in up to 16 rounds, each of which
-   * starts only at a poll, so an earlier backoff would delay every round.
+   * The backoff is slow, because a busy run settles in up to 16 rounds, each of which starts only
+   * at a poll.
    */
-  private static final int FAST_POLLS = 100;
-
-  private static final int POLLS_PER_DELAY_MS = 4;
+  private static final int POLLS_PER_DELAY_MS = 50;
 
   private static final long MAX_POLL_MS = 100;
 
@@ -83,8 +81,7 @@ final class PendingQuery {
       }
     }
     switch (task.advance()) {
-      case WAIT ->
-          stepAfter(task, Math.clamp((polls++ - FAST_POLLS) / POLLS_PER_DELAY_MS, 1, MAX_POLL_MS));
+      case WAIT -> stepAfter(task, Math.clamp(polls++ / POLLS_PER_DELAY_MS, 1, MAX_POLL_MS));
       case ASK_OWNER -> askOwner(task);
       case READY -> {
         if (query.isSettle()) {

@@ -54,6 +54,9 @@ public final class Settlement {
   private boolean needsRound = true;
   private int rounds;
 
+  /** Whether a branch has transferred control in this round, which calls for another. */
+  private boolean sawTransfer;
+
   /** Whether the branches used the cooperative scheduler ({@link Turns}) when the round started. */
   private boolean takesTurns;
 
@@ -92,7 +95,7 @@ public final class Settlement {
    */
   public long poll() {
     while (true) {
-      Set<String> unchecked = new HashSet<>();
+      Set<String> unchecked;
       try (ShortLock _ = host.hold()) {
         Incarnation current = host.incarnation();
         if (host.isClosed() || !host.isActive()) {
@@ -104,9 +107,8 @@ public final class Settlement {
         if (!haveAllYielded(current)) {
           return UNSETTLED;
         }
-        yieldPoints.values().forEach(point -> unchecked.addAll(point.messages()));
-        unchecked.removeAll(drainedNames);
-        if (unchecked.isEmpty() || requests.pending() == 0) {
+        unchecked = uncheckedNames();
+        if (unchecked.isEmpty()) {
           return committedPosition();
         }
       }
@@ -118,6 +120,16 @@ public final class Settlement {
       }
       drainedNames.addAll(unchecked);
     }
+  }
+
+  /** The names that the branches accept, and for which the inbox may hold an earlier message. */
+  private Set<String> uncheckedNames() {
+    Set<String> names = new HashSet<>();
+    if (requests.pending() > 0) {
+      yieldPoints.values().forEach(point -> names.addAll(point.messages()));
+      names.removeAll(drainedNames);
+    }
+    return names;
   }
 
   private boolean hasEarlierMessage(Set<String> names) {
@@ -146,7 +158,8 @@ public final class Settlement {
       return hasPaused(current, turn.turns());
     }
     awaitedBranches.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
-    if (awaitedBranches.isEmpty() && needsRound) {
+    // Checking the inbox restarts the rounds, so transfers are followed only after that.
+    if (awaitedBranches.isEmpty() && (needsRound || (sawTransfer && uncheckedNames().isEmpty()))) {
       startRound(current);
     }
     return awaitedBranches.isEmpty();
@@ -179,6 +192,7 @@ public final class Settlement {
 
   private void startRound(Incarnation current) {
     needsRound = false;
+    sawTransfer = false;
     rounds++;
     awaitedBranches.clear();
     yieldPoints.clear();
@@ -217,7 +231,7 @@ public final class Settlement {
         branch.isFinished()
             || last != null
                 && (last.kind() == YieldPoint.Kind.JOIN || last.kind() == YieldPoint.Kind.JOIN_END);
-    needsRound |= transfersControl && includesForks() && rounds < MAX_ROUNDS;
+    sawTransfer |= transfersControl && includesForks() && rounds < MAX_ROUNDS;
     return true;
   }
 
