@@ -188,8 +188,12 @@ public final class VariableChanges {
         && !names.contains(PayloadScanner.COMPUTED)
         && !builds.isVariableOfOtherBuild(name)) {
       throw RequestErrors.badRequest(
-          "workflow type %s has no replicated variable \"%s\": annotate the field with @Replicated, or watch one of %s"
-              .formatted(info.type(), name, names));
+          "workflow type "
+              + info.type()
+              + " has no replicated variable \""
+              + name
+              + "\": annotate the field with @Replicated, or watch one of "
+              + names);
     }
   }
 

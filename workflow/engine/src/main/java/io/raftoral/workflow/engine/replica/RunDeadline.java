@@ -191,8 +191,7 @@ final class RunDeadline {
         FormatFeature.OWNERS.isIn(services.capabilities().format())
             ? host.activeEpoch()
             : Epoch.NONE;
-    boolean busy =
-        LiveRun.mayBeInEffect(new LiveRun(host, services, "").activities(Integer.MAX_VALUE));
+    boolean busy = mayBeInEffect();
     services.propose(new Command.Expire(nowMs, info.run(), info.slot(), compensate, epoch, busy));
     scheduleCheckIn(RETRY_MS);
   }
@@ -211,5 +210,29 @@ final class RunDeadline {
                     || branch.journal().hasBeenActive()
                     || !branch.isRunning()
                     || computing && branch.journal().reader().isAtEnd());
+  }
+
+  /** Whether ending the run now may interrupt a side effect; true if that is unknown. */
+  private boolean mayBeInEffect() {
+    if (host.blockage().isReportedAsBlocked()) {
+      return false;
+    }
+    var evicted = host.residency().activities();
+    if (!evicted.isEmpty()) {
+      return evicted.stream().anyMatch(activity -> activity.kind().equals("effect"));
+    }
+    Incarnation incarnation = host.incarnation();
+    return incarnation == null
+        || incarnation.branches().stream()
+            .anyMatch(branch -> !branch.isFinished() && mayBeInEffect(branch));
+  }
+
+  private static boolean mayBeInEffect(Branch branch) {
+    return switch (branch.currentOperation()) {
+      case Operation.Effect _ ->
+          branch.effects().awaitedPermit() == null && branch.effects().awaitedWorker() == null;
+      case Operation.Wait _, Operation.AwaitJoin _, Operation.Compute _ -> false;
+      case null, default -> true;
+    };
   }
 }
