@@ -158,8 +158,10 @@ public final class Settlement {
       return hasPaused(current, turn.turns());
     }
     awaitedBranches.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
-    // Checking the inbox restarts the rounds, so transfers are followed only after that.
-    if (awaitedBranches.isEmpty() && (needsRound || (sawTransfer && uncheckedNames().isEmpty()))) {
+    // Checking the inbox restarts the rounds, so transfers are followed only after the first check.
+    boolean followsTransfer =
+        sawTransfer && (!drainedNames.isEmpty() || uncheckedNames().isEmpty());
+    if (awaitedBranches.isEmpty() && (needsRound || followsTransfer)) {
       startRound(current);
     }
     return awaitedBranches.isEmpty();
