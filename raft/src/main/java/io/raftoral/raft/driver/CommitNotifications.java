@@ -149,6 +149,11 @@ final class CommitNotifications {
     return true;
   }
 
+  /** Drops a follower's delayed notification. The next append or heartbeat replaces it. */
+  void discard(long node) {
+    delayedNotifications.remove(node);
+  }
+
   /** Returns whether any notification is being delayed. */
   boolean hasDelayed() {
     return !delayedNotifications.isEmpty();

@@ -251,6 +251,9 @@ final class GroupLoop {
 
   void congested(long node, boolean congested) {
     core.reportCongestion(node, congested);
+    if (congested) {
+      commitNotifications.discard(node);
+    }
   }
 
   void snapshotLost(long node) {
