@@ -7,10 +7,11 @@ import io.raftoral.workflow.RaftoralClient;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.net.MalformedURLException;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -24,18 +25,22 @@ final class FixtureProgram implements AutoCloseable {
   static final String MAIN = "shop.Shop";
   static final String SERVER_MAIN = "ledger.Ledger";
 
+  private final Path ownJar;
   private final URLClassLoader classes;
   private final Class<?> shop;
   private final Class<?> fixture;
 
   FixtureProgram(Release release) {
     try {
+      // Loaders share an open jar per path, and closing one would close it for concurrent tests.
+      ownJar = Files.createTempFile("program", ".jar");
+      Files.copy(jar(release), ownJar, StandardCopyOption.REPLACE_EXISTING);
       classes =
           new URLClassLoader(
-              new URL[] {jar(release).toUri().toURL()}, FixtureProgram.class.getClassLoader());
+              new URL[] {ownJar.toUri().toURL()}, FixtureProgram.class.getClassLoader());
       shop = classes.loadClass(MAIN);
       fixture = classes.loadClass("shop.Fixture");
-    } catch (MalformedURLException | ClassNotFoundException e) {
+    } catch (IOException | ClassNotFoundException e) {
       throw new IllegalStateException("release " + release + " has no program of its own", e);
     }
   }
@@ -103,5 +108,6 @@ final class FixtureProgram implements AutoCloseable {
   @Override
   public void close() throws IOException {
     classes.close();
+    Files.delete(ownJar);
   }
 }

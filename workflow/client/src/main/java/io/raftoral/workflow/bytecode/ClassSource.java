@@ -3,6 +3,8 @@ package io.raftoral.workflow.bytecode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -33,10 +35,11 @@ public interface ClassSource {
   /** The classes that {@code loader} can load; null is the loader of the JDK itself. */
   static ClassSource of(@Nullable ClassLoader loader) {
     return name -> {
+      String file = name + ".class";
       try (InputStream in =
           loader == null
-              ? ClassLoader.getSystemResourceAsStream(name + ".class")
-              : loader.getResourceAsStream(name + ".class")) {
+              ? ClassLoader.getSystemResourceAsStream(file)
+              : supplierOf(file, loader).getResourceAsStream(file)) {
         return in == null ? null : in.readAllBytes();
       } catch (IOException e) {
         throw new UncheckedIOException("class file " + name + " cannot be read", e);
@@ -55,5 +58,24 @@ public interface ClassSource {
             "class file " + name + " below " + directory + " cannot be read", e);
       }
     };
+  }
+
+  /**
+   * Returns the ancestor that supplies a file to a loader, or the loader itself.
+   *
+   * <p>Closing a {@link URLClassLoader} closes every jar that was read through it, including those
+   * of its parents. The whole process shares these jars, so other readers would fail with "zip file
+   * closed".
+   */
+  private static ClassLoader supplierOf(String file, ClassLoader loader) {
+    ClassLoader parent = loader.getParent();
+    if (parent == null || !(loader instanceof URLClassLoader)) {
+      return loader;
+    }
+    URL inherited = parent.getResource(file);
+    return inherited != null
+            && inherited.toString().equals(String.valueOf(loader.getResource(file)))
+        ? supplierOf(file, parent)
+        : loader;
   }
 }
