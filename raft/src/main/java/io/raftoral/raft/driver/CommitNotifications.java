@@ -3,8 +3,10 @@ package io.raftoral.raft.driver;
 import io.raftoral.raft.message.Message;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Delays commit notifications: empty appends that only tell a follower the commit index. When
@@ -43,6 +45,8 @@ final class CommitNotifications {
 
   /** A follower waits for the entries at these indexes, and perhaps for some between them. */
   private record IndexRange(long first, long last) {}
+
+  private final Set<Long> congestedFollowers = new TreeSet<>();
 
   private long dueNanos;
 
@@ -112,7 +116,7 @@ final class CommitNotifications {
       } else if (message instanceof Message.AppendRequest append) {
         commitIndex = Math.max(commitIndex, append.commit());
         if (append.entries().isEmpty()) {
-          if (hold(append)) {
+          if (congestedFollowers.contains(append.to()) || hold(append)) {
             continue;
           }
         } else {
@@ -149,9 +153,17 @@ final class CommitNotifications {
     return true;
   }
 
-  /** Drops a follower's delayed notification. The next append or heartbeat replaces it. */
-  void discard(long node) {
-    delayedNotifications.remove(node);
+  /**
+   * Drops a follower's notifications while its connection is congested, including those that the
+   * core has already produced. The next append or heartbeat replaces them.
+   */
+  void setCongested(long node, boolean congested) {
+    if (congested) {
+      congestedFollowers.add(node);
+      delayedNotifications.remove(node);
+    } else {
+      congestedFollowers.remove(node);
+    }
   }
 
   /** Returns whether any notification is being delayed. */

@@ -251,9 +251,7 @@ final class GroupLoop {
 
   void congested(long node, boolean congested) {
     core.reportCongestion(node, congested);
-    if (congested) {
-      commitNotifications.discard(node);
-    }
+    commitNotifications.setCongested(node, congested);
   }
 
   void snapshotLost(long node) {

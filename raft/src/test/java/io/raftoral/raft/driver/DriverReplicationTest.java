@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How commands get from a proposer to every state machine. */
 @Timeout(60)
@@ -265,6 +267,31 @@ class DriverReplicationTest {
     leader.driver().congested(3, false);
     cluster.settle();
     assertThat(cluster.node(3).machine().commands()).hasSize(20);
+  }
+
+  /** The congestion is reported before, together with or after the quorum's acknowledgement. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5, 6})
+  void sendsNoCommitNotificationDuringCongestion(int stepsBeforeCongestion) {
+    TestCluster cluster = TestCluster.ofThree();
+    Node leader = cluster.elect(1);
+    // The entries are frequent enough for some notifications to be delayed.
+    for (int i = 0; i < 20; i++) {
+      leader.submit("c" + i);
+      for (int step = 0; step < stepsBeforeCongestion; step++) {
+        cluster.tryStep();
+      }
+      leader.driver().congested(3, true);
+      cluster.sent.clear();
+      cluster.settle();
+      assertThat(cluster.sent)
+          .noneMatch(message -> message.to() == 3 && message instanceof Message.AppendRequest);
+      assertThat(cluster.node(2).machine().commands()).endsWith("c" + i);
+
+      leader.driver().congested(3, false);
+      cluster.settle();
+      assertThat(cluster.node(3).machine().commands()).endsWith("c" + i);
+    }
   }
 
   @Test
