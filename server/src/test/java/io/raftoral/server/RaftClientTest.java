@@ -84,6 +84,25 @@ class RaftClientTest {
   }
 
   @Test
+  void restoreFromABackupEndsTheSessionOfAConnectedClient() {
+    Path backup = root.resolve("backup");
+    Path restored = root.resolve("restored");
+    try (TestServers servers = new TestServers(root, 1);
+        RaftClient client = client(servers).build()) {
+      try (RaftServer server = servers.start("n1", RaftServerBuilder::acceptClients)) {
+        client.submit(bytes("a")).join();
+        server.backup(backup);
+        client.submit(bytes("lost")).join();
+      }
+      servers.builder("n1").dataDir(restored).restore(backup);
+      servers.start("n1", builder -> builder.dataDir(restored).acceptClients());
+      assertThat(failure(client.submit(bytes("b")))).hasMessageContaining("session has expired");
+      client.submit(bytes("c")).join();
+      assertThat(text(client.read(new byte[0]))).isEqualTo("a,c");
+    }
+  }
+
+  @Test
   void invalidRequestsFailAloneAndLargeResultsArrive() {
     try (TestServers servers = new TestServers(root, 1);
         RaftClient client = client(servers).build()) {
