@@ -25,6 +25,7 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.Set;
@@ -39,6 +40,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.introspect.AnnotatedField;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
 
 /**
  * Compares a value, field by field, with what is read back from its JSON. Values that consist of
@@ -66,7 +68,7 @@ final class LostState {
       new ClassValue<>() {
         @Override
         protected Optional<List<AnnotatedField>> computeValue(Class<?> type) {
-          if (isTimestamp(type)) {
+          if (isTimestamp(type) || isSqlTime(type)) {
             return Optional.empty();
           }
           if (isBuiltIn(type)) {
@@ -153,9 +155,17 @@ final class LostState {
         && ValueFields.of(type) != null
         && BeanFields.of(type).unwritten().isEmpty()
         && BeanProperties.of(type).ignored().isEmpty()
+        && BeanFields.of(type).written().stream().noneMatch(LostState::bypassesAccessor)
         && BeanFields.of(type).state().stream()
             .noneMatch(
                 field -> mentions(field.getType(), ORDERED) || mentions(field.getType(), GENERAL));
+  }
+
+  /** Whether a record component is written through a getter, which may return another value. */
+  private static boolean bypassesAccessor(BeanPropertyDefinition property) {
+    return property.hasField()
+        && property.hasGetter()
+        && !property.getGetter().getName().equals(property.getField().getName());
   }
 
   private static boolean mayHoldBean(JavaType type, Set<Class<?>> seen) {
@@ -189,7 +199,7 @@ final class LostState {
     }
     Collection<?> elements = value instanceof Record ? null : elements(value);
     if (elements != null) {
-      if (comparator(value) != null) {
+      if (comparator(value) != null || value instanceof PriorityQueue || hasCustomKeys(value)) {
         return true;
       }
       for (Object element : elements) {
@@ -204,6 +214,22 @@ final class LostState {
   /** Compares by name, because the {@code java.sql} module may be absent. */
   private static boolean isTimestamp(Class<?> type) {
     return type.getName().equals("java.sql.Timestamp");
+  }
+
+  private static boolean isSqlTime(Class<?> type) {
+    return type.getName().equals("java.sql.Time");
+  }
+
+  /** Whether a value is a map with keys that application code converts to and from strings. */
+  private static boolean hasCustomKeys(Object value) {
+    if (value instanceof Map<?, ?> map) {
+      for (Object key : map.keySet()) {
+        if (key != null && !(key instanceof String) && !isBuiltIn(key.getClass())) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /** Whether a type is, or has elements of, one of some classes. */
@@ -298,6 +324,24 @@ final class LostState {
                 CHANGED,
                 " loses its comparator in JSON; use a final field without a setter, copy it into a sorted collection in the setter or constructor, or use a List");
       }
+      if (value instanceof PriorityQueue
+          && copy instanceof Queue
+          && !(copy instanceof PriorityQueue)) {
+        return problem
+            .get()
+            .replace(CHANGED, " is read back as a FIFO queue; declare it as a PriorityQueue");
+      }
+      if (value instanceof Map<?, ?> map
+          && copy instanceof Map<?, ?> other
+          && map.size() == other.size()
+          && hasCustomKeys(other)
+          && !other.keySet().containsAll(map.keySet())) {
+        return problem
+            .get()
+            .replace(
+                CHANGED,
+                " has a key that is read back as an unequal key; make its @JsonKey or toString match its @JsonCreator and equals, or use a list of pairs");
+      }
       String found =
           compareElements(ordered(value, value, elements), ordered(value, copy, copies), problem);
       // A subclass of ArrayList or HashMap is written without its own fields.
@@ -363,6 +407,11 @@ final class LostState {
         && ((Date) value).toInstant().get(ChronoField.NANO_OF_SECOND) % 1_000_000 != 0) {
       return problem.get().replace(CHANGED, " keeps only milliseconds in JSON; use Instant");
     }
+    if (isSqlTime(type) && copy instanceof Date && !value.equals(copy)) {
+      return problem
+          .get()
+          .replace(CHANGED, " keeps only hours, minutes and seconds in JSON; use LocalTime");
+    }
     if (isBuiltIn(type)) {
       return value.equals(copy) || text(value).equals(text(copy)) ? null : problem.get();
     }
@@ -384,10 +433,12 @@ final class LostState {
     if (!copy.getClass().isInstance(value)) {
       return text(value).equals(text(copy)) ? null : problem.get();
     }
-    // Proxies and mocks have a dollar sign in their simple names.
+    // Proxies and mocks have a dollar sign in their simple names. An anonymous class without
+    // methods only initializes its fields, whereas code can test for a named one.
     if (type != copy.getClass()
         && type.getSimpleName().indexOf('$') < 0
-        && Stream.of(type.getDeclaredMethods()).anyMatch(method -> !method.isSynthetic())) {
+        && (!type.isAnonymousClass()
+            || Stream.of(type.getDeclaredMethods()).anyMatch(method -> !method.isSynthetic()))) {
       return problem
           .get()
           .replace(

@@ -513,7 +513,7 @@ public final class Payloads {
                       ? "; remove the annotation or code that changes it"
                       : "; make it a record");
     } catch (InvalidDefinitionException unusable) {
-      return unusable.getOriginalMessage() + advice(unusable);
+      return reason(unusable) + advice(unusable);
     } catch (JacksonException unclear) {
       // The class rejected the sample, which says nothing about real values.
       return "";
@@ -555,18 +555,21 @@ public final class Payloads {
     return kotlin.isEmpty() && isLossless() ? CreatorAdvice.of(failed) : kotlin;
   }
 
+  /** Returns Jackson's message without advice about settings that the user cannot change. */
+  private static String reason(JacksonException failed) {
+    return String.valueOf(failed.getOriginalMessage())
+        .replaceFirst(
+            "(incomparable type .*?), consider disabling .*", "$1; let it implement Comparable")
+        .replaceFirst(" \\((?:to avoid exception, disable|use a converting) .*", "");
+  }
+
   private String explain(Type type, JacksonException failed) {
     List<JacksonException.Reference> path = failed.getPath();
     String field =
         path.stream().limit(MAX_PATH).map(Payloads::step).collect(Collectors.joining("."));
     String rest =
         path.size() > MAX_PATH ? " and " + (path.size() - MAX_PATH) + " more below it" : "";
-    // Remove advice about Jackson settings that the user cannot change.
-    String reason =
-        String.valueOf(failed.getOriginalMessage())
-            .replaceFirst(
-                "(incomparable type .*?), consider disabling .*", "$1; let it implement Comparable")
-            .replaceFirst(" \\((?:to avoid exception, disable|use a converting) .*", "");
+    String reason = reason(failed);
     Matcher other = TYPE_MISMATCH.matcher(reason);
     if (other.matches()) {
       // Detect double-encoded JSON.

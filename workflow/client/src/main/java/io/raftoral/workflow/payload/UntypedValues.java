@@ -51,6 +51,13 @@ final class UntypedValues {
       }
       return changed;
     }
+    if (value instanceof Map<?, ?> map && hasUntypedKeys(type)) {
+      for (Object key : map.keySet()) {
+        if (key != null && !(key instanceof String)) {
+          return key.getClass();
+        }
+      }
+    }
     if (value == null || !isUntyped(type)) {
       return null;
     }
@@ -66,6 +73,13 @@ final class UntypedValues {
       }
     }
     return null;
+  }
+
+  private static boolean hasUntypedKeys(Type type) {
+    return type == Object.class
+        || type instanceof ParameterizedType generic
+            && generic.getActualTypeArguments().length == 2
+            && generic.getActualTypeArguments()[0] == Object.class;
   }
 
   private static boolean keepsItsClass(Object value) {

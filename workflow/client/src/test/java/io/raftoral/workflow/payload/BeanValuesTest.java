@@ -24,11 +24,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.annotation.JsonDeserialize;
 
 /** Beans whose properties have no setter, or whose fields have no property. */
@@ -259,6 +265,67 @@ class BeanValuesTest {
               NEW.decode("it", intact.getClass(), STRICT.encode("it", intact.getClass(), intact)))
           .isEqualTo(intact);
     }
+  }
+
+  static class GiftCart extends Cart {}
+
+  record Queued(Queue<Integer> data) {}
+
+  record Timed(java.sql.Time data) {}
+
+  record Size(String article, int number) {
+    Size(String article) {
+      this(article, 0);
+    }
+
+    @Override
+    public String toString() {
+      return article;
+    }
+  }
+
+  record Stock(Map<Size, Integer> data) {}
+
+  record Rounded(int data) {
+    public int getData() {
+      return data / 100 * 100;
+    }
+  }
+
+  static Stream<Arguments> valuesThatJsonChanges() {
+    return Stream.of(
+        Arguments.of(new Carts(List.of(new GiftCart())), "superclass"),
+        Arguments.of(new Queued(new PriorityQueue<>(List.of(1, 5, 2))), "PriorityQueue"),
+        Arguments.of(new Timed(new java.sql.Time(3_600_123)), "LocalTime"),
+        Arguments.of(new Stock(Map.of(new Size("boot", 44), 1)), "@JsonKey"),
+        Arguments.of(new Rounded(199), "changes when it is read back"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("valuesThatJsonChanges")
+  void aChangedClassOrderTimeKeyOrComponentIsReported(Object value, String remedy) {
+    assertThatThrownBy(() -> STRICT.encode("it", value.getClass(), value))
+        .hasMessageContainingAll("\"data\"", remedy);
+  }
+
+  record Prioritized(PriorityQueue<Integer> data) {}
+
+  @Test
+  void queuesTimesKeysAndGettersThatKeepTheirValuesAreAccepted() {
+    Prioritized queue = new Prioritized(new PriorityQueue<>(List.of(5, 1, 2)));
+    assertThat(copy(Prioritized.class, queue).data()).containsExactlyElementsOf(queue.data());
+    Timed time = new Timed(java.sql.Time.valueOf("10:15:30"));
+    assertThat(copy(Timed.class, time)).isEqualTo(time);
+    Stock stock = new Stock(Map.of(new Size("boot"), 1));
+    assertThat(copy(Stock.class, stock)).isEqualTo(stock);
+    assertThat(copy(Rounded.class, new Rounded(200))).isEqualTo(new Rounded(200));
+  }
+
+  @Test
+  void aKeyWithoutAnOrderNamesARemedyThatTheApplicationCanApply() {
+    assertThat(NEW.roundTrip(Stock.class))
+        .contains("implement Comparable")
+        .doesNotContain("SerializationFeature");
   }
 
   /** The shape that Lombok's {@code @SuperBuilder} generates. */

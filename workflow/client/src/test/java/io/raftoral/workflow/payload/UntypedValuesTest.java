@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 
 @Isolated // replaces System.err
 class UntypedValuesTest {
-  record Event(Map<String, Object> attributes, Object intact) {}
+  record Event(Map<String, Object> attributes, Map<Object, String> keys, Object intact) {}
 
   static class Bean {
     public Object content = new UUID(1, 2);
@@ -28,7 +28,7 @@ class UntypedValuesTest {
     ByteArrayOutputStream log = new ByteArrayOutputStream();
     System.setErr(new PrintStream(log, true, UTF_8));
     try {
-      Event event = new Event(Map.of("a", List.of(5L)), List.of(1, "a", 1L << 40));
+      Event event = new Event(Map.of("a", List.of(5L)), Map.of(1, "a"), List.of(1, "a", 1L << 40));
       Bean bean = new Bean();
       for (; bean.unwritten < 3; bean.unwritten++) {
         Payloads.of(6).inEdition(2).encode("it", Event.class, event);
@@ -43,6 +43,7 @@ class UntypedValuesTest {
     }
     assertThat(log.toString(UTF_8))
         .containsOnlyOnce("field \"attributes\"")
+        .containsOnlyOnce("field \"keys\"")
         .containsOnlyOnce("field \"content\"")
         .containsOnlyOnce("field \"unwritten\"")
         .contains("java.lang.Long", "java.util.UUID", "declare its actual class")
