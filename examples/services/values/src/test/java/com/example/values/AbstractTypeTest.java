@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.JacksonModules;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.SideEffect;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JacksonModule;
@@ -37,6 +38,39 @@ class AbstractTypeTest {
     try (SimulatedCluster cluster = SimulatedCluster.of(1).register(Lookup.class).build().open()) {
       Sku sku = new PlainSku("a");
       assertEquals("aa", cluster.start(Lookup::run, "a", List.of(sku), sku).result());
+    }
+  }
+
+  static class SoldOut extends RuntimeException {
+    final Sku sku;
+
+    SoldOut(Sku sku) {
+      this.sku = sku;
+    }
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public static class Reservation {
+    public String run(String code) {
+      try {
+        reserve(code);
+        return "reserved";
+      } catch (SoldOut e) {
+        return e.sku.code();
+      }
+    }
+
+    @SideEffect
+    private void reserve(String code) {
+      throw new SoldOut(new PlainSku(code));
+    }
+  }
+
+  @Test
+  void theLintAcceptsAnExceptionFieldThatAModuleReads() {
+    try (SimulatedCluster cluster =
+        SimulatedCluster.of(3).register(Reservation.class).build().open()) {
+      assertEquals("a", cluster.start(Reservation::run, "a", "a").result());
     }
   }
 }

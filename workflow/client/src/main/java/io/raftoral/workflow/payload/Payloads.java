@@ -236,8 +236,7 @@ public final class Payloads {
   private ObjectWriter typedWriter(ObjectWriter plain, Type type) {
     JavaType valueType = mapper.constructType(type);
     // A module maps this type to a class, whose properties the declared type may lack.
-    if (isLossless()
-        && valueType.isAbstract()
+    if (valueType.isAbstract()
         && !valueType.isContainerType()
         && !mapper.deserializationConfig().mapAbstractType(valueType).equals(valueType)) {
       return plain;

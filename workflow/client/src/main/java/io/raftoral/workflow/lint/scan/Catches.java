@@ -6,6 +6,7 @@ import io.raftoral.workflow.bytecode.DataClasses;
 import io.raftoral.workflow.bytecode.PlatformValues;
 import io.raftoral.workflow.bytecode.SourceNames;
 import io.raftoral.workflow.lint.Rule;
+import io.raftoral.workflow.payload.ApplicationModules;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.FieldModel;
@@ -59,7 +60,9 @@ final class Catches {
     if (model == null || isRaftoralException || model.flags().has(AccessFlag.ABSTRACT)) {
       return;
     }
-    FieldModel field = lostField(index, exception);
+    // A module may store the field. Registration loads the modules, and repeats this check.
+    FieldModel field =
+        index.source().hasUnloadedJacksonModules() ? null : lostField(index, exception);
     if (field != null && !Suppressions.allows(index, in, Rule.SUPPRESSION)) {
       String simple = simple(exception);
       found.add(
@@ -122,7 +125,8 @@ final class Catches {
     // Classes that cannot be analyzed are not reported.
     if (model == null
         || model.flags().has(AccessFlag.ENUM)
-        || model.findAttribute(Attributes.record()).isPresent()) {
+        || model.findAttribute(Attributes.record()).isPresent()
+        || ApplicationModules.reads(name.replace('/', '.'))) {
       return true;
     }
     var permitted = model.findAttribute(Attributes.permittedSubclasses());
