@@ -47,6 +47,7 @@
                 <exclude>io/raftoral/workflow/bytecode/MarkerScanner.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/ParameterNames.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/PayloadScanner.java</exclude>
+                <exclude>io/raftoral/workflow/bytecode/RecordCode.java</exclude>
                 <exclude>io/raftoral/workflow/lint/javac/Comp*.java</exclude>
                 <exclude>io/raftoral/workflow/lint/scan/**</exclude>
                 <exclude>io/raftoral/workflow/analysis/**</exclude>

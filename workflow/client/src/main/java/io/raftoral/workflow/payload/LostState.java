@@ -1,6 +1,8 @@
 package io.raftoral.workflow.payload;
 
 import com.google.protobuf.Message;
+import io.raftoral.workflow.base.JavaRelease;
+import io.raftoral.workflow.bytecode.RecordCode;
 import java.io.Serializable;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
@@ -44,7 +46,8 @@ import tools.jackson.databind.introspect.BeanPropertyDefinition;
 
 /**
  * Compares a value, field by field, with what is read back from its JSON. Values that consist of
- * unannotated records and JDK types are not read back: {@link RoundTripCheck} covers them.
+ * JDK types, and of unannotated records that store their components unchanged, are not read back:
+ * {@link RoundTripCheck} covers them.
  */
 final class LostState {
   /** Hidden fields may lead into any object graph, so the recursion is bounded. */
@@ -83,6 +86,15 @@ final class LostState {
                                   && field.getAnnotated().trySetAccessible())
                       .toList())
               : Optional.empty();
+        }
+      };
+
+  /** Java 21 cannot analyze class files, so its clients compare every record. */
+  private static final ClassValue<Boolean> KEEPS_COMPONENTS =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> record) {
+          return JavaRelease.RUNS_NODES && RecordCode.keepsComponents(record);
         }
       };
 
@@ -153,6 +165,7 @@ final class LostState {
   private static boolean isPlainRecord(Class<?> type) {
     return type.isRecord()
         && ValueFields.of(type) != null
+        && KEEPS_COMPONENTS.get(type)
         && BeanFields.of(type).unwritten().isEmpty()
         && BeanProperties.of(type).ignored().isEmpty()
         && BeanFields.of(type).written().stream().noneMatch(LostState::bypassesAccessor)
@@ -473,8 +486,14 @@ final class LostState {
         return UnwrittenFields.describe(field);
       }
       if (found != null) {
-        // A nested field also changes if the enclosing one keeps its default value.
         String name = UnwrittenFields.name(field);
+        if (found.equals(name + CHANGED)
+            && copy instanceof Record
+            && !KEEPS_COMPONENTS.get(copy.getClass())) {
+          return found
+              + "; if the record's constructor or accessor changes it, move that code to another method";
+        }
+        // A nested field also changes if the enclosing one keeps its default value.
         return found.endsWith(CHANGED) && !found.contains(name) ? name + " or its " + found : found;
       }
     }

@@ -292,8 +292,47 @@ class BeanValuesTest {
     }
   }
 
+  record Escaped(String data) {
+    Escaped {
+      data = data.replace("&", "&amp;");
+    }
+  }
+
+  record Masked(String data) {
+    @Override
+    public String data() {
+      return data.length() > 12 ? "****" : data;
+    }
+  }
+
+  record Scaled(long unit, int data) {
+    Scaled(long unit, int data) {
+      this.unit = unit;
+      this.data = data > 1000 ? data / 10 : data;
+    }
+  }
+
+  record Form(List<Escaped> fields) {}
+
+  record Normalized(String data, List<String> tags) {
+    Normalized {
+      data = data.strip();
+      tags = List.copyOf(tags);
+    }
+  }
+
+  @Test
+  void aRecordThatNormalizesItsComponentsOnceIsAccepted() {
+    Normalized value = new Normalized(" a ", new ArrayList<>(List.of("b")));
+    assertThat(copy(Normalized.class, value)).isEqualTo(new Normalized("a", List.of("b")));
+  }
+
   static Stream<Arguments> valuesThatJsonChanges() {
     return Stream.of(
+        Arguments.of(new Escaped("x&y"), "constructor or accessor"),
+        Arguments.of(new Form(List.of(new Escaped("x&y"))), "constructor or accessor"),
+        Arguments.of(new Masked("4111111111111111"), "constructor or accessor"),
+        Arguments.of(new Scaled(1, 50_000), "constructor or accessor"),
         Arguments.of(new Carts(List.of(new GiftCart())), "superclass"),
         Arguments.of(new Queued(new PriorityQueue<>(List.of(1, 5, 2))), "PriorityQueue"),
         Arguments.of(new Timed(new java.sql.Time(3_600_123)), "LocalTime"),
