@@ -306,7 +306,8 @@ public interface WorkflowContext {
    *
    * <p>If this run ends first, the child is terminated, unless it has already been cancelled. The
    * child is cancelled instead of terminated if this run failed or timed out, or if a parallel
-   * branch started the child.
+   * branch started the child. In edition 2, a branch that loses a race, or whose sibling fails,
+   * cancels the children that it has started.
    *
    * @param type the child's type; if a member lacks this version, the newest version that all
    *     members have is used

@@ -10,13 +10,17 @@ import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -101,6 +105,104 @@ class ChildStartsTest {
     cluster.assertResult("booked");
     assertThat(ledger).containsExactly("book", "undo", "book");
     assertThat(cluster.warningKinds()).isEmpty();
+  }
+
+  /** Lets {@code loser} lose a race, then outlives its children, with a failover in between. */
+  private void loseRace(Rules rules, Consumer<WorkflowContext> loser) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  String winner =
+                      context.race(
+                          List.<Callable<String>>of(
+                              () -> {
+                                loser.accept(context);
+                                return "finished";
+                              },
+                              () -> context.receive("stop", String.class)));
+                  context.sleep(SECOND.multipliedBy(5));
+                  return winner;
+                }),
+            child);
+    cluster.signal("stop", "stopped");
+    cluster.nodes.elect(2);
+    cluster.assertResult("stopped");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
+  void onlyEdition2CancelsTheChildOfALosingBranchBeforeThatCompensates(Rules rules) {
+    loseRace(
+        rules,
+        context ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(
+                      () -> {
+                        context.sleep(SECOND.multipliedBy(3));
+                        call(context, ledger, "refund");
+                      });
+                  return context.startChild(child, "c", "").result();
+                }));
+    assertThat(ledger)
+        .isEqualTo(
+            rules == Rules.EDITION_2
+                ? List.of("book", "undo", "refund")
+                : List.of("book", "refund"));
+  }
+
+  @Test
+  void aLosingBranchCancelsUnawaitedChildrenUnlessTheyHaveAPolicy() {
+    loseRace(
+        Rules.EDITION_2,
+        context -> {
+          var _ = context.all(List.of("a", "b"), 2, id -> context.startChild(child, id, "").id());
+          var _ = context.startChild(child, "c", "", ParentClosePolicy.TERMINATE);
+          context.sleep(SECOND);
+        });
+    assertThat(ledger).containsExactly("book", "book", "book", "undo", "undo");
+  }
+
+  @Test
+  void aFailedBranchCancelsTheChildOfItsSibling() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_2.type(
+                (context, _) -> {
+                  try {
+                    return context
+                        .all(
+                            List.<Callable<String>>of(
+                                () -> context.startChild(child, "c", "").result(),
+                                () -> call(context, ledger, context.receive("do", String.class))))
+                        .toString();
+                  } catch (SideEffectFailedException _) {
+                    context.sleep(SECOND.multipliedBy(5));
+                    return "failed";
+                  }
+                }),
+            child);
+    cluster.signal("do", "fail");
+    cluster.assertResult("failed");
+    assertThat(ledger).containsExactly("book", "fail", "undo");
+  }
+
+  @Test
+  void aChildThatALosingBranchOnlyAwaitsKeepsRunning() {
+    RacingCluster cluster =
+        RacingCluster.running(
+            Rules.EDITION_2.type(
+                (context, _) -> {
+                  ChildWorkflow<String> started = context.startChild(child, "c", "");
+                  return context.race(
+                          List.<Callable<String>>of(
+                              started::result, () -> context.receive("stop", String.class)))
+                      + started.result();
+                }),
+            child);
+    cluster.signal("stop", "late, ");
+    cluster.assertResult("late, booked");
   }
 
   private static String awaitDespiteCancellation(ChildWorkflow<String> started) {

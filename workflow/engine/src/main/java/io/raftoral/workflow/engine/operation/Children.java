@@ -1,10 +1,12 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.ChildWorkflow;
+import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
@@ -24,7 +26,9 @@ import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +59,12 @@ final class Children {
 
   /** The IDs that a restarted run has used, including in its copied entries; otherwise empty. */
   private final Set<String> usedSinceRestart = ConcurrentHashMap.newKeySet();
+
+  /**
+   * In edition 2, the children with the default policy that each branch has started and not
+   * awaited, in order. Only the branch that holds the turn changes a set.
+   */
+  private final Map<BranchPath, Set<String>> openByBranch = new ConcurrentHashMap<>();
 
   Children(RunContext context) {
     this.context = context;
@@ -108,7 +118,40 @@ final class Children {
     if (context.info().origin().restartOf() != RunInfo.Origin.NO_RUN) {
       usedSinceRestart.add(id);
     }
+    if (context.info().rules().isEdition2()
+        && outcome instanceof Outcome.ChildStarted started
+        && started.start().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END) {
+      openOf(context.branch().path()).add(id);
+    }
     return handleFor(id, type.resultType());
+  }
+
+  private Set<String> openOf(BranchPath branch) {
+    return openByBranch.computeIfAbsent(branch, _ -> new LinkedHashSet<>());
+  }
+
+  /** Passes the open children of the current branch, which is ending, to its parent. */
+  void passOpenTo(BranchPath parent) {
+    Set<String> open = openByBranch.remove(context.branch().path());
+    if (open != null && !parent.equals(BranchPath.MAIN)) {
+      openOf(parent).addAll(open);
+    }
+  }
+
+  /** Cancels the open children of the current branch, because another has decided the join. */
+  void cancelOpen() {
+    Set<String> open = openByBranch.remove(context.branch().path());
+    for (String id : open == null ? Set.<String>of() : open) {
+      try {
+        senderTo(id).cancel("the branch that started this child was cancelled");
+      } catch (RefusedException | LimitExceededException _) {
+        // The child is gone, or the journal is full. The end of this run cancels what is left.
+      }
+    }
+  }
+
+  private MessageSender senderTo(String id) {
+    return new MessageSender(context, id, run -> ChildWait.isChildOf(context.info(), run));
   }
 
   private Outcome.ChildEnded awaitEnd(String id) {
@@ -331,7 +374,19 @@ final class Children {
     public O result() {
       Outcome.ChildEnded known = cachedOutcome;
       if (known == null) {
-        known = awaitEnd(id);
+        try {
+          known = awaitEnd(id);
+        } catch (WorkflowCancelledException cancelled) {
+          // The children must not keep working while the branch compensates.
+          if (context.branch().scope().hasObservedCancel(ForkJoin.LOST_RACE_REASON)) {
+            cancelOpen();
+          }
+          throw cancelled;
+        }
+        Set<String> open = openByBranch.get(context.branch().path());
+        if (open != null) {
+          open.remove(id);
+        }
         if (known.status() == RunStatus.CANCELLED
             && isCancelledWithParent()
             && context.branch().scope().hasObservedCancel()) {
@@ -356,12 +411,12 @@ final class Children {
 
     @Override
     public void signal(String signal, @Nullable Object value) {
-      sender().signal(signal, value);
+      senderTo(id).signal(signal, value);
     }
 
     @Override
     public void cancel(String reason) {
-      sender().cancel(reason);
+      senderTo(id).cancel(reason);
     }
 
     private boolean isCancelledWithParent() {
@@ -369,10 +424,6 @@ final class Children {
       return child != null
           && child.origin().onParentClose().isCancelledWithParent()
           && context.incarnation.host().requests().cancelReason() != null;
-    }
-
-    private MessageSender sender() {
-      return new MessageSender(context, id, run -> ChildWait.isChildOf(context.info(), run));
     }
   }
 }

@@ -140,6 +140,11 @@ final class CooperativeFork<T extends @Nullable Object> {
 
       thrown = failed;
     }
+    if (decidedBy == ForkJoin.NO_DECIDING_BRANCH) {
+      context.children().passOpenTo(parent.path());
+    } else {
+      context.children().cancelOpen();
+    }
     ForkJoin.recordEnd(branch, thrown == null ? ForkJoin.DONE : context.toFailure(thrown));
     open.remove(index);
     if (!cancelled) {

@@ -546,7 +546,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
     return new ForkJoin(scheduler);
   }
 
-  private Children children() {
+  Children children() {
     return Objects.requireNonNull(
         children.updateAndGet(existing -> existing == null ? new Children(this) : existing));
   }

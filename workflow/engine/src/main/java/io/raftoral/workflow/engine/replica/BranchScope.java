@@ -435,6 +435,11 @@ public final class BranchScope {
     return observedCancel != null;
   }
 
+  /** Whether the latest cancellation that this branch's code has received had this reason. */
+  public boolean hasObservedCancel(String reason) {
+    return reason.equals(observedCancel);
+  }
+
   /**
    * In edition 2, throws the cancellation again instead of starting an unshielded step or wait.
    * Replay needs no entry for that.
