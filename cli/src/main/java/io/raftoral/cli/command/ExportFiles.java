@@ -7,6 +7,8 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
@@ -30,7 +32,7 @@ final class ExportFiles {
 
   private ExportFiles() {}
 
-  /** Opens a run of a workflow ID; the file's last one if {@code run} is 0. */
+  /** Opens a run of a workflow ID; the one that ended last if {@code run} is 0. */
   static ExportedRun open(Path file, String id, long run) {
     long maxBytes = Runtime.getRuntime().maxMemory() / 4;
     try (InputStream in = Files.newInputStream(file)) {
@@ -49,22 +51,36 @@ final class ExportFiles {
       } finally {
         Files.delete(history);
       }
-    } catch (IOException | JacksonException unreadable) {
+    } catch (IOException | JacksonException | DateTimeParseException unreadable) {
       throw new UsageException("--file: " + file + " cannot be read: " + unreadable);
     }
   }
 
-  /** Streams the lines, in each of which the history follows the ID and the run number. */
-  private static void extractHistory(Path file, String id, long run, Path to) throws IOException {
+  /**
+   * Streams the lines, in each of which the history follows the ID, the run number and the end
+   * time. Lines that were collected from several files may be in any order.
+   */
+  static void extractHistory(Path file, String id, long run, Path to) throws IOException {
     try (JsonParser lines = MAPPER.createParser(file)) {
+      Instant latestEnd = Instant.MIN;
+      long latestRun = 0;
       while (lines.nextToken() == JsonToken.START_OBJECT) {
         boolean hasId = false;
-        boolean hasRun = run == 0;
+        long number = 0;
+        Instant end = Instant.MIN;
         for (String name = lines.nextName(); name != null; name = lines.nextName()) {
           lines.nextToken();
           hasId |= name.equals("workflow_id") && id.equals(lines.getString());
-          hasRun |= name.equals("run") && run == lines.getLongValue();
-          if (name.equals("history") && hasId && hasRun) {
+          if (name.equals("run")) {
+            number = lines.getLongValue();
+          } else if (name.equals("ended_at")) {
+            end = Instant.parse(lines.getString());
+          } else if (name.equals("history")
+              && hasId
+              && (run == 0 || run == number)
+              && (end.equals(latestEnd) ? number > latestRun : end.isAfter(latestEnd))) {
+            latestEnd = end;
+            latestRun = number;
             try (OutputStream out = Files.newOutputStream(to)) {
               lines.readBinaryValue(out);
             }
