@@ -36,8 +36,16 @@ record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String war
   private static final Pattern ROLES =
       Pattern.compile("(?s)([^\\s,]++(?:\\s*+,\\s*+[^\\s,]++)*+)\\s++(.*)");
 
-  private static final Pattern QUOTED =
-      Pattern.compile("(?s)(?:\"([^\"]+)\"|'([^']+)'|“([^”]+)”|‘([^’]+)’)(?:\\s*+#.*)?");
+  private static final String IN_QUOTES = "(?:\"([^\"]+)\"|'([^']+)'|“([^”]+)”|‘([^’]+)’)";
+  private static final Pattern QUOTED = Pattern.compile("(?s)" + IN_QUOTES + "(?:\\s*+#.*)?");
+
+  /**
+   * A token's quoted name, which may have spaces. A token must follow, so that a stray quote never
+   * makes a token part of a name, which is logged.
+   */
+  private static final Pattern QUOTED_TOKEN_NAME =
+      Pattern.compile(IN_QUOTES + "\\s++(?=[^\\s=]{" + MIN_TOKEN_CHARACTERS + "})");
+
   private static final Pattern COMMENT = Pattern.compile("\\s#(\\s|\\z)");
 
   /** A comment that is set apart, unlike the end of a name such as {@code Team #1}. */
@@ -51,6 +59,11 @@ record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String war
   private static final Pattern PLACEHOLDER =
       Pattern.compile(
           "\\$\\{\\w[^{}]*+}|^(\\$[A-Z]++_[A-Z0-9_]++|\\$\\(\\w++\\)|%[A-Z0-9_]++%|\\$?\\{\\{.*}})$");
+
+  /** Signs of a stray quote, an invisible character, or a placeholder that may also be a token. */
+  private static final Pattern SUSPECT_TOKEN =
+      Pattern.compile(
+          "^[\"'“‘]|[\"'”’]$|[\u00a0\\p{Cf}]|^(<.*>|__\\w+__|@[\\w.-]++@|#\\{.*}#?|\\$[a-z]++_\\w++)$");
 
   private static final String UNEXPANDED =
       " is an unexpanded variable; write its value into the file";
@@ -82,7 +95,13 @@ record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String war
   /** Returns the words before the comment. A token and its name may themselves start with #. */
   private static List<String> words(String roles, String kind, String rest) {
     List<String> words = new ArrayList<>(List.of(roles, kind));
-    for (String word : rest.split("\\s+", -1)) {
+    Matcher name = QUOTED_TOKEN_NAME.matcher(rest);
+    int next = 0;
+    if (kind.equals(TOKEN) && name.lookingAt()) {
+      words.add(unquote(name.group().strip()));
+      next = name.end();
+    }
+    for (String word : rest.substring(next).split("\\s+", -1)) {
       if (word.startsWith("#") && words.size() >= (kind.equals(TOKEN) ? 4 : 3)) {
         break;
       }
@@ -116,10 +135,16 @@ record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String war
     if (unexpanded) {
       return new AccessLine(grant, null, "the token grants nothing, because it" + UNEXPANDED);
     }
-    return token.length() < MIN_TOKEN_CHARACTERS
-        ? new AccessLine(
-            grant, grant.key(), "the quotes are part of the token, because " + tooShort)
-        : new AccessLine(grant, key(TOKEN, token), null);
+    if (token.length() < MIN_TOKEN_CHARACTERS) {
+      return new AccessLine(
+          grant, grant.key(), "the quotes are part of the token, because " + tooShort);
+    }
+    return new AccessLine(
+        grant,
+        key(TOKEN, token),
+        SUSPECT_TOKEN.matcher(token).find()
+            ? "the token is valid and matches literally, but looks like a placeholder, or has a stray quote or an invisible character; replace it"
+            : null);
   }
 
   /** Parses a user or group, whose name may contain spaces. */

@@ -98,6 +98,45 @@ class AccessSpellingTest {
     assertThat(policy.warnings()).isEmpty();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"\"%s\"", "'%s'", "“%s”"})
+  void aTokensNameMayBeQuoted(String quotes) {
+    for (String name : List.of("ada", "Ada Lovelace", "Team # 1")) {
+      String rest = quotes.formatted(name) + " " + SECRET + " # 'a' \"b\" " + SECRET;
+      for (AccessPolicy policy :
+          List.of(load("reader token " + rest), new AccessPolicy("reader " + rest, true))) {
+        assertThat(policy.token(SECRET))
+            .as("%s", rest)
+            .isNotNull()
+            .extracting(grant -> grant.caller().user())
+            .isEqualTo(name);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "\"" + SECRET,
+        SECRET + "'",
+        SECRET + "\u00a0",
+        "\u200b" + SECRET,
+        "<paste-your-token-here>",
+        "__RAFTORAL_OPERATOR_TOKEN__",
+        "@raftoral.operator.token@",
+        "#{RaftoralOperatorToken}#",
+        "$raftoral_operator_token"
+      })
+  void aSuspectTokenKeepsWorkingAndIsReported(String token) {
+    AccessPolicy policy = load("operator token ci " + token);
+    assertThat(policy.token(token)).isNotNull();
+    assertThat(policy.warnings())
+        .singleElement()
+        .asString()
+        .contains("line 2", "literally")
+        .doesNotContain(token);
+  }
+
   @Test
   void twoSpellingsOfOneUserKeepTheirOwnRoles() {
     AccessPolicy policy = load("operator user Ada@example.com\nreader user ada@example.com");
