@@ -273,6 +273,16 @@ final class RestartJournal {
     return label;
   }
 
+  /** Whether a step has succeeded, or may have, and was not undone. */
+  boolean mayHaveLeftEffects() {
+    return endedDuringEffect
+        || steps.stream().anyMatch(step -> step.state == State.DONE || step.mayHaveSucceeded);
+  }
+
+  boolean startsChild(String id) {
+    return children.containsKey(id);
+  }
+
   boolean isInAnsweredUpdate(Step step) {
     String handler = handler(step.branch);
     return "update".equals(messages.get(handler)) && branchFailed.containsKey(handler);

@@ -69,6 +69,7 @@ final class RestartPoint {
     RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
     RestartPoint point =
         new RestartPoint(RestartJournal.read(client, id, run), description.problem() != null);
+    point.checkCompensatingChildren(client);
     point.checkChildren(client);
     point.checkSteps();
     point.checkParent(client, description);
@@ -216,10 +217,27 @@ final class RestartPoint {
         && !hasEndedRun(step);
   }
 
+  /** A compensation that starts a child has undone its step only once that child has completed. */
+  private void checkCompensatingChildren(RaftoralClient client) {
+    for (Step step : steps) {
+      if (step.kind.equals("child-start")
+          && step.state == State.COMPENSATION
+          && step.position > position
+          && (step.childFailedAt > 0 || !journal.childEnds.containsKey(step.name))
+          && !readIfRetained(client, step.name).end.equals("completed")) {
+        doubt(true, "the compensation " + step + " has not completed");
+        if (step.target != null && step.target.state == State.UNDONE) {
+          step.target.state = State.DONE;
+        }
+      }
+    }
+  }
+
   /** Reads the children that a saga would start again, or that the run's end may have cancelled. */
   private void checkChildren(RaftoralClient client) {
     boolean cancelsChildren =
-        EXCEPTIONAL_ENDS.contains(journal.end) && (failed || position < journal.lastPosition);
+        EXCEPTIONAL_ENDS.contains(journal.end)
+            && (!journal.end.equals("cancelled") || position < journal.lastPosition);
     boolean terminated = journal.end.equals("terminated");
     for (Step step : steps) {
       boolean kept = step.position <= position;
@@ -240,7 +258,7 @@ final class RestartPoint {
         doubt(compensated, step + " would be kept, although that child was cancelled");
       } else if (!kept
           && EXCEPTIONAL_ENDS.contains(child.end)
-          && child.steps.stream().noneMatch(each -> each.state == State.DONE)
+          && !child.mayHaveLeftEffects()
           && client.describe(step.name).previous() == 0) {
         step.state = State.UNDONE;
       }
@@ -262,11 +280,36 @@ final class RestartPoint {
         doubt(compensates, "its parent \"" + run.parent() + "\" has continued with " + step);
       }
     }
+    if (!parent.childEnds.containsKey(id) && !parent.startsChild(id)) {
+      checkRestartedParent(client, run);
+    }
+  }
+
+  /** A parent that was restarted from before this child's start will start it again. */
+  private void checkRestartedParent(RaftoralClient client, RunDescription run) {
+    RunSummary starter =
+        client.stream(RunFilter.ALL.withWorkflowId(run.parent()))
+            .takeWhile(parent -> parent.run() < run.summary().run())
+            .reduce((earlier, later) -> later)
+            .orElse(null);
+    if (starter != null && starter.successor() != 0) {
+      RestartJournal parent = readIfRetained(client, run.parent(), starter.run());
+      if (parent.startsChild(run.summary().workflowId())
+          && !Set.of("completed", "continued-as-new").contains(parent.end)) {
+        doubt(
+            parent.steps.stream().anyMatch(step -> step.facts.hasCompensation()),
+            "its parent \"" + run.parent() + "\" was restarted, and may start it again");
+      }
+    }
   }
 
   private static RestartJournal readIfRetained(RaftoralClient client, String id) {
+    return readIfRetained(client, id, 0);
+  }
+
+  private static RestartJournal readIfRetained(RaftoralClient client, String id, long run) {
     try {
-      return RestartJournal.read(client, id, 0);
+      return RestartJournal.read(client, id, run);
     } catch (RefusedException refused) {
       if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
         throw refused;

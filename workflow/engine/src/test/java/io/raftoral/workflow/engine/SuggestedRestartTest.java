@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
@@ -530,5 +531,117 @@ class SuggestedRestartTest {
             }));
     assertThat(ledger).containsExactly("charge", "undo charge");
     assertRefused("w", "child-start c", "was cancelled");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"THREADS, true", "EDITION_1, false", "EDITION_2, true", "EDITION_2, false"})
+  void aChargeIsUndoneOnlyOnceItsRefundingChildHasCompleted(Rules rules, boolean awaited) {
+    failing.add("refund");
+    var child = rules.type("child", (context, _) -> call(context, "refund"));
+    run(
+        child,
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(
+                          () -> {
+                            var refund =
+                                context.startChild(child, "c", "", ParentClosePolicy.ABANDON);
+                            if (awaited) {
+                              refund.result();
+                            }
+                          });
+                      return call(context, "charge") + call(context, "ship");
+                    })));
+    assertRefused("w", "the compensation child-start c", "has not completed");
+    assertThat(client.restartPlan("w", 0).steps().getFirst().state().name()).isEqualTo("DONE");
+
+    failing.remove("refund");
+    client.restart("c", 0);
+    cluster.finish();
+    assertThat(ledger).containsExactly("charge", "refund");
+    assertRestartCalls("charge", "ship");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aChildWhoseEffectTimedOutIsNotRepeated(Rules rules) {
+    var child =
+        rules.type(
+            "child",
+            (context, _) ->
+                context
+                    .sideEffect(
+                        "charge",
+                        String.class,
+                        _ -> {
+                          while (true) {
+                            cluster.nodes.runtime.block();
+                          }
+                        })
+                    .withTimeout(MONTH)
+                    .call());
+    run(
+        child,
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga ->
+                        undoable(context, saga, "reserve")
+                            + context.startChild(child, "c", "").result())));
+    assertRefused("w", "child-start c (position 2) would run again");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aChildThatEndedWithItsParentsTimeoutIsNotSilentlyKept(Rules rules) {
+    var child = rules.type("child", (context, _) -> context.receive("go", String.class));
+    var parent =
+        rules.type(
+            (context, name) ->
+                name.isEmpty() ? name : context.startChild(child, name, "").result());
+    run(child, parent);
+    client.start(parent, "p", "c", StartOptions.DEFAULT.withTimeout(MONTH));
+    cluster.finish();
+    assertDoubt(rules, "p", 1, "would be kept, although that child was");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aChildIsLeftToItsRestartedParent(Rules rules) {
+    var child = rules.type("child", (context, _) -> call(context, "ship"));
+    run(
+        child,
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      undoable(context, saga, "charge");
+                      context.sleep(MONTH);
+                      return context.startChild(child, "c", "").result();
+                    })));
+    failing.clear();
+    client.restart("w", client.restartPoint("w"));
+    assertRefused("c", "its parent \"w\" was restarted");
+    cluster.finish();
+    assertThat(ledger).containsExactly("charge", "undo charge", "charge", "ship");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anAbandonedChildOfAContinuedParentRaisesNoDoubt(Rules rules) {
+    var child = rules.type("child", (context, _) -> call(context, "ship"));
+    run(
+        child,
+        rules.type(
+            (context, input) -> {
+              if (input.isEmpty()) {
+                var _ = context.startChild(child, "c", "", ParentClosePolicy.ABANDON);
+                return context.continueAsNew("next");
+              }
+              return call(context, "charge");
+            }));
+    assertThat(client.restartPlan("c", 0).warning()).isEmpty();
   }
 }
