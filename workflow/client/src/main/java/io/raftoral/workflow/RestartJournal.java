@@ -95,6 +95,9 @@ final class RestartJournal {
 
   final List<Step> steps = new ArrayList<>();
 
+  /** The side effects that a cancellation interrupted, which have no entry of their own. */
+  final List<Step> interrupted = new ArrayList<>();
+
   /** The positions at which the code received the ends of its children, by workflow ID. */
   final Map<String, Long> childEnds = new HashMap<>();
 
@@ -157,7 +160,15 @@ final class RestartJournal {
         return;
       }
       case "signal", "update" -> messages.put(location + ".0.", entry.kind());
-      case "cancel" -> lastCancel = Math.max(lastCancel, position);
+      case "cancel" -> {
+        lastCancel = Math.max(lastCancel, position);
+        if (facts.getEffectInFlight()) {
+          Step effect = new Step(entry, facts, position);
+          effect.state = State.FAILED;
+          effect.mayHaveSucceeded = true;
+          interrupted.add(effect);
+        }
+      }
       case "child-end" -> {
         childEnds.put(entry.name(), position);
         Step child = children.get(entry.name());
@@ -240,6 +251,7 @@ final class RestartJournal {
         unpaired.put(step.path, step);
       }
     }
+    interrupted.forEach(effect -> unpaired.put(effect.path, effect));
     compensations.forEach(
         (compensation, undo) -> {
           String registered = compensation.getRegistered();
@@ -276,6 +288,7 @@ final class RestartJournal {
   /** Whether a step has succeeded, or may have, and was not undone. */
   boolean mayHaveLeftEffects() {
     return endedDuringEffect
+        || interrupted.stream().anyMatch(effect -> effect.mayHaveSucceeded)
         || steps.stream().anyMatch(step -> step.state == State.DONE || step.mayHaveSucceeded);
   }
 

@@ -150,6 +150,15 @@ final class RestartPoint {
     if (journal.endedDuringEffect) {
       doubt(false, "an effect may have been in flight when the run ended, and would get a new key");
     }
+    for (Step effect : journal.interrupted) {
+      if (effect.mayHaveSucceeded && effect.position > position) {
+        doubt(
+            false,
+            "the effect that was interrupted at position "
+                + effect.position
+                + " may have succeeded, and would get a new key");
+      }
+    }
     Step kept = last(step -> step.state == State.DONE && step.position <= position).orElse(null);
     for (Step step : steps) {
       if (step.position <= position) {

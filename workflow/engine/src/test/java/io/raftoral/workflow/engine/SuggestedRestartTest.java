@@ -644,4 +644,61 @@ class SuggestedRestartTest {
             }));
     assertThat(client.restartPlan("c", 0).warning()).isEmpty();
   }
+
+  @ParameterizedTest
+  @EnumSource
+  void anEffectThatAFailedBranchInterruptedIsNotSilentlyRepeated(Rules rules) {
+    run(
+        rules.type(
+            (context, _) ->
+                context
+                    .all(
+                        List.of("charge", "ship"),
+                        name -> name.equals("ship") ? call(context, name) : hang(context, name))
+                    .toString()));
+    assertDoubt(rules, "w", 0, "interrupted");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anInterruptedSagaStepIsRepeatedOnlyIfItWasCompensated(Rules rules) {
+    for (boolean compensated : List.of(false, true)) {
+      run(
+          rules.type(
+              (context, input) ->
+                  context.saga(
+                      saga -> {
+                        undoable(context, saga, "reserve");
+                        if (compensated) {
+                          saga.compensateWith(() -> call(context, "refund"));
+                        }
+                        return hang(context, input);
+                      })));
+      cluster.cancel();
+      cluster.finish();
+      if (compensated) {
+        assertThat(client.restartPlan("w", 0).warning()).isEmpty();
+      } else {
+        assertDoubt(rules, "w", 0, "interrupted");
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aChildWhoseEffectWasInterruptedIsNotRepeated(Rules rules) {
+    var child = rules.type("child", this::hang);
+    run(
+        child,
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      undoable(context, saga, "reserve");
+                      var payment = context.startChild(child, "c", "");
+                      context.sleep(MONTH);
+                      return call(context, "ship") + payment.result();
+                    })));
+    assertRefused("w", "child-start c (position 2) would run again");
+  }
 }

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectBody;
@@ -360,6 +361,10 @@ final class AttemptRunner<T extends @Nullable Object> {
         && execution.thrown() != null
         && (bodySkipped || options.delivery() == Delivery.AT_LEAST_ONCE)) {
       recordLatency(LatencyRecorder.EffectEnd.CANCELLED);
+      if (context.info().rules().hasCorrections()) {
+        // The journal would otherwise not show that the body ran, which a restart must know.
+        branch.journal().annotateNext(EntryNotes.newBuilder().setEffectInFlight(true).build());
+      }
       return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
     }
     Result result = toResult(execution);
