@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A read from a workflow's owner includes everything that the test has already observed. */
 class OwnerReadsTest {
@@ -46,6 +49,33 @@ class OwnerReadsTest {
       cluster.client().delete(id);
 
       assertThat(cluster.client().delete(id)).isFalse();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"a", "another input"})
+  void aStartRightAfterADeletionCreatesARun(String input) {
+    for (String id : IDS) {
+      cluster.start(ECHO, id, "a").result();
+      long deleted = cluster.client().describe(id).summary().run();
+      cluster.client().delete(id);
+
+      WorkflowHandle<String> run = cluster.client().start(ECHO, id, input);
+
+      assertThat(run.startedRun()).as(id).isGreaterThan(deleted);
+      assertThat(run.result()).isEqualTo(input);
+    }
+  }
+
+  @Test
+  void aRunCanBeRestartedRightAfterItsResult() {
+    for (String id : IDS) {
+      WorkflowHandle<String> run = cluster.client().start(ECHO, id, "a");
+      run.result();
+
+      cluster.client().restart(id, 0);
+
+      assertThat(cluster.client().describe(id).summary().run()).isGreaterThan(run.startedRun());
     }
   }
 

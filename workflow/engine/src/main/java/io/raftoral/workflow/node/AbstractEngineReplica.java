@@ -35,6 +35,15 @@ abstract class AbstractEngineReplica implements Replica {
   }
 
   @Override
+  public CompletableFuture<Answer> execute(Request.Command command) {
+    return engine.requests().execute(command, () -> executeAfterBarrier(command));
+  }
+
+  final CompletableFuture<Answer> executeAfterBarrier(Request.Command command) {
+    return engine.readBarrier().thenComposeAsync(_ -> engine.requests().execute(command), workers);
+  }
+
+  @Override
   public RoleChange role() {
     return engine.leadership().role();
   }

@@ -122,7 +122,7 @@ final class EngineReplica extends AbstractEngineReplica {
         && !engine.ownership().owners().types().isEmpty()) {
       // Another node may have created the schedule and acknowledged it before this node has applied
       // it.
-      return readBarrier().thenComposeAsync(_ -> engine.requests().execute(command), workers);
+      return executeAfterBarrier(command);
     }
     RefusedException refusal = canStartRuns(command) ? checkBootstrapComplete() : null;
     if (refusal == null && canStartRuns(command) && !isAnnounced()) {
@@ -134,9 +134,7 @@ final class EngineReplica extends AbstractEngineReplica {
                   + members.self().name()
                   + " has not announced its workflow types yet; try again");
     }
-    return refusal == null
-        ? engine.requests().execute(command)
-        : CompletableFuture.failedFuture(refusal);
+    return refusal == null ? super.execute(command) : CompletableFuture.failedFuture(refusal);
   }
 
   private static boolean canStartRuns(Request.Command command) {

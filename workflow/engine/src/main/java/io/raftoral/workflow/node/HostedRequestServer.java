@@ -79,11 +79,6 @@ public final class HostedRequestServer implements RequestHandler {
     }
 
     @Override
-    public CompletableFuture<Answer> execute(Request.Command command) {
-      return engine.requests().execute(command);
-    }
-
-    @Override
     public Answer read(Request.Read request) {
       return engine.views().answer(request);
     }

@@ -37,6 +37,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -184,14 +185,26 @@ public final class EngineRequests {
    * been executed nevertheless, the cause is a {@link RequestOutcomeUnknownException}.
    */
   public CompletableFuture<Answer> execute(Request.Command request) {
+    return execute(request, null);
+  }
+
+  /**
+   * Executes a command, unless this node may be too far behind to decide it. An owner that is not
+   * the leader may lack a deletion or the end of a run that the client has already seen.
+   *
+   * @param afterBarrier executes such a command after a read barrier; null if one has passed
+   */
+  public CompletableFuture<Answer> execute(
+      Request.Command request, @Nullable Supplier<CompletableFuture<Answer>> afterBarrier) {
     try {
-      return propose(request);
+      return propose(request, afterBarrier);
     } catch (RaftoralException refused) {
       return CompletableFuture.failedFuture(refused);
     }
   }
 
-  private CompletableFuture<Answer> propose(Request.Command request) {
+  private CompletableFuture<Answer> propose(
+      Request.Command request, @Nullable Supplier<CompletableFuture<Answer>> afterBarrier) {
     Proposer currentProposer = proposer;
     Runs currentRuns = runs;
     if (currentProposer == null || currentRuns == null || stopCause != null) {
@@ -204,6 +217,12 @@ public final class EngineRequests {
       throw noLeader(request);
     }
     RunInfo existingRun = commands.existingRun(request);
+    boolean dependsOnLocalState =
+        request instanceof Request.Restart
+            || request instanceof Request.Start && existingRun != null;
+    if (afterBarrier != null && dependsOnLocalState && !currentProposer.isLeader()) {
+      return afterBarrier.get();
+    }
     Command command;
     // The node has few threads for such requests, so they need not wait for memory.
     try (RunMemory.Transfer memory = currentRuns.memory().new Transfer();
