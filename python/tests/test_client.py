@@ -37,6 +37,18 @@ class ClientTest(unittest.TestCase):
             Client(self.first.url, timeout_seconds=0.2).update("a", "add", 1)
         self.assertIn(f"request_id={self.first.next('add').key!r}", str(raised.exception))
 
+    def test_the_placeholder_of_an_encrypted_value_causes_a_warning(self) -> None:
+        placeholder = "encrypted (key k1, 46 bytes)"
+        for route in ("result", "add", "runs", "size"):
+            self.first.script(route, (200, {"status": "COMPLETED", "result": placeholder, "answer": placeholder}))
+        for call in (
+            lambda: self.client.result("a"),
+            lambda: self.client.update("a", "add"),
+            lambda: self.client.start_and_update("basket", "a", None, "add"),
+            lambda: self.client.query("a", "size"),
+        ):
+            self.assertWarnsRegex(RuntimeWarning, "--console-values", call)
+
     def test_result_waits_until_the_run_ends(self) -> None:
         running = (202, {"status": "RUNNING"})
         failed = (200, {"status": "FAILED", "failure": {"type": "Oops", "message": None, "trace": None}})

@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import math
+import re
 import time
 import uuid
+import warnings
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -29,6 +31,16 @@ class Change:
 def _failed(workflow_id: str, end: Any) -> WorkflowFailed:
     failure = end["failure"]
     return WorkflowFailed(workflow_id, end["status"], failure["type"], failure["message"] or "", failure["trace"] or "")
+
+
+def _checked(value: Any) -> Any:
+    """Warns of a console's placeholder. Raising would break callers that only wait, and ignore the value."""
+    if isinstance(value, str) and re.fullmatch(r"encrypted \(key .+, \d+ bytes\)", value):
+        warnings.warn(
+            "the console returned a placeholder for an encrypted value: give it the keys and --console-values",
+            RuntimeWarning, stacklevel=2,
+        )
+    return value
 
 
 class Client:
@@ -66,7 +78,7 @@ class Client:
             wait = math.ceil(max(0, min(_WAIT_SECONDS, deadline - time.monotonic())))
             run = self._send(path("runs", workflow_id, "result") + f"?waitSeconds={wait}", None, {}, wait)
             if run["status"] == "COMPLETED":
-                return run["result"]
+                return _checked(run["result"])
             if run["status"] != "RUNNING":
                 raise _failed(workflow_id, run)
             if time.monotonic() >= deadline:
@@ -143,7 +155,7 @@ class Client:
     def _update(self, target: str, body: object, workflow_id: str, name: str, request_id: str | None) -> Any:
         key = str(uuid.uuid4()) if request_id is None else request_id
         try:
-            return self._post(target, body, key)["answer"]
+            return _checked(self._post(target, body, key)["answer"])
         except Unavailable as error:
             raise Unavailable(
                 f"update {name} of workflow {workflow_id} has no result yet, and may still run ({error}). "
@@ -152,7 +164,7 @@ class Client:
 
     def query(self, workflow_id: str, name: str, argument: object = None) -> Any:
         """Returns the result of a query, or the value of a replicated variable."""
-        return self._post(path("runs", workflow_id, "queries", name), argument)["answer"]
+        return _checked(self._post(path("runs", workflow_id, "queries", name), argument)["answer"])
 
     def cancel(self, workflow_id: str, reason: str) -> None:
         """Requests cancellation, which lets the workflow compensate."""
