@@ -25,6 +25,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What each edition does with state that JSON omits, and that side effects run at most once. */
@@ -181,6 +183,66 @@ class LostStateTest {
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("the result of effect issue");
     assertThat(calls).hasValue(1);
+  }
+
+  static class Receipt {
+    public String number = "7";
+  }
+
+  static class CardReceipt extends Receipt {
+    public String card = "visa";
+  }
+
+  static class BrokenReceipt extends Receipt {
+    public String getNumber() {
+      throw new IllegalStateException("no number");
+    }
+  }
+
+  record Receipts(List<Receipt> all) {}
+
+  static List<Arguments> resultsThatCannotBeStored() {
+    return List.of(
+        Arguments.of(Receipt.class, new CardReceipt(), "without its card"),
+        Arguments.of(Receipts.class, new Receipts(List.of(new CardReceipt())), "without its card"),
+        Arguments.of(Receipts.class, new Receipts(List.of(new BrokenReceipt())), "no number"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("resultsThatCannotBeStored")
+  <T> void edition2BlocksInsteadOfFailingAnEffectWhoseResultCannotBeStored(
+      Class<T> declared, T result, String reason) {
+    assertThatThrownBy(() -> chargeWithFallback(declared, result, 2))
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContaining(reason);
+    assertThat(calls).hasValue(1);
+
+    assertThat(chargeWithFallback(declared, result, 1)).isEqualTo("fallback");
+  }
+
+  private <T> String chargeWithFallback(Class<T> declared, T result, int edition) {
+    WorkflowCode<String, String> code =
+        (context, input) -> {
+          try {
+            context
+                .sideEffect(
+                    "charge",
+                    declared,
+                    effect -> {
+                      calls.incrementAndGet();
+                      return result;
+                    })
+                .call();
+            return "charged";
+          } catch (PayloadException failed) {
+            return "fallback";
+          }
+        };
+    WorkflowType<String, String> type =
+        WorkflowType.of("pay", 1, String.class, String.class, code).withEdition(edition);
+    try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type).build().open()) {
+      return cluster.start(type, "a", "").result();
+    }
   }
 
   @DistributedWorkflow(edition = 2)

@@ -7,6 +7,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectVerifier;
+import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunWarning;
@@ -469,10 +470,7 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private Result encodeResult(String what, @Nullable T value) {
     Result result = attempt.codec.encode(what, value);
-    String loss =
-        result instanceof Result.Value encoded && context.info().rules().isEdition2()
-            ? context.payloads().findLoss(options.type(), value, encoded.json())
-            : null;
+    String loss = context.info().rules().isEdition2() ? findLoss(value, result) : null;
     if (loss != null) {
       attempt.reportUnrecordedState(
           RunWarning.CODE, what + " does not survive a JSON round trip: " + loss);
@@ -480,6 +478,20 @@ final class AttemptRunner<T extends @Nullable Object> {
     return result instanceof Result.Failure lost
         ? RetryRules.markNonRetryable(lost, "; the effect was carried out, and is not run again")
         : result;
+  }
+
+  /** Returns why a result is not the value that the body returned, except for a size limit. */
+  private @Nullable String findLoss(@Nullable T value, Result result) {
+    if (result instanceof Result.Failure failure
+        && !failure.type().equals(LimitExceededException.class.getName())) {
+      // The message may quote the value, and warnings are not encrypted.
+      return context.services().config().envelopes().areSecret()
+          ? "the run's history has the reason"
+          : failure.message();
+    }
+    return result instanceof Result.Value encoded
+        ? context.payloads().findLoss(options.type(), value, encoded.json())
+        : null;
   }
 
   /** How the execution of a body or verifier ended. */
