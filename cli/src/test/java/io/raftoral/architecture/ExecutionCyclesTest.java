@@ -2,31 +2,40 @@ package io.raftoral.architecture;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.tngtech.archunit.core.domain.JavaClass;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Limits how many of the classes that execute workflows can only be understood together. */
 class ExecutionCyclesTest {
+  private static final Path ENGINE =
+      Path.of(System.getProperty("raftoral.root", ".."))
+          .resolve("workflow/engine/src/main/java/io/raftoral/workflow/engine");
+
+  /** An unqualified type name. Comments and strings match as a whole, which hides their words. */
+  private static final Pattern TOKEN =
+      Pattern.compile("//.*|/\\*(?s:.*?)\\*/|\"(?:[^\"\\\\\\n]++|\\\\.)*+\"|(?<![.\\w])[A-Z]\\w*");
+
   @ParameterizedTest
   @CsvSource({"replica, 22", "operation, 17"})
-  void theLargestClassCycleDoesNotGrow(String layer, int limit) {
+  void theLargestClassCycleDoesNotGrow(String layer, int limit) throws IOException {
     Map<String, Set<String>> reachable = new TreeMap<>();
-    for (JavaClass each :
-        new ClassFileImporter()
-            .withImportOption(new ImportOption.DoNotIncludeTests())
-            .importPackages("io.raftoral.workflow.engine." + layer)) {
-      Set<String> targets = reachable.computeIfAbsent(topLevel(each), _ -> new TreeSet<>());
-      each.getDirectDependenciesFromSelf()
-          .forEach(use -> targets.add(topLevel(use.getTargetClass())));
+    try (Stream<Path> files = Files.list(ENGINE.resolve(layer))) {
+      for (Path file : files.toList()) {
+        reachable.put(String.valueOf(file.getFileName()).replace(".java", ""), typeNames(file));
+      }
     }
     // Warshall's transitive closure.
     reachable.forEach(
@@ -45,10 +54,15 @@ class ExecutionCyclesTest {
             .max(Comparator.comparingInt(List::size))
             .orElseThrow();
 
-    assertThat(largest).hasSizeLessThanOrEqualTo(limit);
+    assertThat(largest).hasSizeBetween(2, limit);
   }
 
-  private static String topLevel(JavaClass type) {
-    return type.getName().replaceFirst("[$].*", "");
+  /** Reads the source, because class files do not show the use of an inlined constant. */
+  private static Set<String> typeNames(Path source) throws IOException {
+    return TOKEN
+        .matcher(Files.readString(source))
+        .results()
+        .map(MatchResult::group)
+        .collect(Collectors.toCollection(TreeSet::new));
   }
 }

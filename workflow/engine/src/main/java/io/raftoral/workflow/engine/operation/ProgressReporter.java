@@ -12,6 +12,7 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.wire.Result;
 import java.lang.reflect.Type;
 import java.time.Duration;
@@ -247,7 +248,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   /** Calls {@code onTimeout} if no progress is reported for {@code timeoutMs}. */
   void watchHeartbeat(long timeoutMs, Runnable onTimeout) {
     try (ShortLock _ = lock.hold()) {
-      if (timeoutMs == EffectCall.NO_LIMIT || finished) {
+      if (timeoutMs == FailureHandling.NO_DEADLINE || finished) {
         return;
       }
       long elapsedMs = heartbeatPaused ? 0 : (runtime().nanoTime() - reportedNanos) / NANOS_PER_MS;

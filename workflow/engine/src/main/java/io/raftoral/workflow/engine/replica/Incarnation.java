@@ -208,7 +208,7 @@ public final class Incarnation {
    * workflow's values.
    */
   public void chargeJsonBytes(long bytes) {
-    chargeBytes(Residency.DECODED_FACTOR * bytes);
+    chargeBytes(RunMemory.DECODED_FACTOR * bytes);
   }
 
   /**

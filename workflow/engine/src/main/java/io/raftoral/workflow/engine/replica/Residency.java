@@ -36,15 +36,6 @@ public final class Residency implements RunMemory.Resident {
   /** The estimated size of a branch's thread with its stack and journal. */
   static final long BRANCH_BYTES = 4 << 10;
 
-  /** How many times as large as its JSON a decoded value is assumed to be. */
-  static final int DECODED_FACTOR = 2;
-
-  /**
-   * The estimated size of a {@link RunHost} with all that it refers to, except strings and the
-   * input.
-   */
-  static final long DESCRIPTOR_BYTES = 704;
-
   /**
    * The estimated size of a header or of a suspended run's {@link RunActivity}, without the
    * characters of its strings.
@@ -120,7 +111,7 @@ public final class Residency implements RunMemory.Resident {
   private long descriptorBytes() {
     RunInfo info = host.info();
     long bytes =
-        DESCRIPTOR_BYTES
+        RunMemory.DESCRIPTOR_BYTES
             + info.workflowId().length()
             + info.type().length()
             + info.retainedInputBytes();
@@ -134,7 +125,7 @@ public final class Residency implements RunMemory.Resident {
   }
 
   private long initialBytes() {
-    return BRANCH_BYTES + (long) DECODED_FACTOR * host.info().inputBytes();
+    return BRANCH_BYTES + (long) RunMemory.DECODED_FACTOR * host.info().inputBytes();
   }
 
   /**

@@ -36,6 +36,15 @@ import org.jspecify.annotations.Nullable;
  * without it, on the timer thread.
  */
 public final class RunMemory {
+  /** How many times as large as its JSON a decoded value is assumed to be. */
+  static final int DECODED_FACTOR = 2;
+
+  /**
+   * The estimated size of a {@link RunHost} with all that it refers to, except strings and the
+   * input.
+   */
+  static final long DESCRIPTOR_BYTES = 704;
+
   /**
    * The maximum number of runs that one {@link #pass} examines or loads. A pass delays all other
    * timer tasks.
@@ -146,7 +155,7 @@ public final class RunMemory {
     }
 
     private void charge(int jsonBytes) {
-      long growth = (long) Residency.DECODED_FACTOR * jsonBytes;
+      long growth = (long) DECODED_FACTOR * jsonBytes;
       bytes += growth;
       loadedBytes += growth;
     }
@@ -435,7 +444,7 @@ public final class RunMemory {
    * as many as have descriptors that fit in an eighth of the budget.
    */
   public int limitWaking(int requestedCount) {
-    return Math.clamp(budgetBytes / 8 / Residency.DESCRIPTOR_BYTES, 1, requestedCount);
+    return Math.clamp(budgetBytes / 8 / DESCRIPTOR_BYTES, 1, requestedCount);
   }
 
   /** Returns the present use of the budget. */
@@ -479,7 +488,7 @@ public final class RunMemory {
   }
 
   private boolean fitsDownload(int jsonBytes) {
-    return loadedBytes + (long) Residency.DECODED_FACTOR * jsonBytes <= capacityBytes();
+    return loadedBytes + (long) DECODED_FACTOR * jsonBytes <= capacityBytes();
   }
 
   private boolean isMemoryShort() {
