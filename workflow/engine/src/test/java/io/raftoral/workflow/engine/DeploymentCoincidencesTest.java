@@ -290,8 +290,8 @@ class DeploymentCoincidencesTest {
     void mail() {}
   }
 
-  private static String statusAfterDeploying(Class<?> changed) {
-    RacingCluster cluster = RacingCluster.running(DeployedCluster.build(Shipment.class));
+  private static String statusAfterDeploying(Class<?> original, Class<?> changed) {
+    RacingCluster cluster = RacingCluster.running(DeployedCluster.build(original));
     cluster.assertResult("done");
     cluster.deployed.deploy(DeployedCluster.build(changed));
     try (QueryTask query =
@@ -309,10 +309,49 @@ class DeploymentCoincidencesTest {
 
   @Test
   void aFinishedRunAnswersFromItsEndOrNotAtAll() {
-    assertThat(statusAfterDeploying(WithGuardedMail.class)).isEqualTo("\"shipped\"");
-    assertThatThrownBy(() -> statusAfterDeploying(WithMail.class))
+    assertThat(statusAfterDeploying(Shipment.class, WithGuardedMail.class))
+        .isEqualTo("\"shipped\"");
+    assertThatThrownBy(() -> statusAfterDeploying(Shipment.class, WithMail.class))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("effect mail");
+  }
+
+  @DistributedWorkflow(name = "w")
+  static class Stages {
+    private final String[] names = {"paid", "shipped"};
+    @Replicated private int stage;
+
+    public String run(String input) {
+      stage = 1;
+      return "done";
+    }
+
+    @Query
+    public String status() {
+      return names[stage];
+    }
+  }
+
+  @DistributedWorkflow(name = "w")
+  static class StagesWithSleep {
+    private final String[] names = {"paid", "shipped"};
+    @Replicated private int stage;
+
+    public String run(String input) {
+      Workflow.sleep(Duration.ofSeconds(1));
+      stage = 1;
+      return "done";
+    }
+
+    @Query
+    public String status() {
+      return names[stage];
+    }
+  }
+
+  @Test
+  void aQueryOfAConstantArraySurvivesACodeChangeThatCannotReplayTheFinishedRun() {
+    assertThat(statusAfterDeploying(Stages.class, StagesWithSleep.class)).isEqualTo("\"shipped\"");
   }
 
   @DistributedWorkflow(name = "w", edition = 2)

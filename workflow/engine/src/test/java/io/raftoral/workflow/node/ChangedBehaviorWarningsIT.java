@@ -4,12 +4,17 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.Signal;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -36,13 +41,12 @@ class ChangedBehaviorWarningsIT {
                 + context.receive("never", String.class));
   }
 
+  private NodeBuilder builder() {
+    return Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory);
+  }
+
   private RaftoralNode node(String effect) {
-    return Raftoral.node("n1")
-        .listen("127.0.0.1:0")
-        .peers("n1=127.0.0.1:0")
-        .dataDir(directory)
-        .register(order(effect))
-        .start();
+    return builder().register(order(effect)).start();
   }
 
   @Test
@@ -67,6 +71,47 @@ class ChangedBehaviorWarningsIT {
                       .contains("write #", "past its timeout", "workflow terminate"));
       node.client().terminate("a", "overdue");
       assertThat(node.client().describe("a").summary().status()).isEqualTo(RunStatus.TERMINATED);
+    } finally {
+      System.setErr(err);
+    }
+  }
+
+  @DistributedWorkflow
+  static class Editor {
+    private String text = "";
+
+    public boolean run(String input) {
+      String before = text;
+      audit();
+      return Workflow.await(() -> !text.equals(before), Duration.ofMillis(1));
+    }
+
+    @Signal
+    public void edit(String changed) {
+      text = changed;
+    }
+
+    @SideEffect
+    void audit() {}
+  }
+
+  @Test
+  void aWaitForTheChangeThatAStartMessageMakesIsExplained() {
+    PrintStream err = System.err;
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(log, true, UTF_8));
+    try (RaftoralNode node = builder().register(Editor.class).start()) {
+      var run =
+          node.client()
+              .with(StartOptions.DEFAULT.withSignal("edit", "final"))
+              .start(Editor::run, "a", "");
+      assertThat(run.result()).isFalse();
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(
+              () ->
+                  assertThat(log.toString(UTF_8))
+                      .contains("waits forever: declare edition = 2", "text"));
     } finally {
       System.setErr(err);
     }
