@@ -23,7 +23,7 @@ import org.slf4j.Logger;
  * <p>A file that is rewritten in place can be read at any length. Each line only grants, so missing
  * lines are safe, but a cut line is not: {@code eng-oncall} becomes {@code eng}. A new last line
  * without a line break is therefore withheld while it is the start of a known line. Otherwise, if
- * it ends in a name, it is withheld until the file has settled.
+ * it ends in a name or may lack an option, it is withheld until the file has settled.
  */
 public final class AccessFile implements AutoCloseable {
   private static final Logger LOG = QueuedLog.of(AccessFile.class);
@@ -153,7 +153,7 @@ public final class AccessFile implements AutoCloseable {
     }
     return versionOf(
         new AccessPolicy(
-            text, tokensOnly, line -> isCut || isNew && !settled && line.endsInName()));
+            text, tokensOnly, line -> isCut || isNew && !settled && line.isUnsafeIfCut()));
   }
 
   private Version versionOf(AccessPolicy policy) {

@@ -195,8 +195,12 @@ record AccessLine(Grant grant, @Nullable String spelledKey, @Nullable String war
     return Set.of(USER, GROUP).contains(grant.caller().credential());
   }
 
-  /** Whether the line would grant its roles to another caller if its end were cut off. */
-  boolean endsInName() {
-    return !grant.caller().credential().equals(TOKEN) && grant.caller().tasks() == null;
+  /** Whether the line may grant more than intended if it lacks the end of a name or an option. */
+  boolean isUnsafeIfCut() {
+    Caller caller = grant.caller();
+    return caller.tasks() == null
+        && (!caller.credential().equals(TOKEN)
+            || grant.proxy() != null
+            || caller.roles().contains(AccessRole.WORKER));
   }
 }

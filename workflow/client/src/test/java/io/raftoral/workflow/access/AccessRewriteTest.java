@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A file that is rewritten in place grants nothing that the complete file does not. */
@@ -67,6 +68,20 @@ class AccessRewriteTest {
     }
     assertThat(callers(file.policy())).hasSize(4);
     assertThat(file.warnings()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"worker token py, tasks=a", "proxy token sso, user-header=X-Verified-Email"})
+  void aNewTokenNeverAppliesWithoutItsOption(String start, String option) throws IOException {
+    String line = start + " " + TOKEN + " " + option;
+    Grant intended = new AccessPolicy(line, false).token(TOKEN);
+    AccessFile file = AccessFile.read(write("operator certificate admin\n"));
+    for (int length = 1; length <= line.length(); length++) {
+      rewrite(file, line.substring(0, length), SETTLED - 1);
+      assertThat(file.policy().token(TOKEN)).as(line.substring(0, length)).isIn(null, intended);
+    }
+    rewrite(file, line, SETTLED);
+    assertThat(file.policy().token(TOKEN)).isNotNull().isEqualTo(intended);
   }
 
   @Test
