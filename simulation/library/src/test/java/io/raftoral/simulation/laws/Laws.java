@@ -12,7 +12,7 @@ import io.raftoral.workflow.wire.Answer;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -72,6 +72,7 @@ final class Laws {
       checkHandlers(run);
       checkSagas(run);
       checkFailures(run);
+      checkChildrenOfBranches(run);
     }
   }
 
@@ -339,15 +340,42 @@ final class Laws {
         program.has(Construct.CATCH_ALL, Construct.FINALLY)
             ? Rule.CANCELLED_CODE_STAYS_CANCELLED
             : Rule.CANCELLATION_STOPS_RUN;
-    Set<String> attempts = new HashSet<>();
-    for (Call call : execution.calls) {
-      if (call.run() != 0
-          && attempts.add(call.key() + "#" + call.attempt())
-          && call.tag().startsWith("run")
-          && !isCleanup(call.tag())) {
-        require(call.startMs() - DISPATCH_MS <= execution.cancelledAtMs, rule, call.tag());
+    businessCallsAfter(execution.cancelledAtMs)
+        .filter(call -> call.run() != 0 && call.tag().startsWith("run"))
+        .forEach(call -> require(false, rule, call.tag()));
+  }
+
+  /** A branch gets past the wait for its child only if the child has ended or is cancelled. */
+  private void checkChildrenOfBranches(Run parent) {
+    for (Note started : parent.notes("started")) {
+      if (!started.tag().matches(".*branch/(.*/)?\\d+child\\w*")) {
+        continue;
       }
+      long continuedAtMs =
+          execution.calls.stream()
+              .filter(call -> call.run() == parent.number() && follows(call.tag(), started.tag()))
+              .filter(call -> !call.tag().endsWith("/added0"))
+              .mapToLong(Call::startMs)
+              .min()
+              .orElse(Long.MAX_VALUE);
+      List<Long> children =
+          execution.runs.stream()
+              .filter(run -> run.id().equals(started.detail()))
+              .map(Run::number)
+              .toList();
+      businessCallsAfter(continuedAtMs)
+          .filter(call -> children.contains(call.run()))
+          .forEach(call -> require(false, Rule.CANCELLED_BRANCH_STOPS_ITS_CHILD, call.tag()));
     }
+  }
+
+  /** Omits cleanup, and attempts that a failover repeats. */
+  private Stream<Call> businessCallsAfter(long timeMs) {
+    Map<String, Call> firstExecutions = new LinkedHashMap<>();
+    execution.calls.forEach(
+        call -> firstExecutions.putIfAbsent(call.key() + "#" + call.attempt(), call));
+    return firstExecutions.values().stream()
+        .filter(call -> call.startMs() - DISPATCH_MS > timeMs && !isCleanup(call.tag()));
   }
 
   // Law 5

@@ -92,6 +92,7 @@ class LawsTest {
           .contains(
               Rule.HANDLER_FAILURE_STAYS_IN_HANDLER,
               Rule.CANCELLED_CODE_STAYS_CANCELLED,
+              Rule.CANCELLED_BRANCH_STOPS_ITS_CHILD,
               Rule.CHILD_STARTS_OR_THROWS,
               Rule.SERVICE_CALL_IS_A_SIDE_EFFECT,
               Rule.EFFECT_WRITES_ARE_NOT_LOST);

@@ -37,6 +37,8 @@ enum Rule {
   CANCELLATION_STOPS_RUN(4, 1),
   /** A cancellation is thrown once per branch. */
   CANCELLED_CODE_STAYS_CANCELLED(4, 2),
+  /** The child keeps working until its parent ends. */
+  CANCELLED_BRANCH_STOPS_ITS_CHILD(4, 2),
 
   CHILD_STARTS_OR_IS_REPORTED(5, 1),
   /** Repeating a start returns the existing child, and is reported. */
