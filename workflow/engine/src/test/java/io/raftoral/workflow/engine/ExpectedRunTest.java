@@ -213,4 +213,34 @@ class ExpectedRunTest {
             "for a specific run (1) needs every member of the cluster to run a newer release, which is missing on n3");
     assertThat(execute(cluster, terminateRequest(Request.Command.ANY_RUN))).isCompleted();
   }
+
+  @Test
+  void aDeposedLeaderDoesNotAnswerAStartWithADeletedRun() {
+    TestCluster cluster = started();
+    long deleted = currentRun(cluster);
+    execute(cluster, terminateRequest(deleted));
+    cluster.elect(2);
+    cluster.commit();
+    cluster.deliver(2);
+    var deletion = cluster.engine(2).requests().execute(new Request.Delete("w", deleted, "d"));
+    cluster.commit();
+    cluster.deliver(2);
+    assertThat(deletion).isCompletedWithValue(new Answer.Accepted());
+
+    WorkflowEngine deposed = cluster.engine(1);
+    Request.Start start = new Request.Start("order", 0, "w", new byte[] {'"', '"'});
+    CompletableFuture<Answer> answer =
+        deposed
+            .requests()
+            .execute(
+                start,
+                () -> deposed.readBarrier().thenCompose(_ -> deposed.requests().execute(start)));
+    assertThat(answer).isNotDone();
+    cluster.tellRole(1);
+    cluster.settle();
+
+    assertThatThrownBy(() -> answer.getNow(null))
+        .cause()
+        .hasFieldOrPropertyWithValue("code", RefusedException.Code.NO_LEADER);
+  }
 }

@@ -189,8 +189,8 @@ public final class EngineRequests {
   }
 
   /**
-   * Executes a command, unless this node may be too far behind to decide it. An owner that is not
-   * the leader may lack a deletion or the end of a run that the client has already seen.
+   * Executes a command, unless this node may be too far behind to decide it. An owner, or a deposed
+   * leader, may lack a deletion or the end of a run that the client has already seen.
    *
    * @param afterBarrier executes such a command after a read barrier; null if one has passed
    */
@@ -220,7 +220,7 @@ public final class EngineRequests {
     boolean dependsOnLocalState =
         request instanceof Request.Restart
             || request instanceof Request.Start && existingRun != null;
-    if (afterBarrier != null && dependsOnLocalState && !currentProposer.isLeader()) {
+    if (afterBarrier != null && dependsOnLocalState) {
       return afterBarrier.get();
     }
     Command command;
