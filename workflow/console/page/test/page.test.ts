@@ -5,6 +5,7 @@ import axe, { type AxeResults } from 'axe-core';
 import type { Browser, Page, Route } from 'playwright-core';
 import { launch, NO_BROWSER, openTab, type Tab } from './browser';
 import { WAITS } from './double/answers';
+import { cluster } from './double/data';
 import { HOSTILE } from './double/hostile';
 import { type Double, startDouble } from './double/server';
 
@@ -55,6 +56,20 @@ task('The overview lists the items that need attention and links to them', async
   await page.getByRole('region', { name: 'Workflows by type and status' }).getByRole('link', { name: '54' }).first().click();
   await sees(page, '54 runs match');
   assert.match(page.url(), /type=order-fulfilment&status=COMPLETED/);
+});
+
+task('A failed signal handler alone needs attention, and the overview names its run', async page => {
+  const warning = 'signal handlers failed within the last hour, most recently in order-41';
+  const { nodes, ...rest } = cluster();
+  const warned = { ...rest, nodes: nodes.map(node => ({ ...node, blockedRuns: 0, warnings: node.active ? [warning] : [] })) };
+  // Withhold the statistics and tasks, which also need attention.
+  const api = /api\/v1\/(cluster|events|tasks)(\?|$)/;
+  await page.route(api, route => (route.request().url().includes('/cluster') ? route.fulfill({ json: warned }) : route.abort()));
+  await page.reload();
+  const health = page.getByRole('region', { name: 'Health' });
+  await health.getByText('Needs attention').waitFor();
+  assert.deepEqual(await health.getByRole('listitem').allTextContents(), ['n1 ' + warning]);
+  await page.unroute(api);
 });
 
 task('A run that only the export has is found by its ID, and is read-only', async page => {

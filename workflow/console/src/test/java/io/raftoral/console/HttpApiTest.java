@@ -260,6 +260,40 @@ class HttpApiTest {
         .containsExactly("eu", "gpu");
   }
 
+  /** The overview lists the warnings of nodes under "Needs attention". */
+  @Test
+  void theClusterRouteWarnsOfARunWhoseSignalHandlerFailed(@TempDir Path directory) {
+    WorkflowType<String, String> account =
+        WorkflowType.of(
+                "account",
+                1,
+                String.class,
+                String.class,
+                (context, _) -> {
+                  context.onSignal(
+                      "deposit",
+                      String.class,
+                      amount -> {
+                        throw new IllegalArgumentException(amount);
+                      });
+                  return context.receive("close", String.class);
+                })
+            .withEdition(2);
+    try (TestConsole own = TestConsole.open(directory, List.of(account))) {
+      own.client().start(account, "account-1", "");
+      own.client().start(account, "account-2", "");
+      own.post("/runs/account-1/signals/deposit", "\"ten\"");
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(
+              () ->
+                  assertThat(own.get("/cluster").json().at("/nodes/0/warnings").toString())
+                      .contains("signal handlers failed", "account-1")
+                      .doesNotContain("account-2"));
+    }
+  }
+
   @Test
   void aRunIsStartedSignalledAwaitedAndDescribed() {
     String id = startPurchase("book");
