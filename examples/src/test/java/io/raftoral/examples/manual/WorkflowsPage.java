@@ -83,9 +83,11 @@ interface WorkflowsPage {
   class Reminders {
     @Replicated private int sent;
     @Replicated private boolean stopped;
+    @Replicated private Instant due = Instant.EPOCH;
 
-    public int run(int sentBefore, Instant due) {
+    public int run(int sentBefore, Instant firstDue) {
       sent = sentBefore;
+      due = firstDue; // both fields are @Replicated
       while (!Workflow.await(() -> stopped, due)) {
         remind();
         sent++;

@@ -468,8 +468,14 @@ public final class BranchJournal {
       RunProblem arguments = operation.argumentDivergence(entry, services::sealOrRedact);
       if (arguments != null) {
         reportNonBlocking(arguments);
+      } else if (operation instanceof Operation.Effect effect
+          && effect.hasOtherArgumentsThan(entry.outcome())) {
+        host.blockage().warnAboutChange("an argument of effect " + effect.name());
       }
     } else if (operation.tolerates(entry.outcome())) {
+      if (operation instanceof Operation.SetTimer) {
+        host.blockage().warnAboutChange("the duration of a timer");
+      }
       onToleratedDifference(
           () ->
               Operation.nonDeterminism(

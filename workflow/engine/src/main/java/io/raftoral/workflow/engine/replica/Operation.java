@@ -309,7 +309,12 @@ public sealed interface Operation {
     if (recorded.outcome() instanceof Outcome.BranchEnded(Result.Failure _)) {
       return "a handler or branch failed here, and must fail again during replay. Guard its fix with changed(...) and redeploy, or restart the run from before that message or fork";
     }
-    return "if the code changed after the run started, keep the old path for existing runs and"
+    boolean sameChild =
+        this instanceof StartChild child
+            && recorded.outcome() instanceof Outcome.ChildStarted started
+            && started.start().workflowId().equals(child.start.workflowId());
+    return (sameChild ? "the child's type or input differs; " : "")
+        + "if the code changed after the run started, keep the old path for existing runs and"
         + " redeploy: if (changed(\""
         + suggestChangeId(recorded, isTaken)
         + "\")) { new code } else { old code }. Otherwise the workflow code is not deterministic: move"
@@ -491,6 +496,13 @@ public sealed interface Operation {
       implements Operation {
     static String describe(String name, int attempt) {
       return "effect " + name + ", attempt " + attempt;
+    }
+
+    /** Whether an argument differs from a completed call's, whichever code made that call. */
+    boolean hasOtherArgumentsThan(Outcome recorded) {
+      return arguments != null
+          && recorded instanceof Outcome.EffectDone done
+          && arguments.differsFrom(done.arguments());
     }
   }
 

@@ -18,7 +18,9 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -48,6 +50,9 @@ public final class Watchdog {
    */
   private static final int MAX_EARLY_REPORTS = 1_000;
 
+  /** Bounds the warnings about changed values, since code may compute the names of effects. */
+  private static final int MAX_LOGGED_CHANGES = 1_000;
+
   /** The maximum number of stack frames reported. */
   private static final int MAX_FRAMES = 32;
 
@@ -70,6 +75,8 @@ public final class Watchdog {
   private final AtomicLong divergenceCount = new AtomicLong();
   private final AtomicLong toleratedDifferenceCount = new AtomicLong();
 
+  private final Set<String> loggedChanges = ConcurrentHashMap.newKeySet();
+
   @GuardedBy("earlyReports")
   private final List<Request.Diverged> earlyReports = new ArrayList<>();
 
@@ -85,7 +92,7 @@ public final class Watchdog {
 
   /**
    * Returns a watchdog for replays that only inspect a run. It keeps their problems, but reports
-   * them nowhere.
+   * them nowhere, except for {@link Blockage#warnAboutChange}.
    */
   public static Watchdog silent(RunServices services) {
     Watchdog watchdog =
@@ -235,6 +242,27 @@ public final class Watchdog {
     /** Counts a harmless difference from an entry that another build has written. */
     void countToleratedDifference() {
       toleratedDifferenceCount.incrementAndGet();
+    }
+
+    /**
+     * Warns once per type that the code computes another value than an edition 2 run recorded. A
+     * silent watchdog warns too, because its replays happen before the build takes work. Needs no
+     * lock.
+     */
+    void warnAboutChange(String value) {
+      if (info.rules().isEdition2()
+          && loggedChanges.size() < MAX_LOGGED_CHANGES
+          && loggedChanges.add(info.type() + ": " + value)) {
+        LOG.warn(
+            "{} on node {}: {} differs from the journal, at {}. Open runs keep"
+                + " the recorded outcome, but their code continues with the new value. If later"
+                + " steps use it, as with a price or a loop's deadline, guard the change with"
+                + " changed(...)",
+            info,
+            services.config().node(),
+            value,
+            ApplicationFrames.line());
+      }
     }
 
     /**
