@@ -348,6 +348,13 @@ final class Session {
     return control.ownerOf(workflowId);
   }
 
+  /** Like {@link #awaitUpToDateOwner}, for the leader. An owner can apply an entry before it. */
+  int awaitUpToDateLeader() {
+    long end = highestApplied();
+    await("a leader", () -> control.active() != 0 && applied(control.active()) >= end);
+    return control.active();
+  }
+
   /** Advances time until every node reaches the currently highest applied index. */
   void awaitCatchUp() {
     long end = highestApplied();

@@ -89,7 +89,7 @@ final class SimulatedRequester implements Requester {
     boolean retries = id == null || request.plain() instanceof Request.Query;
     long untilMs = session.nowMs() + (id == null ? Session.WAIT_TIMEOUT : QUERY_TIMEOUT).toMillis();
     while (true) {
-      int node = id == null ? leader() : session.awaitUpToDateOwner(id);
+      int node = id == null ? session.awaitUpToDateLeader() : session.awaitUpToDateOwner(id);
       Duration timeout = Duration.ofMillis(Math.max(1, untilMs - session.nowMs()));
       CompletableFuture<Answer> response = serve(node, request, timeout);
       session.runFor(
@@ -110,7 +110,7 @@ final class SimulatedRequester implements Requester {
     long remainingMs = (deadline.leftMs() + 999) / 1_000 * 1_000;
     long untilMs = session.nowMs() + remainingMs;
     while (true) {
-      int node = leader();
+      int node = session.awaitUpToDateLeader();
       CompletableFuture<Answer> served = serve(node, wait, DEFAULT_TIMEOUT);
       // Unlike a real client, a test may await a child or scheduled run that has yet to start.
       CompletableFuture<Answer> future =

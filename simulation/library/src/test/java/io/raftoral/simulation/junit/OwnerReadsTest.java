@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A read from a workflow's owner includes everything that the test has already observed. */
+/** A read includes everything that the test has already observed. */
 class OwnerReadsTest {
   /** Enough IDs for every node to own some. */
   private static final List<String> IDS = IntStream.range(0, 12).mapToObj(i -> "w" + i).toList();
@@ -28,9 +29,21 @@ class OwnerReadsTest {
           String.class,
           (context, text) -> context.sideEffect("echo", String.class, _ -> text).call());
 
+  private static final WorkflowType<String, String> STATUS =
+      WorkflowType.of(
+              "status",
+              1,
+              String.class,
+              String.class,
+              (context, text) -> {
+                context.replicated("status", String.class, "").set(text);
+                return text;
+              })
+          .withEdition(2);
+
   @RegisterExtension
   final SimulatedCluster cluster =
-      SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(ECHO).build();
+      SimulatedCluster.of(3).owners(Owners.EVERY_NODE).register(ECHO, STATUS).build();
 
   @Test
   void aRunCanBeDeletedRightAfterItsResult() {
@@ -64,6 +77,30 @@ class OwnerReadsTest {
 
       assertThat(run.startedRun()).as(id).isGreaterThan(deleted);
       assertThat(run.result()).isEqualTo(input);
+    }
+  }
+
+  @Test
+  void aWatchFindsARunRightAfterItsStart() {
+    cluster.advance(Duration.ofSeconds(5));
+    // The owner only rarely applies a start before the leader does.
+    for (int i = 0; i < 100; i++) {
+      cluster.advance(Duration.ofMillis(100));
+      WorkflowHandle<String> run = cluster.client().start(STATUS, "w" + i, "a");
+
+      assertThat(run.awaitValue("status", String.class, _ -> true, Duration.ofSeconds(5)))
+          .isEqualTo("a");
+    }
+  }
+
+  @Test
+  void aListingIncludesARunRightAfterItsStart() {
+    cluster.advance(Duration.ofSeconds(5));
+    for (int i = 0; i < 100; i++) {
+      cluster.advance(Duration.ofMillis(100));
+      cluster.client().start(STATUS, "w" + i, "a");
+
+      assertThat(cluster.client().stream(RunFilter.ALL)).as("w" + i).hasSize(i + 1);
     }
   }
 
