@@ -74,14 +74,22 @@ final class CommandRouter {
   void run() {
     threads.completeAtDeadline(deadline, answer, this::timeoutResponse);
     if (isPaced()) {
-      boolean entered = threads.startWindow().enter(this);
-      queued = !entered;
       Futures.whenEnded(answer, this::leaveWindow);
-      if (!entered) {
-        return;
-      }
     }
-    attempt();
+    attemptWhenAdmitted();
+  }
+
+  /** Retries also pass the window, or an election would release a whole burst at once. */
+  private void attemptWhenAdmitted() {
+    if (!isPaced() || threads.startWindow().enter(this)) {
+      attempt();
+    } else {
+      queued = true;
+    }
+    if (answer.isDone()) {
+      // The request may have ended before it entered.
+      leaveWindow();
+    }
   }
 
   /** A forwarded start has already passed the first node's window. */
@@ -302,7 +310,8 @@ final class CommandRouter {
   private void scheduleRetry() {
     // A start that no node can execute must not hold up the others.
     leaveWindow();
-    threads.schedule(Math.min(threads.backoffMs(retries++), deadline.leftMs()), this::attempt);
+    threads.schedule(
+        Math.min(threads.backoffMs(retries++), deadline.leftMs()), this::attemptWhenAdmitted);
   }
 
   private void refuseForwarded() {

@@ -58,6 +58,21 @@ class StartWindowTest extends RequestServerFixture {
   }
 
   @Test
+  void retriedStartsWaitForTheWindowAgain() {
+    List<CompletableFuture<Answer>> starts = burst();
+    CompletableFuture<Answer> appliedLater = new CompletableFuture<>();
+    replica.onStart = () -> appliedLater;
+
+    applied.completeExceptionally(new RefusedException(RefusedException.Code.NO_LEADER, "deposed"));
+    await().until(() -> replica.starts.get() >= 2 * StartWindow.SIZE);
+
+    assertRefused(send(START, SHORT).join(), Refusal.OVERLOADED);
+    assertThat(replica.starts).hasValue(2 * StartWindow.SIZE);
+    appliedLater.complete(new Answer.Accepted());
+    assertThat(starts).allMatch(start -> start.join() instanceof Answer.Accepted);
+  }
+
+  @Test
   void startsThatAreRetriedDoNotHoldUpOthers() {
     var _ = burst();
     replica.role = NO_LEADER;
