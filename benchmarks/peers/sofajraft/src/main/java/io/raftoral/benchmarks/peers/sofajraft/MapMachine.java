@@ -12,13 +12,15 @@ import io.raftoral.benchmarks.compare.Trial;
 import io.raftoral.benchmarks.load.HeapValues;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
-import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.function.Consumer;
 
 /**
@@ -33,7 +35,9 @@ final class MapMachine extends StateMachineAdapter {
   private volatile Runnable requestSnapshot = () -> {};
   private long bytesSinceSnapshot;
 
-  MapMachine(int commandBytes) {
+  /** Takes its first snapshot {@code headStartBytes} early. */
+  MapMachine(int commandBytes, long headStartBytes) {
+    bytesSinceSnapshot = headStartBytes;
     this.commandBytes = commandBytes;
   }
 
@@ -63,11 +67,20 @@ final class MapMachine extends StateMachineAdapter {
 
   @Override
   public void onSnapshotSave(SnapshotWriter writer, Closure done) {
-    try (FileOutputStream file = new FileOutputStream(Path.of(writer.getPath(), FILE).toFile())) {
-      BufferedOutputStream out = new BufferedOutputStream(file, 1 << 16);
+    Path file = Path.of(writer.getPath(), FILE);
+    try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(file), 1 << 16)) {
       values.writeTo(out);
-      out.flush();
-      file.getFD().sync();
+    } catch (IOException e) {
+      done.run(new Status(RaftError.EIO, "%s", e));
+      return;
+    }
+    // Like RaftServer, applies further commands while the file is synced.
+    Thread.ofPlatform().daemon().start(() -> finishSnapshot(file, writer, done));
+  }
+
+  private static void finishSnapshot(Path file, SnapshotWriter writer, Closure done) {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.force(true);
     } catch (IOException e) {
       done.run(new Status(RaftError.EIO, "%s", e));
       return;

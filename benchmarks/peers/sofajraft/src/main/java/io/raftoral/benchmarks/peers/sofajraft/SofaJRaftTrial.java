@@ -63,7 +63,10 @@ public final class SofaJRaftTrial implements Workload {
     for (PeerId member : members.getPeers()) {
       Path directory =
           Files.createDirectories(plan.directory().resolve("node-" + member.getPort()));
-      MapMachine machine = new MapMachine(Assignments.command(0, valueBytes).length);
+      // Snapshots are staggered, as those of RaftServer and of SOFAJRaft's own timer are.
+      long headStartBytes = nodes.size() * Trial.SNAPSHOT_BYTES / NODES;
+      MapMachine machine =
+          new MapMachine(Assignments.command(0, valueBytes).length, headStartBytes);
       RaftGroupService service =
           new RaftGroupService(
               "bench",
