@@ -6,9 +6,12 @@ import io.raftoral.simulation.laws.Execution.Event;
 import io.raftoral.simulation.laws.Execution.Note;
 import io.raftoral.simulation.laws.Execution.Run;
 import io.raftoral.simulation.laws.Ledger.Call;
+import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.wire.Answer;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -16,6 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Checks one execution against every {@link Rule}. */
@@ -388,9 +392,32 @@ final class Laws {
       long starts = notes("started").filter(note -> note.detail().equals(id)).count();
       long runs = execution.runs.stream().filter(run -> run.id().equals(id)).count();
       String detail = starts + " starts of " + id + " created " + runs + " runs";
-      require(starts <= runs, Rule.CHILD_STARTS_OR_THROWS, detail);
+      require(starts - lostRaces(id) <= runs, Rule.CHILD_STARTS_OR_THROWS, detail);
       require(starts <= runs || reported, Rule.CHILD_STARTS_OR_IS_REPORTED, detail);
     }
+  }
+
+  /** As documented, a start that coincides with another run's gets a warning and throws later. */
+  private long lostRaces(String id) {
+    List<Instant> winners =
+        execution.runs.stream()
+            .filter(run -> run.id().equals(id))
+            .map(run -> run.description().summary().startedAt())
+            .toList();
+    Predicate<HistoryEntry> coincides =
+        entry ->
+            entry.kind().equals("child-start")
+                && entry.name().equals(id)
+                && winners.stream()
+                    .anyMatch(
+                        at -> Duration.between(at, entry.time()).abs().toMillis() <= DISPATCH_MS);
+    List<Run> parents =
+        execution.runs.stream().filter(run -> run.journal().stream().anyMatch(coincides)).toList();
+    return Math.min(
+        Math.max(0, parents.stream().map(Run::id).distinct().count() - 1),
+        parents.stream()
+            .filter(run -> run.reports().count(RunWarning.CHILD_NOT_STARTED) > 0)
+            .count());
   }
 
   // Law 6

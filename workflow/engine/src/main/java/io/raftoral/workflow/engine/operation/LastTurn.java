@@ -144,11 +144,15 @@ final class LastTurn {
             && run.firstUnclaimedInStore(
                     each -> handled.contains(each.name()) || mayLookAgain && wasMissed(each))
                 != null;
+    // A poll runs no handlers, so repeating it would not consume their messages.
+    boolean needsHandlers =
+        isPending && !missedByHandlers && run.firstUnclaimedInStore(this::wasMissed) == null;
     EndGuard.Builder guard = EndGuard.newBuilder().setLastMessage(isPending ? 0 : lastMessage);
     journal.produceEnd(
         end,
         () -> {
-          if (journal.isHeld(resumedAt) && !(journal.isHeld(missedAt) && missedAt <= resumedAt)) {
+          boolean missedEarlier = journal.isHeld(missedAt) && missedAt <= resumedAt;
+          if (journal.isHeld(resumedAt) && (needsHandlers || !missedEarlier)) {
             return guard.setKeepThrough(resumedAt).setMessagesFirst(true).build();
           }
           if (journal.isHeld(missedAt)) {

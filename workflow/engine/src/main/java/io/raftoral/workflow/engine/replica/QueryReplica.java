@@ -2,9 +2,11 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
@@ -67,22 +69,36 @@ public final class QueryReplica {
 
   /** Returns why the replica has stopped short of its position, or null if it has reached it. */
   public @Nullable String failure() {
-    boolean isFinished = !reader.isOpen(info().workflowId(), info().run());
+    RunHead head = reader.headOrNull(info().slot(), info().run());
     try (ShortLock _ = host.hold()) {
       Branch main = main();
       RunProblem problem = host.blockage().problem();
       if (main != null) {
-        return main.journal().reader().isAtEnd()
-                || main.incarnation().guard().hasCodeEnded()
-                    && main.journal().position() == position - 1
-                    && isFinished
+        if (main.journal().reader().isAtEnd()) {
+          return null;
+        }
+        Outcome.Ended end = main.incarnation().guard().codeEnd();
+        if (end == null
+            || main.journal().position() != position - 1
+            || head != null && !head.status().ended()) {
+          return "the code waits before the end of the journal";
+        }
+        return head == null || mayHaveEnded(end.status(), head.status())
             ? null
-            : "the code waits before the end of the journal";
+            : "the code now ends the run as " + end.status() + " instead of " + head.status();
       }
       return problem == null
           ? "the node is in safe mode or suspects the run of crashing it, or the run was deleted"
           : problem.message();
     }
+  }
+
+  /** Code that ends in another way than the run did has not reached the run's final state. */
+  private boolean mayHaveEnded(RunStatus computed, RunStatus recorded) {
+    return computed == recorded
+        || recorded == RunStatus.TIMED_OUT
+        || recorded == RunStatus.TERMINATED
+        || !info().rules().isEdition2();
   }
 
   /** The object of an annotated workflow; null for the plain API and before a delayed start. */

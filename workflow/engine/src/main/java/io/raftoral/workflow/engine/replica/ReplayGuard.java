@@ -18,7 +18,6 @@ public final class ReplayGuard {
   /** Created at the first mismatch, since most runs have none. Written under the run's lock. */
   private volatile @Nullable CallAlignment alignment;
 
-  /** The outcome with which the workflow's entry method returned or threw; null until then. */
   private volatile Outcome.@Nullable Ended end;
 
   /**
@@ -100,8 +99,9 @@ public final class ReplayGuard {
     }
   }
 
-  boolean hasCodeEnded() {
-    return end != null;
+  /** The outcome with which the entry method has returned or thrown; null until then. */
+  Outcome.@Nullable Ended codeEnd() {
+    return end;
   }
 
   /** Called when the entry method has returned or thrown. */
