@@ -74,7 +74,7 @@ public record ArgumentFingerprints(@Nullable Site site, byte[] prints) {
 
   /**
    * Hashes a task's input. The hash reveals calls that changed code has moved to another journal
-   * position. A different input alone is not reported.
+   * position. A different input alone is not a divergence.
    */
   public static ArgumentFingerprints ofTask(@Nullable Object input) {
     return new ArgumentFingerprints(null, hash(0, new @Nullable Object[] {input}));

@@ -245,23 +245,24 @@ public final class Watchdog {
     }
 
     /**
-     * Warns once per type that the code computes another value than an edition 2 run recorded. A
-     * silent watchdog warns too, because its replays happen before the build takes work. Needs no
-     * lock.
+     * Warns once per source line that the code computes another value than an edition 2 run
+     * recorded. A silent watchdog warns too, because its replays happen before the build takes
+     * work. Needs no lock.
      */
     void warnAboutChange(String value) {
-      if (info.rules().isEdition2()
-          && loggedChanges.size() < MAX_LOGGED_CHANGES
-          && loggedChanges.add(info.type() + ": " + value)) {
+      if (!info.rules().isEdition2() || loggedChanges.size() >= MAX_LOGGED_CHANGES) {
+        return;
+      }
+      String change = value + " at " + ApplicationFrames.line();
+      if (loggedChanges.add(info.type() + ": " + change)) {
         LOG.warn(
-            "{} on node {}: {} differs from the journal, at {}. Open runs keep"
-                + " the recorded outcome, but their code continues with the new value. If later"
-                + " steps use it, as with a price or a loop's deadline, guard the change with"
-                + " changed(...)",
+            "{} on node {}: {} differs from the journal. Open runs keep the recorded outcome, but"
+                + " their code continues with the new value. If a deployment has changed it and"
+                + " later steps use it, as with a price or a loop's deadline, guard the change"
+                + " with changed(...)",
             info,
             services.config().node(),
-            value,
-            ApplicationFrames.line());
+            change);
       }
     }
 
