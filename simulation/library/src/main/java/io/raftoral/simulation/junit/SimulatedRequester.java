@@ -60,7 +60,13 @@ final class SimulatedRequester implements Requester {
     while (true) {
       if (RequestKind.isForOwner(command)) {
         // Fails the test if no node ever takes over.
-        cluster.ownerOf(command.workflowId());
+        int owner = cluster.ownerOf(command.workflowId());
+        if (command instanceof Request.Restart
+            || command instanceof Request.Start
+                && cluster.engine(owner).views().exists(command.workflowId())) {
+          // The owner decides these from its own state.
+          var _ = session.awaitUpToDateOwner(command.workflowId());
+        }
       }
       int node = leader();
       CompletableFuture<Answer> response = serve(node, request, ATTEMPT_TIMEOUT);

@@ -35,12 +35,8 @@ abstract class AbstractEngineReplica implements Replica {
   }
 
   @Override
-  public CompletableFuture<Answer> execute(Request.Command command) {
-    return engine.requests().execute(command, () -> executeAfterBarrier(command));
-  }
-
-  final CompletableFuture<Answer> executeAfterBarrier(Request.Command command) {
-    return engine.readBarrier().thenComposeAsync(_ -> engine.requests().execute(command), workers);
+  public @Nullable CompletableFuture<Answer> execute(Request.Command command, boolean caughtUp) {
+    return engine.requests().execute(command, caughtUp);
   }
 
   @Override

@@ -125,7 +125,7 @@ final class CommandRouter {
   private void route() {
     long destination = replica.destination(request);
     if (destination == members.self().id()) {
-      executeLocally();
+      executeLocally(false);
     } else if (forwarded) {
       refuseForwarded();
     } else if (destination == Message.NOBODY) {
@@ -144,7 +144,7 @@ final class CommandRouter {
    */
   private record RetryKey(Class<?> command, String workflowId) {}
 
-  private void executeLocally() {
+  private void executeLocally(boolean caughtUp) {
     RetryKey key = new RetryKey(request.getClass(), request.workflowId());
     String stuckAt = threads.stuckWorkers().location(key);
     if (stuckAt != null) {
@@ -166,10 +166,19 @@ final class CommandRouter {
             key,
             answer,
             () -> {
-              Futures.whenDone(
-                  replica.execute(request),
-                  answer::complete,
-                  failure -> onLocalFailure(failure, previouslyMaybeExecuted));
+              CompletableFuture<Answer> executed = replica.execute(request, caughtUp);
+              if (executed == null) {
+                maybeExecuted = previouslyMaybeExecuted;
+                Futures.whenDone(
+                    replica.readBarrier(),
+                    _ -> executeLocally(true),
+                    failure -> completeOrRetry(RequestThreads.refusal(failure)));
+              } else {
+                Futures.whenDone(
+                    executed,
+                    answer::complete,
+                    failure -> onLocalFailure(failure, previouslyMaybeExecuted));
+              }
               return null;
             });
     if (!submitted) {

@@ -114,15 +114,16 @@ final class EngineReplica extends AbstractEngineReplica {
   }
 
   @Override
-  public CompletableFuture<Answer> execute(Request.Command command) {
+  public @Nullable CompletableFuture<Answer> execute(Request.Command command, boolean caughtUp) {
     if (command instanceof Request.ChangeMember change) {
       return MembershipRequests.execute(changes, change);
     }
     if (command instanceof Request.ChangeSchedule
+        && !caughtUp
         && !engine.ownership().owners().types().isEmpty()) {
       // Another node may have created the schedule and acknowledged it before this node has applied
       // it.
-      return executeAfterBarrier(command);
+      return null;
     }
     RefusedException refusal = canStartRuns(command) ? checkBootstrapComplete() : null;
     if (refusal == null && canStartRuns(command) && !isAnnounced()) {
@@ -134,7 +135,9 @@ final class EngineReplica extends AbstractEngineReplica {
                   + members.self().name()
                   + " has not announced its workflow types yet; try again");
     }
-    return refusal == null ? super.execute(command) : CompletableFuture.failedFuture(refusal);
+    return refusal == null
+        ? super.execute(command, caughtUp)
+        : CompletableFuture.failedFuture(refusal);
   }
 
   private static boolean canStartRuns(Request.Command command) {

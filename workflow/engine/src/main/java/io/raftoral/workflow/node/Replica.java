@@ -30,8 +30,11 @@ interface Replica {
   /**
    * Executes a command on this node, or fails with {@code NO_LEADER} if the node is not active.
    * Reads the disk. The future completes when the command is applied.
+   *
+   * @param caughtUp whether a {@link #readBarrier} has passed since the request arrived
+   * @return null if the command depends on this node's state, and has to wait for a barrier
    */
-  CompletableFuture<Answer> execute(Request.Command command);
+  @Nullable CompletableFuture<Answer> execute(Request.Command command, boolean caughtUp);
 
   /**
    * Returns the node that owns a workflow ID, whether or not the workflow exists. Returns {@code

@@ -229,16 +229,10 @@ class ExpectedRunTest {
 
     WorkflowEngine deposed = cluster.engine(1);
     Request.Start start = new Request.Start("order", 0, "w", new byte[] {'"', '"'});
-    CompletableFuture<Answer> answer =
-        deposed
-            .requests()
-            .execute(
-                start,
-                () -> deposed.readBarrier().thenCompose(_ -> deposed.requests().execute(start)));
-    assertThat(answer).isNotDone();
-    cluster.tellRole(1);
+    assertThat(deposed.requests().execute(start, false)).as("waits for a read barrier").isNull();
     cluster.settle();
 
+    CompletableFuture<Answer> answer = deposed.requests().execute(start);
     assertThatThrownBy(() -> answer.getNow(null))
         .cause()
         .hasFieldOrPropertyWithValue("code", RefusedException.Code.NO_LEADER);

@@ -114,7 +114,7 @@ final class FakeReplica implements Replica {
   public void checkFields(Request request) {}
 
   @Override
-  public CompletableFuture<Answer> execute(Request.Command command) {
+  public CompletableFuture<Answer> execute(Request.Command command, boolean caughtUp) {
     if (!(command instanceof Request.Start)) {
       return CompletableFuture.completedFuture(new Answer.Accepted());
     }

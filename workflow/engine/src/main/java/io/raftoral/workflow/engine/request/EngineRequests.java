@@ -37,7 +37,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -185,26 +184,25 @@ public final class EngineRequests {
    * been executed nevertheless, the cause is a {@link RequestOutcomeUnknownException}.
    */
   public CompletableFuture<Answer> execute(Request.Command request) {
-    return execute(request, null);
+    return Objects.requireNonNull(execute(request, true));
   }
 
   /**
    * Executes a command, unless this node may be too far behind to decide it. An owner, or a deposed
    * leader, may lack a deletion or the end of a run that the client has already seen.
    *
-   * @param afterBarrier executes such a command after a read barrier; null if one has passed
+   * @param caughtUp whether a read barrier has passed since the request arrived
+   * @return null if the command has to wait for a read barrier
    */
-  public CompletableFuture<Answer> execute(
-      Request.Command request, @Nullable Supplier<CompletableFuture<Answer>> afterBarrier) {
+  public @Nullable CompletableFuture<Answer> execute(Request.Command request, boolean caughtUp) {
     try {
-      return propose(request, afterBarrier);
+      return propose(request, caughtUp);
     } catch (RaftoralException refused) {
       return CompletableFuture.failedFuture(refused);
     }
   }
 
-  private CompletableFuture<Answer> propose(
-      Request.Command request, @Nullable Supplier<CompletableFuture<Answer>> afterBarrier) {
+  private @Nullable CompletableFuture<Answer> propose(Request.Command request, boolean caughtUp) {
     Proposer currentProposer = proposer;
     Runs currentRuns = runs;
     if (currentProposer == null || currentRuns == null || stopCause != null) {
@@ -220,8 +218,8 @@ public final class EngineRequests {
     boolean dependsOnLocalState =
         request instanceof Request.Restart
             || request instanceof Request.Start && existingRun != null;
-    if (afterBarrier != null && dependsOnLocalState) {
-      return afterBarrier.get();
+    if (dependsOnLocalState && !caughtUp) {
+      return null;
     }
     Command command;
     // The node has few threads for such requests, so they need not wait for memory.
