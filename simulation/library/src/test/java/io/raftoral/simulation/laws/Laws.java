@@ -416,8 +416,14 @@ final class Laws {
     return Math.min(
         Math.max(0, parents.stream().map(Run::id).distinct().count() - 1),
         parents.stream()
-            .filter(run -> run.reports().count(RunWarning.CHILD_NOT_STARTED) > 0)
+            .filter(run -> run.reports().count(RunWarning.CHILD_NOT_STARTED) > refusedStarts(run))
             .count());
+  }
+
+  private static long refusedStarts(Run run) {
+    return run.journal().stream()
+        .filter(entry -> entry.kind().equals("child-end") && entry.value().contains("id is in use"))
+        .count();
   }
 
   // Law 6

@@ -161,6 +161,11 @@ final class CommandRouter {
     }
     boolean previouslyMaybeExecuted = maybeExecuted;
     maybeExecuted = true;
+    if (caughtUp && deadline.isOver()) {
+      // The timer may have reported the command as not executed.
+      maybeExecuted = previouslyMaybeExecuted;
+      return;
+    }
     boolean submitted =
         threads.trySubmit(
             key,
@@ -169,6 +174,7 @@ final class CommandRouter {
               CompletableFuture<Answer> executed = replica.execute(request, caughtUp);
               if (executed == null) {
                 maybeExecuted = previouslyMaybeExecuted;
+                lastFailure = members.self().name() + " has not caught up with the leader";
                 Futures.whenDone(
                     replica.readBarrier(),
                     _ -> executeLocally(true),

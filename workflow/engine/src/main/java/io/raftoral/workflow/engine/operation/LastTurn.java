@@ -155,7 +155,7 @@ final class LastTurn {
           if (journal.isHeld(resumedAt) && (needsHandlers || !missedEarlier)) {
             return guard.setKeepThrough(resumedAt).setMessagesFirst(true).build();
           }
-          if (journal.isHeld(missedAt)) {
+          if (journal.isHeld(missedAt) && !needsHandlers) {
             return guard.setKeepThrough(missedAt - 1).build();
           }
           // The decision is committed, but the handlers can still run.

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunStatus;
@@ -11,6 +13,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.weave.RunOfFormat;
+import io.raftoral.workflow.wire.Result;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -70,6 +73,7 @@ public final class QueryReplica {
   /** Returns why the replica has stopped short of its position, or null if it has reached it. */
   public @Nullable String failure() {
     RunHead head = reader.headOrNull(info().slot(), info().run());
+    RunStatus expected = head == null ? null : expectedEnd(head);
     try (ShortLock _ = host.hold()) {
       Branch main = main();
       RunProblem problem = host.blockage().problem();
@@ -83,9 +87,9 @@ public final class QueryReplica {
             || head != null && !head.status().ended()) {
           return "the code waits before the end of the journal";
         }
-        return head == null || mayHaveEnded(end.status(), head.status())
+        return expected == null || expected == end.status() || concernsValue(end.result())
             ? null
-            : "the code now ends the run as " + end.status() + " instead of " + head.status();
+            : "the code now ends the run as " + end.status() + " instead of " + expected;
       }
       return problem == null
           ? "the node is in safe mode or suspects the run of crashing it, or the run was deleted"
@@ -93,12 +97,25 @@ public final class QueryReplica {
     }
   }
 
-  /** Code that ends in another way than the run did has not reached the run's final state. */
-  private boolean mayHaveEnded(RunStatus computed, RunStatus recorded) {
-    return computed == recorded
-        || recorded == RunStatus.TIMED_OUT
-        || recorded == RunStatus.TERMINATED
-        || !info().rules().isEdition2();
+  /**
+   * Returns the status that the code must compute to have reached an edition 2 run's final state.
+   * Returns null unless the code alone has decided the run's end.
+   */
+  private @Nullable RunStatus expectedEnd(RunHead head) {
+    boolean decidedByCode =
+        switch (head.status()) {
+          case COMPLETED, CANCELLED, CONTINUED_AS_NEW -> true;
+          case FAILED -> !concernsValue(reader.result(info(), head));
+          default -> false;
+        };
+    return decidedByCode && info().rules().isEdition2() ? head.status() : null;
+  }
+
+  /** Whether a result can be stored depends on the node's configuration, which may have changed. */
+  private static boolean concernsValue(Result result) {
+    return result instanceof Result.Failure failure
+        && (failure.isA(LimitExceededException.class.getName())
+            || failure.isA(PayloadException.class.getName()));
   }
 
   /** The object of an annotated workflow; null for the plain API and before a delayed start. */

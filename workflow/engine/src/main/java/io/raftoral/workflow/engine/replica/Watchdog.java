@@ -53,6 +53,9 @@ public final class Watchdog {
   /** Bounds the warnings about changed values, since code may compute the names of effects. */
   private static final int MAX_LOGGED_CHANGES = 1_000;
 
+  /** Finding a change's source line walks the stack, which a long replay must not do each time. */
+  private static final int MAX_CHANGES_PER_REPLICA = 100;
+
   /** The maximum number of stack frames reported. */
   private static final int MAX_FRAMES = 32;
 
@@ -148,6 +151,9 @@ public final class Watchdog {
      * would never be decremented.
      */
     @GuardedByRun private boolean ended;
+
+    /** Confined to the branch that holds the turn. */
+    private int changes;
 
     public Blockage(RunInfo info) {
       this.info = info;
@@ -250,7 +256,9 @@ public final class Watchdog {
      * work. Needs no lock.
      */
     void warnAboutChange(String value) {
-      if (!info.rules().isEdition2() || loggedChanges.size() >= MAX_LOGGED_CHANGES) {
+      if (!info.rules().isEdition2()
+          || changes++ >= MAX_CHANGES_PER_REPLICA
+          || loggedChanges.size() >= MAX_LOGGED_CHANGES) {
         return;
       }
       String change = value + " at " + ApplicationFrames.line();
