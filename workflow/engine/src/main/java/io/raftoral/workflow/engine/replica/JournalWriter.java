@@ -273,9 +273,19 @@ final class JournalWriter {
 
   /** Sends the batch up to the held turn, unless a refused proposal has not been applied yet. */
   void flush() {
+    flush(false);
+  }
+
+  /** Sends every outcome, so that an end that is proposed next does not overtake it. */
+  void flushBeforeEnd() {
+    endTurn();
+    flush(true);
+  }
+
+  private void flush(boolean skipGroupCommit) {
     lingering = false;
     int count = (int) Math.min(batch.size(), heldFrom - batchFirstPosition);
-    if (count == 0 || isBackingOff() || awaitsGroupCommit()) {
+    if (count == 0 || isBackingOff() || !skipGroupCommit && awaitsGroupCommit()) {
       return;
     }
     byte[] command =

@@ -146,6 +146,10 @@ final class RunDeadline {
     boolean compensate = !skipCompensation && incarnation != null && incarnation.openSagas() > 0;
     if (!compensate) {
       expiringEpoch = host.activeEpoch();
+      if (incarnation != null) {
+        // Otherwise the journal could lack the outcomes that have finished a saga.
+        incarnation.branches().forEach(branch -> branch.journal().writer().flushBeforeEnd());
+      }
     }
     proposeExpiry(nowMs, compensate);
   }
