@@ -158,6 +158,10 @@ final class LastTurn {
           if (journal.isHeld(missedAt) && !needsHandlers) {
             return guard.setKeepThrough(missedAt - 1).build();
           }
+          if (journal.isHeld(missedAt) && !completes) {
+            // The pending message stays unhandled, but the poll may find a later one.
+            return guard.setLastMessage(lastMessage).setKeepThrough(missedAt - 1).build();
+          }
           // The decision is committed, but the handlers can still run.
           return completes && !handled.isEmpty()
               ? guard.setKeepThrough(journal.position()).build()

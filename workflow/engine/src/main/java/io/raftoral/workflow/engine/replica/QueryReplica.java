@@ -105,7 +105,13 @@ public final class QueryReplica {
     boolean decidedByCode =
         switch (head.status()) {
           case COMPLETED, CANCELLED, CONTINUED_AS_NEW -> true;
-          case FAILED -> !concernsValue(reader.result(info(), head));
+          case FAILED ->
+              // The run may have been deleted meanwhile.
+              reader.newestEntries(info(), head.main().next(), 1).stream()
+                  .anyMatch(
+                      last ->
+                          last.outcome() instanceof Outcome.Ended end
+                              && !concernsValue(end.result()));
           default -> false;
         };
     return decidedByCode && info().rules().isEdition2() ? head.status() : null;

@@ -216,7 +216,9 @@ final class RunDeadline {
                     || computing && branch.journal().reader().isAtEnd());
   }
 
-  /** Whether ending the run now may interrupt a side effect; true if that is unknown. */
+  /**
+   * Whether ending the run now may interrupt a side effect or lose its outcome; true if unknown.
+   */
   private boolean mayBeInEffect() {
     if (host.blockage().isReportedAsBlocked()) {
       return false;
@@ -228,7 +230,10 @@ final class RunDeadline {
     Incarnation incarnation = host.incarnation();
     return incarnation == null
         || incarnation.branches().stream()
-            .anyMatch(branch -> !branch.isFinished() && mayBeInEffect(branch));
+            .anyMatch(
+                branch ->
+                    !branch.journal().writer().allConfirmed()
+                        || !branch.isFinished() && mayBeInEffect(branch));
   }
 
   private static boolean mayBeInEffect(Branch branch) {
