@@ -65,7 +65,7 @@ final class SimulatedRequester implements Requester {
             || command instanceof Request.Start
                 && cluster.engine(owner).views().exists(command.workflowId())) {
           // The owner decides these from its own state.
-          var _ = session.awaitUpToDateOwner(command.workflowId());
+          session.awaitUpToDateOwner(command.workflowId());
         }
       }
       int node = leader();
