@@ -28,6 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.parallel.Isolated;
 
 /**
  * Tests that a node survives admitted peers that send malformed bodies in frames with valid lengths
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * lengthens the test.
  */
 @ExtendWith(LeakWatch.class)
+@Isolated // One test measures the allocator of the whole JVM.
 class HostilePeerTest {
   private static final int ROUNDS = 4 * Integer.getInteger("raftoral.fuzz.rounds", 150);
   private static final int FRAMES = 8;
