@@ -195,7 +195,8 @@ final class RunDeadline {
         FormatFeature.OWNERS.isIn(services.capabilities().format())
             ? host.activeEpoch()
             : Epoch.NONE;
-    boolean busy = mayBeInEffect();
+    boolean busy =
+        FormatFeature.INTERRUPTED_EFFECTS.isIn(services.capabilities().format()) && mayBeInEffect();
     services.propose(new Command.Expire(nowMs, info.run(), info.slot(), compensate, epoch, busy));
     scheduleCheckIn(RETRY_MS);
   }
