@@ -74,7 +74,10 @@ public enum Construct {
   ALL(3, fork("all"), "branch", "branch"),
   ANY(2, fork("any"), "branch", "branch"),
   RACE(4, fork("race"), "branch", "branch"),
-  BOUNDED_ALL(1, "Workflow.all(List.of(0, 1, 2), 2, i# -> {\n$0  return 0;\n});", "branch"),
+  BOUNDED_ALL(
+      1,
+      noteForeignFailure("Workflow.all(List.of(0, 1, 2), 2, i# -> {\n$0  return 0;\n});"),
+      "branch"),
   CHILD(3, child("Workflow.id() + \":\" + @", "child#.result()"), "child"),
   CHILD_WITH_FIXED_ID(
       3, child("\"fixed#\"", "Workflow.child(id#, String.class).result()"), "child"),
@@ -124,18 +127,28 @@ public enum Construct {
   }
 
   private static String fork(String method) {
-    return "Workflow."
-        + method
-        + "(List.<Callable<Integer>>of(() -> {\n$0  return 0;\n}, () -> {\n$1  return 1;\n}));";
+    return noteForeignFailure(
+        "Workflow."
+            + method
+            + "(List.<Callable<Integer>>of(() -> {\n$0  return 0;\n}, () -> {\n$1  return 1;\n}));");
+  }
+
+  /** Records it if a statement throws the failure of other code, such as a handler. */
+  private static String noteForeignFailure(String statement) {
+    return "try { "
+        + statement
+        + " } catch (Declined e#) {"
+        + " if (!Failures.origin(e#).startsWith(root)) threw(@, e#); throw e#; }";
   }
 
   private static String child(String id, String use) {
-    return """
+    return noteForeignFailure(
+        """
         String id# = "[" + %s + "]";
         note = "starting " + @ + " " + id#;
         var child# = Workflow.startChild(Generated::run, id#, "child#-" + input);
         note = "started " + @ + " " + id#;
         %s;"""
-        .formatted(id, use);
+            .formatted(id, use));
   }
 }
