@@ -218,7 +218,7 @@ class ExpectedRunTest {
   void aDeposedLeaderDoesNotAnswerAStartWithADeletedRun() {
     TestCluster cluster = started();
     long deleted = currentRun(cluster);
-    execute(cluster, terminateRequest(deleted));
+    assertThat(execute(cluster, terminateRequest(deleted))).isCompleted();
     cluster.elect(2);
     cluster.commit();
     cluster.deliver(2);
