@@ -152,7 +152,7 @@ public final class Watchdog {
      */
     @GuardedByRun private boolean ended;
 
-    /** Confined to the branch that holds the turn. */
+    /** The number of changed values replayed so far. Confined to the holder of the turn. */
     private int changes;
 
     public Blockage(RunInfo info) {
