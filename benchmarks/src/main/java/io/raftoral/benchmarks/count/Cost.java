@@ -25,6 +25,7 @@ public enum Cost {
   boolean isReproducible(CountedStep step) {
     if (step == CountedStep.LONE_ORDER || step == CountedStep.LONE_PLAIN_ORDER) {
       // These steps are not paced, so the machine's speed decides on their commit notifications.
+      // SLOW_ORDER counts those in virtual time.
       return this == COMMANDS || this == SYNCS || this == LOG_BYTES || this == COPIES;
     }
     return step.workflows() == 1

@@ -94,7 +94,7 @@ final class CountedWorkflows implements AutoCloseable {
             receivedSignals.release();
           }
         }
-        case LONE_ORDER, LONE_PLAIN_ORDER, RAW_ENTRY ->
+        case LONE_ORDER, LONE_PLAIN_ORDER, RAW_ENTRY, SLOW_ORDER ->
             throw new IllegalArgumentException("this workflow makes no " + work.step());
       }
     }

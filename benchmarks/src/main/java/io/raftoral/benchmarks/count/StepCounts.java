@@ -53,7 +53,7 @@ public final class StepCounts {
     try {
       try (CountedWorkflows workflows = new CountedWorkflows(directory.resolve("workflows"))) {
         for (CountedStep step : CountedStep.values()) {
-          if (step != CountedStep.RAW_ENTRY) {
+          if (step != CountedStep.RAW_ENTRY && step != CountedStep.SLOW_ORDER) {
             perStep.put(
                 step,
                 count(
@@ -65,6 +65,8 @@ public final class StepCounts {
     } finally {
       ScratchDirectories.delete(directory);
     }
+    perStep.put(
+        CountedStep.SLOW_ORDER, Map.of(Cost.FRAMES, SlowCluster.framesPerOrder(VALUE_BYTES)));
     new Counts(perStep).lines().forEach(System.out::println);
   }
 
