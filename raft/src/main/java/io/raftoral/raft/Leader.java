@@ -23,8 +23,9 @@ final class Leader implements Role {
   private final Replication replication;
   private final Reads reads;
   private int ticksSinceHeartbeat;
-  // Once per election timeout, the leader checks its quorum and aborts any unfinished transfer.
   private int ticksSinceQuorumCheck;
+  // Counted separately, so that repeated transfers cannot keep an isolated leader in its role.
+  private int ticksSinceTransferStart;
   // The index of the last membership change. No other is accepted until it is applied here, because
   // the resulting quorum is unknown until then. A new leader conservatively assumes its last index.
   private long pendingConfIndex;
@@ -93,6 +94,9 @@ final class Leader implements Role {
         core.becomeFollower(core.term(), Message.NOBODY);
         return;
       }
+    }
+    if (transferee != Message.NOBODY
+        && ++ticksSinceTransferStart >= core.config().electionTicks()) {
       // A transfer that takes an election timeout has failed; proposals must not be held back any
       // longer.
       abortTransfer();
@@ -325,7 +329,7 @@ final class Leader implements Role {
       return;
     }
     transferee = node;
-    ticksSinceQuorumCheck = 0; // The transfer gets a full election timeout.
+    ticksSinceTransferStart = 0;
     if (replication.isCaughtUp(node)) {
       sendTimeoutNow();
     } else {

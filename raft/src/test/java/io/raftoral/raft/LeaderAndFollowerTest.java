@@ -316,6 +316,24 @@ class LeaderAndFollowerTest {
   }
 
   @Test
+  void leadershipTransfersDoNotPostponeTheQuorumCheck() {
+    // Bit i of the schedule starts a transfer before tick i, to alternating targets.
+    for (int schedule = 0; schedule < 1 << 10; schedule++) {
+      TestNode node = leader(config -> config.withCheckQuorum(true));
+      node.step(new Message.HeartbeatResponse(3, 1, 1, 1));
+      node.tick(10);
+      for (int tick = 0; tick < 10; tick++) {
+        assertThat(node.status().role()).isEqualTo(RoleName.LEADER);
+        if ((schedule & (1 << tick)) != 0) {
+          node.raw().transferLeader(node.status().transferee() == 2 ? 3 : 2);
+        }
+        node.tick(1);
+      }
+      assertThat(node.status().role()).as("schedule %d", schedule).isEqualTo(RoleName.FOLLOWER);
+    }
+  }
+
+  @Test
   void appendsAreSplitAtTheSizeLimit() {
     TestNode node = leader(config -> config.withMaxSizePerMessageBytes(60));
     node.raw().propose(List.of(DATA, DATA, DATA));

@@ -230,9 +230,7 @@ final class RaftRules {
 
   private void checkQuorumContact(Evidence evidence, TraceEvent event) {
     long oldestTick = ticks(event) - 2L * cluster.knobs().electionTicks() - 2;
-    // Each attempt to transfer leadership postpones the leader's next check.
-    if (checksQuorum(event)
-        && Math.max(evidence.sinceTick, machine(event).transferAtTick) < oldestTick) {
+    if (checksQuorum(event) && evidence.sinceTick < oldestTick) {
       require(
           quorum(event, id -> evidence.lastMessageTick.getOrDefault(id, NEVER) >= oldestTick),
           event,

@@ -43,9 +43,6 @@ final class SimNode {
   /** The total number of Raft ticks in all of this node's processes. */
   long ticks;
 
-  /** The tick at which the node was last asked to transfer leadership. */
-  long transferAtTick;
-
   /** When its process last died. */
   long diedNanos = Long.MIN_VALUE / 2;
 
@@ -107,7 +104,6 @@ final class SimNode {
   }
 
   void onTransferRequested() {
-    transferAtTick = ticks;
     cluster.health().disturb(0);
   }
 
