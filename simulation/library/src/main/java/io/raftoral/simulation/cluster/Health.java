@@ -168,6 +168,7 @@ final class Health {
       // A node that was removed may campaign at any time.
       caughtUp &=
           cluster.isMember(node, group) && !cluster.media(node, group).hardState().amnesic();
+      caughtUp &= !awaitsSnapshotTimeout(leaderProcess.group(group), node);
       long applied = cluster.applied(node, group);
       if (applied < end) {
         caughtUp = false;
@@ -175,6 +176,16 @@ final class Health {
       }
     }
     return caughtUp;
+  }
+
+  /**
+   * Whether a snapshot transfer is unacknowledged, and not yet due to be retried. Unlike TCP, the
+   * simulated network can lose the acknowledgement without reporting a broken connection.
+   */
+  private boolean awaitsSnapshotTimeout(SimGroup leader, long follower) {
+    int timeouts = NodeConfigs.SNAPSHOT_ELECTION_TIMEOUTS + SETTLING_TIMEOUTS;
+    return leader.handle().transfers().followers().contains(follower)
+        && cluster.nowNanos() < disturbedUntilNanos + timeouts * timeoutNanos;
   }
 
   private void checkProgress(Replica replica, long applied, long end) {

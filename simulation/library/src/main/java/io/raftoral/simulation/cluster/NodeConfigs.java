@@ -24,6 +24,9 @@ import java.util.List;
  * requests and batch sizes.
  */
 final class NodeConfigs {
+  /** The timeout of an idle snapshot transfer, in election timeouts. */
+  static final int SNAPSHOT_ELECTION_TIMEOUTS = 10;
+
   /** Small, so that snapshots travel in several parts which can be lost one by one. */
   private static final int SNAPSHOT_PART_BYTES = 256;
 
@@ -89,7 +92,7 @@ final class NodeConfigs {
                 SNAPSHOT_PART_BYTES,
                 10 * SNAPSHOT_PART_BYTES,
                 2 * knobs.heartbeatTicks(),
-                10 * knobs.electionTicks()))
+                SNAPSHOT_ELECTION_TIMEOUTS * knobs.electionTicks()))
         .withLimits(limits);
   }
 
