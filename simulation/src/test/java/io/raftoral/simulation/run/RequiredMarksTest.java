@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.check.Marks.Mark;
+import io.raftoral.simulation.generator.PlanGenerator;
 import io.raftoral.simulation.plan.SimPlan.Profile;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -19,6 +21,16 @@ class RequiredMarksTest {
             Stream.of(Profile.values())
                 .flatMap(profile -> RequiredMarks.of(profile).marks().stream()))
         .contains(Mark.values());
+  }
+
+  /** Routine traffic that counts as a fault would disable every check of timeliness. */
+  @Test
+  void workflowClustersBecomeHealthyEnoughToCheckDeadlines() {
+    assertThat(
+            LongStream.rangeClosed(1, 12)
+                .mapToObj(seed -> PlanGenerator.generate(seed, Profile.OPERATIONS, 0))
+                .anyMatch(plan -> Simulation.run(plan).marks().count(Mark.DEADLINES_CHECKED) > 0))
+        .isTrue();
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.disk.LogImage;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.SimPlan.Knobs;
+import io.raftoral.simulation.trace.Describe;
 import io.raftoral.simulation.trace.Trace.TraceLine;
 import io.raftoral.simulation.workflow.EngineSetup;
 import io.raftoral.simulation.world.SimRandom;
@@ -140,7 +141,9 @@ final class SimNetwork {
     int generation = cluster.node(from).incarnation;
     SimRandom linkRandom = random[link(from, to)];
     Fault.Traffic traffic = MessageFaults.classify(message);
-    if (traffic == Fault.Traffic.SNAPSHOTS || traffic == Fault.Traffic.TRANSFERS) {
+    // A healthy cluster exchanges checksums all the time.
+    boolean isSnapshot = traffic == Fault.Traffic.SNAPSHOTS && !Describe.carriesChecksums(message);
+    if (isSnapshot || traffic == Fault.Traffic.TRANSFERS) {
       cluster.health().disturb(0);
     }
     cluster.triggers().onSent(from, message);

@@ -178,8 +178,7 @@ public final class Describe {
               + "/"
               + m.snapshot().metadata().term();
       case Message.TimeoutNow m -> "timeout-now t" + m.term();
-      // The driver sends checksums as requests for a snapshot at a reserved index.
-      case Message.SnapshotRequest m when m.index() == (1L << 56) - 1 -> "checksums";
+      case Message.SnapshotRequest m when carriesChecksums(m) -> "checksums";
       case Message.SnapshotRequest m -> "snapshot " + m.index() + " part?";
       case Message.SnapshotPart m ->
           "snapshot " + m.index() + " part" + (m.next().length == 0 ? ", last" : "");
@@ -198,5 +197,10 @@ public final class Describe {
       case 1 -> "[" + entries.getFirst() + "]";
       default -> "[" + entries.getFirst() + " .. " + entries.getLast() + "]";
     };
+  }
+
+  /** Whether the message has log checksums, which travel as a request for a reserved snapshot. */
+  public static boolean carriesChecksums(Message message) {
+    return message instanceof Message.SnapshotRequest request && request.index() == (1L << 56) - 1;
   }
 }
