@@ -119,6 +119,9 @@ final class RestartJournal {
   /** The position of the last cancellation; 0 if there is none. */
   long lastCancel;
 
+  /** The position of a fork that a restart cannot keep, because it has no join; 0 if none. */
+  long unjoinedFork;
+
   /** The kinds of the received messages, by the label that the branch of their handler has. */
   private final Map<String, String> messages = new HashMap<>();
 
@@ -194,6 +197,11 @@ final class RestartJournal {
     }
     if (branch.isEmpty()) {
       lastPosition = position;
+      if (facts.getNeedsJoin()) {
+        unjoinedFork = position;
+      } else if (entry.kind().equals("join")) {
+        unjoinedFork = 0;
+      }
       lastWait =
           WAIT_KINDS.contains(entry.kind()) && !facts.hasCompensation() ? position : lastWait;
     }

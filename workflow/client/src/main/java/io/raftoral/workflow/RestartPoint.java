@@ -49,6 +49,13 @@ final class RestartPoint {
             .orElse(null);
     position = cause == null ? journal.lastPosition : cause.before;
     moveBeforeSagas();
+    long fork = journal.unjoinedFork;
+    if (fork > 0 && fork <= position) {
+      position = fork - 1;
+      doubt(
+          true,
+          "the branches forked at position " + fork + " were not joined, and would run again");
+    }
   }
 
   /** Returns the position for a journal whose nodes send no further facts. */

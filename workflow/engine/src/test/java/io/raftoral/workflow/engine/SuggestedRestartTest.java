@@ -340,6 +340,30 @@ class SuggestedRestartTest {
     assertRefused("w", "charge", "may have succeeded");
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void aRestartAcceptsThePlannedPositionOfARunWithOpenBranches(Rules rules) {
+    run(
+        rules.type(
+            (context, _) ->
+                context.all(List.of("validate"), name -> call(context, name)).toString()
+                    + context.all(
+                        List.of("charge"),
+                        name -> {
+                          call(context, name);
+                          context.sleep(Duration.ofDays(1));
+                          return name;
+                        })));
+    if (rules == Rules.THREADS) {
+      assertRefused("w", "forked at position 3 were not joined");
+      client.restart("w", client.restartPlan("w", 0).position());
+      cluster.finish();
+      assertThat(ledger).containsExactly("validate", "charge", "charge");
+    } else {
+      assertRestartCalls();
+    }
+  }
+
   private void assertDoubt(Rules rules, String id, long position, String reason) {
     assertThat(client.restartPlan(id, 0).warning()).contains(reason);
     if (rules == Rules.EDITION_2) {

@@ -395,6 +395,8 @@ public final class EngineViews {
       ChildPolicy policy = child.start().onParentClose();
       facts.setCancelledWithParent(
           policy != ChildPolicy.ABANDON && policy != ChildPolicy.TERMINATE);
+    } else if (entry.outcome() instanceof Outcome.Forked) {
+      facts.setNeedsJoin(!info.cooperative());
     } else if (entry.outcome() instanceof Outcome.EffectDone effect
         && !(effect.result() instanceof Result.Value)) {
       var type = types.find(info.type(), info.version());
