@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -431,23 +432,30 @@ final class Laws {
   private void checkRepeatedCalls() {
     Map<String, Call> byTag = new HashMap<>();
     Map<String, Call> byKey = new HashMap<>();
+    Set<String> plainCalls = new HashSet<>();
+    Rule keyRule = Rule.CALL_KEEPS_ITS_KEY_AND_ARGUMENTS;
     for (Call call : execution.calls) {
       if (call.run() == 0) {
         require(false, Rule.SERVICE_CALL_IS_A_SIDE_EFFECT, call.tag());
+        plainCalls.add(call.tag());
         continue;
+      }
+      if (plainCalls.contains(call.tag())) {
+        // A deployment has made a past call a step, although the warning asks for a new version.
+        keyRule = Rule.SERVICE_CALL_IS_A_SIDE_EFFECT;
       }
       Call sameTag = byTag.putIfAbsent(call.run() + " " + call.tag(), call);
       if (sameTag != null) {
         require(!call.tag().endsWith("at_most_once"), Rule.AT_MOST_ONCE_CALL_IS_NOT_REPEATED, call);
         require(
             sameTag.key().equals(call.key()) && sameTag.argument().equals(call.argument()),
-            unlessEffectsWrite(Rule.CALL_KEEPS_ITS_KEY_AND_ARGUMENTS),
+            unlessEffectsWrite(keyRule),
             List.of(sameTag, call));
       }
       Call sameKey = byKey.computeIfAbsent(call.key(), _ -> call);
       require(
           sameKey.tag().equals(call.tag()) || isIncompatiblyDeployed(),
-          Rule.CALL_KEEPS_ITS_KEY_AND_ARGUMENTS,
+          keyRule,
           List.of(sameKey, call));
     }
   }

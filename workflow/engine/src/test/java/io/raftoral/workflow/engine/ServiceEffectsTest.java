@@ -14,6 +14,7 @@ import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.weave.WeaveMain;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
 import java.lang.reflect.Proxy;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -312,6 +313,19 @@ class ServiceEffectsTest {
       }
       cluster.assertNeverBlocked();
     }
+  }
+
+  @Test
+  void aPlainCallWarnsThatItsCorrectionNeedsANewVersion() {
+    DeployedCluster cluster =
+        new DeployedCluster(
+            OwnersMode.EVERY_NODE, WorkflowType.of(Before.class, new Account(ledger)));
+    cluster.start("a", "'a'");
+    cluster.three.advance(2_000);
+
+    assertThat(cluster.three.engine(1).views().answer(new Request.Describe("a")))
+        .asString()
+        .contains("mail() belongs to a service", "In a new version of the type");
   }
 
   @Test
