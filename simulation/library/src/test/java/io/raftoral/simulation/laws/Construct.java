@@ -94,7 +94,7 @@ public enum Construct {
       """
       try {
         try { fail(@, state()); } catch (SideEffectFailedException e#) { caught(@, e#); }
-      } catch (Declined e#) { note = "unmatched " + @; }""");
+      } catch (Declined e#) { threw(@, e#); note = "unmatched " + @; }""");
 
   final int weight;
   final String source;

@@ -54,17 +54,7 @@ class PreviousReleaseIT {
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void programsKeepTheirOutcomesAndReplayTheirJournals(@TempDir Path directory) throws Exception {
     String seeds = System.getProperty("laws.seeds", "1..25");
-    execute(
-        directory,
-        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        "--add-opens=java.base/java.lang=ALL-UNNAMED",
-        "-Djdk.trackAllThreads=false",
-        "-XX:TieredStopAtLevel=1",
-        "-cp",
-        jars(directory) + "/*" + File.pathSeparator + System.getProperty("java.class.path"),
-        Recorder.class.getName(),
-        seeds,
-        directory.toString());
+    runOnRelease(Recorder.class, seeds, directory);
     List<Builds> programs = compile(seeds, directory);
     List<String> differences = new ArrayList<>();
     int compared = 0;
@@ -91,8 +81,11 @@ class PreviousReleaseIT {
               builds.program().isTimingDependent() || !builds.program().handler().isEmpty();
           if (LongStream.rangeClosed(1, races ? SCHEDULES : 1)
               .noneMatch(seed -> outcome(each.run(clusters.apply(seed))).equals(expected))) {
-            differences.add(
-                name + "was " + expected + "\nnow " + outcome(each.run(clusters.apply(1))) + "\n");
+            // A race may have fewer outcomes than it had.
+            String actual = outcome(each.run(clusters.apply(1)));
+            if (!races || !releasedOutcomes(builds.program(), each, directory).contains(actual)) {
+              differences.add(name + "was " + expected + "\nnow " + actual + "\n");
+            }
           }
         }
       }
@@ -143,6 +136,47 @@ class PreviousReleaseIT {
     private static boolean isCorrected(Rule rule) {
       return rule.sinceEdition == 1 && rule != Rule.CHILD_STARTS_OR_IS_REPORTED;
     }
+  }
+
+  /** Runs one case on the previous release, with every schedule. */
+  static final class ScheduleRecorder {
+    private ScheduleRecorder() {}
+
+    public static void main(String[] args) throws IOException {
+      String[] words = args[0].split(" ", 2);
+      Case chosen = Case.ALL.get(Integer.parseInt(words[0]));
+      Path directory = Path.of(args[1]);
+      LongFunction<Execution> clusters =
+          Explorer.register(
+              Builds.compile(List.of(Program.parse(words[1])), 1, directory).getFirst());
+      Files.write(
+          directory.resolve("outcomes.txt"),
+          LongStream.rangeClosed(1, SCHEDULES)
+              .mapToObj(seed -> outcome(chosen.run(clusters.apply(seed))))
+              .toList());
+    }
+  }
+
+  private static List<String> releasedOutcomes(Program program, Case chosen, Path parent)
+      throws IOException, InterruptedException {
+    Path directory = Files.createTempDirectory(parent, "schedules");
+    runOnRelease(ScheduleRecorder.class, Case.ALL.indexOf(chosen) + " " + program, directory);
+    return Files.readAllLines(directory.resolve("outcomes.txt"));
+  }
+
+  private static void runOnRelease(Class<?> main, String argument, Path directory)
+      throws IOException, InterruptedException {
+    execute(
+        directory,
+        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+        "--add-opens=java.base/java.lang=ALL-UNNAMED",
+        "-Djdk.trackAllThreads=false",
+        "-XX:TieredStopAtLevel=1",
+        "-cp",
+        jars(directory) + "/*" + File.pathSeparator + System.getProperty("java.class.path"),
+        main.getName(),
+        argument,
+        directory.toString());
   }
 
   private static List<Builds> compile(String seeds, Path directory) {
