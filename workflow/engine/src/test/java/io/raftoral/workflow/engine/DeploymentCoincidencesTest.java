@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.WorkflowContext;
@@ -294,6 +295,10 @@ class DeploymentCoincidencesTest {
     RacingCluster cluster = RacingCluster.running(DeployedCluster.build(original));
     cluster.assertResult("done");
     cluster.deployed.deploy(DeployedCluster.build(changed));
+    return queryStatus(cluster);
+  }
+
+  private static String queryStatus(RacingCluster cluster) {
     try (QueryTask query =
         cluster
             .nodes
@@ -314,6 +319,42 @@ class DeploymentCoincidencesTest {
     assertThatThrownBy(() -> statusAfterDeploying(Shipment.class, WithMail.class))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("effect mail");
+  }
+
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class LargeResult {
+    private String status = "paid";
+
+    public String run(String input) {
+      Workflow.sleep(Duration.ofSeconds(1));
+      status = "shipped";
+      return "x".repeat(5_000);
+    }
+
+    @Query
+    public String status() {
+      return status;
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10000, COMPLETED, 2000", "2000, FAILED, 10000"})
+  void aFinishedRunAnswersAfterThePayloadLimitChanges(int before, RunStatus status, int after) {
+    WorkflowType<?, ?> type = DeployedCluster.build(LargeResult.class);
+    RacingCluster cluster = new RacingCluster(Format.NEWEST, type);
+    deployWithPayloadLimit(cluster, type, before);
+    assertThat(cluster.start().finish().summary().status()).isEqualTo(status);
+
+    deployWithPayloadLimit(cluster, type, after);
+
+    assertThat(queryStatus(cluster)).isEqualTo("\"shipped\"");
+  }
+
+  private static void deployWithPayloadLimit(
+      RacingCluster cluster, WorkflowType<?, ?> type, int bytes) {
+    cluster.nodes.reconfigure(
+        config -> config.withLimits(config.limits().withMaxPayloadBytes(bytes)));
+    cluster.deployed.deploy(type);
   }
 
   @DistributedWorkflow(name = "w")

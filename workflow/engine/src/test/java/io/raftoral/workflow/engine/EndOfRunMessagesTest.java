@@ -126,6 +126,23 @@ class EndOfRunMessagesTest {
 
   @ParameterizedTest
   @EnumSource(Rules.class)
+  void aFailingRunRepeatsItsPollWhileAHandlersMessageIsPending(Rules rules) {
+    RacingCluster cluster =
+        RacingCluster.running(
+            rules.type(
+                (context, _) -> {
+                  context.sleep(SECOND);
+                  var _ = work(context);
+                  return context.poll("other", String.class).orElseThrow();
+                }));
+    cluster.signal("add", "a");
+    cluster.proposeSignal("other", "b");
+    cluster.runAhead(1_000);
+    cluster.assertResult("b");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Rules.class)
   void aSignalBehindTheAwaitedOneIsHandled(Rules rules) {
     RacingCluster cluster =
         RacingCluster.running(

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.raft.ProposalResult;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -455,6 +456,33 @@ class SuggestedRestartTest {
     assertDoubt(rules, "busy", 0, "in flight when the run ended");
     assertThat(client.restartPlan("idle", 0).warning()).isEmpty();
     assertThat(client.restartPlan("w", 0).warning()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aTimeoutThatOvertakesARefusedOutcomeRaisesADoubt(Rules rules) {
+    var type =
+        rules.type(
+            (context, _) ->
+                context
+                        .sideEffect(
+                            "charge",
+                            String.class,
+                            _ -> {
+                              cluster.nodes.node(1).group.refuse(ProposalResult.Reason.OVERLOADED);
+                              return book("charge");
+                            })
+                        .call()
+                    + context.receive("go", String.class));
+    cluster = new RacingCluster(Format.NEWEST, type);
+    client.start(type, "w", "", StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(5)));
+    cluster.nodes.advance(4_999);
+    cluster.nodes.node(1).group.mode(TestGroup.Mode.APPEND);
+    cluster.finish();
+
+    assertThat(ledger).containsExactly("charge");
+    assertThat(client.restartPlan("w", 0).steps()).isEmpty();
+    assertDoubt(rules, "w", 0, "in flight when the run ended");
   }
 
   @ParameterizedTest

@@ -281,6 +281,11 @@ final class TestCluster {
     return this;
   }
 
+  /** Changes the configuration of the nodes that start or restart from now on. */
+  void reconfigure(UnaryOperator<EngineConfig> change) {
+    template = change.apply(template);
+  }
+
   TestNode node(int id) {
     return Objects.requireNonNull(nodes.get(id));
   }
