@@ -78,7 +78,7 @@ sealed interface Patch {
   record BranchForced(String className, String method, int ordinal, boolean jumps)
       implements Patch {}
 
-  /** Inside the method, reads of one field read another of the same type. */
+  /** Inside the method, reads of one field read another of the same class and type. */
   record ReadsOtherField(String className, String method, String field, String other)
       implements Patch {}
 
@@ -142,6 +142,11 @@ sealed interface Patch {
       throw new IllegalStateException("patch no longer applies: " + this);
     }
     return patched;
+  }
+
+  private static boolean ownerHasField(FieldInstruction read, String name) {
+    ClassModel owner = ClassFile.of().parse(ProductionClasses.bytes(read.owner().asInternalName()));
+    return owner.fields().stream().anyMatch(field -> field.fieldName().equalsString(name));
   }
 
   private ClassTransform transform(AtomicInteger changes) {
@@ -276,7 +281,7 @@ sealed interface Patch {
               ALL,
               changes,
               FieldInstruction.class,
-              read -> read.name().equalsString(p.field()),
+              read -> read.name().equalsString(p.field()) && ownerHasField(read, p.other()),
               (builder, read) ->
                   builder.fieldAccess(
                       read.opcode(), read.owner().asSymbol(), p.other(), read.typeSymbol()));

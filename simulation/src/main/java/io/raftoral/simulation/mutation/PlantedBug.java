@@ -372,13 +372,13 @@ public enum PlantedBug {
   DEDUPLICATION_KEY_KEPT(
       "a deduplication key stays taken when its run has begun",
       new Skips(Names.QUEUE_STATE, "releaseDeduplicationKey")),
-  // isTouched is always false where these two patches read it.
+  // isDispatchPending is always false where these two patches read it.
   PAUSE_IGNORED(
       "runs begin while their queue is paused",
-      new ReadsOtherField(Names.QUEUE_STATE, "dispatch", "paused", "isTouched")),
+      new ReadsOtherField(Names.QUEUE_STATE, "dispatch", "paused", "isDispatchPending")),
   DRAIN_IGNORED(
       "a queue that drains takes runs",
-      new ReadsOtherField(Names.QUEUE_STATE, "rejectionReasonIn", "draining", "isTouched")),
+      new ReadsOtherField(Names.QUEUE_STATE, "rejectionReasonIn", "draining", "isDispatchPending")),
   PURGE_IGNORED(
       "runs that were purged go on waiting",
       new Sets(Names.QUEUE_STATE, "change", "purgedBefore", 0)),
@@ -652,7 +652,7 @@ public enum PlantedBug {
       "a process that does not answer for a late place stays in line",
       Profile.QUEUES,
       new ReadsOtherField(
-          Names.PLACE_STATE, "lambda$revokeExpired$0", "granted", "isQuestionWritten")),
+          Names.PLACE_STATE, "lambda$revokeExpired$0", "granted", "isRequestWritten")),
   // More bugs for lost disks, snapshots and upgrades.
   FOUNDING_LEARNED_WITH_THE_LOG(
       "a node that gets a snapshot does not know the group's founding before its log is written",

@@ -4,7 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.simulation.plan.SimPlan.Profile;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.PoolEntry;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -19,6 +25,34 @@ class PlantedBugTest {
       byte[] original = ProductionClasses.bytes(patch.className());
       assertThat(patch.apply(original)).isNotEqualTo(original);
     }
+  }
+
+  /** Otherwise a linkage error would end the search, or count as the detection of the bug. */
+  @ParameterizedTest
+  @EnumSource(PlantedBug.class)
+  void everyPatchRefersOnlyToMembersThatExist(PlantedBug bug) {
+    for (Patch patch : bug.patches()) {
+      byte[] original = ProductionClasses.bytes(patch.className());
+      int firstAdded = ClassFile.of().parse(original).constantPool().size();
+      for (PoolEntry entry : ClassFile.of().parse(patch.apply(original)).constantPool()) {
+        if (entry.index() >= firstAdded && entry instanceof MemberRefEntry member) {
+          assertThat(membersOf(member.owner()))
+              .as("%s: %s", bug, member)
+              .contains(member.name() + " " + member.type());
+        }
+      }
+    }
+  }
+
+  /** Returns the name and descriptor of each declared or inherited field and method. */
+  private static List<String> membersOf(ClassEntry type) {
+    ClassModel model = ClassFile.of().parse(ProductionClasses.bytes(type.asInternalName()));
+    List<String> members = new ArrayList<>();
+    model.fields().forEach(field -> members.add(field.fieldName() + " " + field.fieldType()));
+    model.methods().forEach(method -> members.add(method.methodName() + " " + method.methodType()));
+    model.superclass().ifPresent(parent -> members.addAll(membersOf(parent)));
+    model.interfaces().forEach(parent -> members.addAll(membersOf(parent)));
+    return members;
   }
 
   @Test
