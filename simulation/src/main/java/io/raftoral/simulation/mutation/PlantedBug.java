@@ -508,7 +508,9 @@ public enum PlantedBug {
       new CallAnswers(Names.REPLICA + "RunHost", "onSnapshotRestored", "setRequests", 0)),
   WAITING_OVERLOOKS_REQUESTS(
       "whoever waits for a time takes no signal or update",
-      new CallAnswers(Names.OPERATION + "BranchWaits$SignalOrEvent", "poll", "nextSignal", 0)),
+      new CallAnswers(Names.OPERATION + "BranchWaits$SignalOrEvent", "poll", "nextSignal", 0),
+      // Otherwise the scheduler makes the wait poll for the overlooked message forever.
+      new CallAnswers(Names.REPLICA + "EventOrder", "predecessor", "oldestMessage", 0)),
   // The cooperative scheduler.
 
   EVENT_OVERTAKES_READY_BRANCH(
@@ -978,6 +980,9 @@ public enum PlantedBug {
   private static final Duration SEARCH_TIMEOUT = Duration.ofHours(3);
   private static final long SEEDS_PER_REQUEST = 20;
 
+  /** How long a request may exceed the time limit before its code is assumed to loop forever. */
+  private static final Duration MAX_OVERRUN = Duration.ofMinutes(10);
+
   private final String what;
 
   /** An immutable list. */
@@ -1029,6 +1034,8 @@ public enum PlantedBug {
   /** Searches for the bug, and gives up after about {@code limit} of CPU time. */
   public @Nullable Found find(WorkerJvm worker, long maxSeeds, Duration limit) {
     Duration end = worker.cpuTime().plus(limit);
+    Duration timeout =
+        limit.compareTo(SEARCH_TIMEOUT) < 0 ? limit.plus(MAX_OVERRUN) : SEARCH_TIMEOUT;
     for (long first = 1;
         first <= maxSeeds && worker.cpuTime().compareTo(end) < 0;
         first += SEEDS_PER_REQUEST) {
@@ -1038,10 +1045,12 @@ public enum PlantedBug {
               first,
               Math.min(maxSeeds, first + SEEDS_PER_REQUEST - 1),
               toString(),
-              SEARCH_TIMEOUT);
+              timeout);
       if (response == null || response.equals(SearchProcess.REFUSED)) {
         throw new IllegalStateException(
-            "the search for bug " + this + " did not end; does its patch still apply?");
+            "the search for bug "
+                + this
+                + " did not end; check that its patch still applies, and that the patched code does not loop forever");
       }
       int space = response.indexOf(' ');
       if (space > 0) {
