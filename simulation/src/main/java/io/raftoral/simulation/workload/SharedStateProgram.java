@@ -21,8 +21,8 @@ final class SharedStateProgram {
   static final String SIGNAL = "poke";
   static final String UPDATE = "order";
 
-  /** More assignments than one batch holds. */
-  private static final int BURST = 270;
+  /** Enough assignments to fill one batch while another full batch is in flight. */
+  private static final int BURST = 530;
 
   private final WorkflowContext context;
   private final Environment environment;
