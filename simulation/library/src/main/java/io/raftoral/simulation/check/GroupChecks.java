@@ -217,7 +217,7 @@ final class GroupChecks {
         }
       }
       case Message.AppendAccepted accepted -> checkAppendIsDurable(node, accepted);
-      case Message.AppendRejected ignored -> {}
+      case Message.AppendRejected rejected -> checkBootstrapIdIsDurable(node, rejected);
       case Message.HeartbeatResponse ignored -> {}
       case Message.VoteRequest request -> elections.onVoteRequest(node, request);
       case Message.PreVoteRequest ignored -> {}
@@ -284,6 +284,26 @@ final class GroupChecks {
                 + " durable before it is acknowledged",
             "a different log is durable up to that index");
       }
+    }
+  }
+
+  /** A snapshot may follow, and a crash during its installation must not lose the bootstrap ID. */
+  private void checkBootstrapIdIsDurable(int node, Message.AppendRejected rejected) {
+    LogImage durableLog = scope.media(node);
+    HardState own = durableLog.hardState();
+    int leader = elections.leaderOf(rejected.term());
+    LogImage leadersLog = leader == 0 || durableLog.lastIndex() > 0 ? null : scope.issued(leader);
+    if (leadersLog == null || leadersLog.lastIndex() == 0 || own.term() != rejected.term()) {
+      return;
+    }
+    HardState leaders = leadersLog.hardState();
+    boolean isExact = Long.numberOfTrailingZeros(leaders.founding()) < HardState.FOUNDING_BITS;
+    if (isExact && leaders.term() == own.term() && leaders.founding() != own.founding()) {
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
+          "bootstrap ID " + leaders.founding() + " durable before an empty log rejects an append",
+          "on its disk: " + own);
     }
   }
 
