@@ -152,6 +152,21 @@ final class AdoptionCheck {
     };
   }
 
+  /** Checks a response that was sent too soon to have waited for a read barrier. */
+  void onImmediateResponse(int node, Answer.TaskBatch batch) {
+    for (Tasks.Receipt receipt : batch.rejections().values()) {
+      require(
+          !deniesExecution(receipt),
+          node,
+          "a read barrier before an unknown execution is denied",
+          receipt.message());
+    }
+  }
+
+  private static boolean deniesExecution(Tasks.Receipt receipt) {
+    return receipt.message().contains("is not running on");
+  }
+
   private void checkReceipt(
       int node, TaskReport report, boolean deposed, Tasks.@Nullable Receipt receipt) {
     String id = report.execution();
@@ -159,7 +174,7 @@ final class AdoptionCheck {
       return;
     }
     require(
-        receipt == null || !receipt.message().contains("is not running on"),
+        receipt == null || !deniesExecution(receipt),
         node,
         "no node to deny a recorded execution",
         String.valueOf(receipt));

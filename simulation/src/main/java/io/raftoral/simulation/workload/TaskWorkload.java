@@ -389,11 +389,15 @@ final class TaskWorkload implements SimWorker.Environment {
     if (adopts && request instanceof Request.ExchangeTasks exchange) {
       Consumer<Answer.TaskBatch> check = adoption.onRequest(node, board, exchange);
       CompletableFuture<Answer> response = board.serve(request);
+      boolean isImmediate = response.isDone();
       Futures.whenDone(
           response,
           answer -> {
             if (answer instanceof Answer.TaskBatch batch) {
               check.accept(batch);
+              if (isImmediate) {
+                adoption.onImmediateResponse(node, batch);
+              }
             }
           },
           _ -> {});
