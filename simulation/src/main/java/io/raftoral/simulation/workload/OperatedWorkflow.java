@@ -136,7 +136,8 @@ final class OperatedWorkflow {
             RunRules.Run started = runs.newest(child.start().workflowId());
             yield started != null && !started.isOpen();
           }
-          case Outcome.TimeRead _, Outcome.Answered _ -> false;
+          // The only branches are update handlers, after which the run may still be waiting.
+          case Outcome.TimeRead _, Outcome.Answered _, Outcome.BranchEnded _ -> false;
           default -> true;
         };
   }
