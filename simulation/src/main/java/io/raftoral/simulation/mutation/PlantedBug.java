@@ -1054,8 +1054,13 @@ public enum PlantedBug {
       }
       int space = response.indexOf(' ');
       if (space > 0) {
-        return new Found(
-            Long.parseLong(response.substring(0, space)), response.substring(space + 1));
+        long seed = Long.parseLong(response.substring(0, space));
+        if (!SearchProcess.UNNOTICED.equals(worker.search(profile, seed, seed, "", timeout))) {
+          throw new IllegalStateException(
+              "seed %d of profile %s also fails without bug %s; fix that failure first"
+                  .formatted(seed, profile, this));
+        }
+        return new Found(seed, response.substring(space + 1));
       }
     }
     return null;
