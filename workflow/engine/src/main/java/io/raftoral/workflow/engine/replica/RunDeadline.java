@@ -74,6 +74,13 @@ final class RunDeadline {
     }
   }
 
+  /** Checks an overdue run at once, which would otherwise execute until the next periodic check. */
+  void onUnblocked() {
+    if (delayedUntilMs != 0 && !host.isTimedOut()) {
+      watch();
+    }
+  }
+
   private void scheduleCheckAt(long untilMs) {
     scheduleCheckIn(
         Math.clamp(untilMs - services.clock().nowMs(), 1, services.runtime().longestWaitMs()));

@@ -945,6 +945,9 @@ public final class RunHost implements GuardedRun {
       skipped = !retry;
       replayStartNanos = services.runtime().nanoTime();
       spawn();
+      if (deadline != null) {
+        deadline.onUnblocked();
+      }
       return true;
     }
   }
