@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A run that is blocked at its deadline times out as soon as it can be replayed. */
@@ -50,6 +54,24 @@ class BlockedRunTimeoutTest {
         });
   }
 
+  private static RacingCluster start(int format, WorkflowType<?, ?> type) {
+    RacingCluster cluster = new RacingCluster(format, type);
+    cluster.deployed.execute(
+        new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
+    return cluster;
+  }
+
+  /** Deploys code that cannot replay the run. Node 3 owns it afterwards. */
+  private void block(RacingCluster cluster, WorkflowType<?, ?> type) {
+    firstEffect = "renamed";
+    cluster.deployed.deploy(type);
+  }
+
+  private void assertCompensated(RacingCluster cluster) {
+    assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(ledger).containsExactly("charge", "refund");
+  }
+
   private static void rebuild(RacingCluster cluster) {
     IntStream.rangeClosed(1, 3)
         .forEach(node -> cluster.nodes.engine(node).views().resolveBlocked("w", true));
@@ -60,11 +82,8 @@ class BlockedRunTimeoutTest {
   @MethodSource("scenarios")
   void aRecoveredRunTimesOutInsteadOfContinuing(Scenario scenario) {
     var type = scenario.rules().type(scenario.inSaga() ? this::orderInSaga : this::order);
-    RacingCluster cluster = new RacingCluster(scenario.format(), type);
-    cluster.deployed.execute(
-        new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
-    firstEffect = "renamed";
-    cluster.deployed.deploy(type);
+    RacingCluster cluster = start(scenario.format(), type);
+    block(cluster, type);
     cluster.nodes.advance(scenario.blockedMs());
     rebuild(cluster);
     assertThat(cluster.run().problem()).contains("renamed");
@@ -77,5 +96,80 @@ class BlockedRunTimeoutTest {
     assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
     assertThat(ledger)
         .isEqualTo(scenario.inSaga() ? List.of("charge", "refund") : List.of("charge"));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aBranchThatIsAboutToBlockKeepsItsSaga(Rules rules) {
+    var type =
+        rules.type(
+            (context, input) -> {
+              Callable<String> other = () -> context.receive("other", String.class);
+              Callable<String> order =
+                  () -> {
+                    call(context, new ArrayList<>(), firstEffect);
+                    return orderInSaga(context, input);
+                  };
+              return context.all(List.of(other, order)).toString();
+            });
+    RacingCluster cluster = start(Format.NEWEST, type);
+    block(cluster, type);
+    cluster.signal("other", "a");
+    cluster.nodes.advance(TIMEOUT_MS);
+
+    // The diverged branch waits for the other branch's outcome to commit.
+    cluster.nodes.engine(3).views().resolveBlocked("w", true);
+    cluster.runAhead(0);
+    cluster.runAhead(100);
+    cluster.nodes.advance(1_000);
+    firstEffect = "charge";
+    rebuild(cluster);
+
+    assertCompensated(cluster);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aFormerOwnerCompensatesHoursAfterItWasBlocked(Rules rules) {
+    var type = rules.type(this::orderInSaga);
+    RacingCluster cluster = start(Format.NEWEST, type);
+    block(cluster, type);
+    cluster.nodes.advance(TIMEOUT_MS);
+    cluster.nodes.elect(1);
+    cluster.nodes.advance(1_000);
+    firstEffect = "charge";
+    cluster.nodes.engine(3).views().resolveBlocked("w", true);
+    cluster.nodes.advance(Duration.ofHours(2).toMillis());
+
+    cluster.nodes.elect(3);
+    cluster.nodes.advance(5_000);
+
+    assertCompensated(cluster);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aCompensationThatWasBlockedGetsAWholeHour(Rules rules) {
+    var type =
+        rules.type(
+            (context, input) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(
+                          () -> call(context, ledger, context.receive("undo", String.class)));
+                      return order(context, input);
+                    }));
+    RacingCluster cluster = start(Format.NEWEST, type);
+    cluster.nodes.advance(TIMEOUT_MS);
+    block(cluster, type);
+    cluster.nodes.advance(Duration.ofSeconds(40).toMillis());
+    firstEffect = "charge";
+    rebuild(cluster);
+
+    cluster.nodes.advance(Duration.ofHours(1).minusSeconds(5).toMillis());
+    cluster.signal("undo", "refund");
+    cluster.nodes.advance(1_000);
+
+    assertCompensated(cluster);
   }
 }

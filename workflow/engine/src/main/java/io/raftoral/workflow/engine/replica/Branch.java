@@ -79,6 +79,8 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   /** Null until the branch has a large value. */
   private volatile @Nullable BranchTransfers transfers;
 
+  private volatile boolean awaitsCodec;
+
   /** Confined to the branch's thread. */
   private int operationsAfterDiscard;
 
@@ -517,7 +519,13 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
     return current != null && current.isBusy();
   }
 
+  /** Whether a failure or a transfer delays the thread, possibly during its replay. Any thread. */
+  boolean isStalled() {
+    return awaitsCodec || isTransferring() || journal.blocker().isBlocking();
+  }
+
   private <T> T retryUntilCodecWorks(Supplier<T> work) {
+    awaitsCodec = true;
     try {
       for (int failures = 1; ; failures++) {
         pause(services.backoffMs(failures) * (isTransferring() ? STORE_BACKOFF_FACTOR : 1));
@@ -528,6 +536,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
         }
       }
     } finally {
+      awaitsCodec = false;
       markProgress();
       try (ShortLock _ = host.hold()) {
         host.blockage().endKeyWait();

@@ -30,6 +30,8 @@ public final class BranchBlocker {
    */
   private volatile @Nullable String unrecordedFailure;
 
+  private volatile boolean blocking;
+
   BranchBlocker(Branch branch) {
     this.branch = branch;
   }
@@ -40,6 +42,7 @@ public final class BranchBlocker {
    * finish, since their results would be lost.
    */
   public Incarnation.ThreadDiscarded block(RunProblem problem) {
+    blocking = true;
     Incarnation incarnation = branch.incarnation();
     BranchTurn turn = branch.turn();
     Turns haltedTurns = turn != null && turn.haltIfHolder() ? turn.turns() : null;
@@ -114,6 +117,11 @@ public final class BranchBlocker {
    */
   RunProblem rootCause(RunProblem divergence) {
     return deferredProblem == null ? divergence : deferredProblem;
+  }
+
+  /** Whether the branch has begun to block the replica. Any thread. */
+  boolean isBlocking() {
+    return blocking;
   }
 
   boolean hasDeferredProblem() {

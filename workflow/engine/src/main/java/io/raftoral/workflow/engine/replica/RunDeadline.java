@@ -44,6 +44,9 @@ final class RunDeadline {
   /** The number of checks at which the threads had not finished their replay. */
   @GuardedByRun private int replayChecks;
 
+  /** The number of consecutive checks at which threads were only running past their last entry. */
+  @GuardedByRun private int computingChecks;
+
   /** The epoch in which this node decided to end the run without compensation, if any. */
   @GuardedByRun private @Nullable Epoch expiringEpoch;
 
@@ -70,14 +73,23 @@ final class RunDeadline {
   void watch() {
     if (host.isActive() && !host.isClosed()) {
       replayChecks = 0;
+      computingChecks = 0;
+      if (delayedUntilMs != 0) {
+        // Another owner may have been blocked ever since.
+        delayedUntilMs = services.clock().nowMs();
+      }
       scheduleCheckAt(info.origin().deadlineMs());
     }
   }
 
-  /** Checks an overdue run at once, which would otherwise execute until the next periodic check. */
+  /** Restarts an overdue run's time to compensate, and enforces its timeout without delay. */
   void onUnblocked() {
-    if (delayedUntilMs != 0 && !host.isTimedOut()) {
-      watch();
+    long nowMs = services.clock().nowMs();
+    if (nowMs >= info.origin().deadlineMs()) {
+      delayedUntilMs = nowMs;
+      if (!host.isTimedOut()) {
+        watch();
+      }
     }
   }
 
@@ -214,14 +226,18 @@ final class RunDeadline {
    * #MAX_REPLAY_CHECKS} checks.
    */
   private boolean isReplayComplete(Incarnation incarnation) {
-    boolean computing = replayChecks > MAX_REPLAY_CHECKS;
-    return incarnation.branches().stream()
-        .allMatch(
-            branch ->
-                branch.isFinished()
-                    || branch.journal().hasBeenActive()
-                    || !branch.isRunning()
-                    || computing && branch.journal().reader().isAtEnd());
+    boolean computing = false;
+    for (Branch branch : incarnation.branches()) {
+      if (branch.isFinished() || branch.journal().hasBeenActive()) {
+        continue;
+      }
+      if (branch.isStalled() || branch.isRunning() && !branch.journal().reader().isAtEnd()) {
+        computingChecks = 0;
+        return false;
+      }
+      computing |= branch.isRunning();
+    }
+    return !computing || computingChecks++ > MAX_REPLAY_CHECKS;
   }
 
   /**
