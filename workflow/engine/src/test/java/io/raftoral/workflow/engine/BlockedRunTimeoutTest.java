@@ -3,20 +3,28 @@ package io.raftoral.workflow.engine;
 import static io.raftoral.workflow.engine.RacingCluster.call;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.ObjectStore;
+import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A run that is blocked at its deadline times out as soon as it can be replayed. */
 class BlockedRunTimeoutTest {
@@ -169,6 +177,44 @@ class BlockedRunTimeoutTest {
     cluster.nodes.advance(Duration.ofHours(1).minusSeconds(5).toMillis());
     cluster.signal("undo", "refund");
     cluster.nodes.advance(1_000);
+
+    assertCompensated(cluster);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOutageOfThePayloadStoreLosesNoSaga(boolean inStalledBranch, @TempDir Path directory)
+      throws IOException {
+    var type =
+        Rules.THREADS.type(
+            (context, input) -> {
+              Callable<String> active =
+                  () -> {
+                    context.sleep(Duration.ofSeconds(10));
+                    return inStalledBranch ? "" : orderInSaga(context, input);
+                  };
+              Callable<String> stalled =
+                  () -> {
+                    var _ = context.sideEffect("load", String.class, _ -> "x".repeat(2_000)).call();
+                    return inStalledBranch ? orderInSaga(context, input) : "";
+                  };
+              return context.all(List.of(active, stalled)).toString();
+            });
+    Path objects = Files.createDirectory(directory.resolve("objects"));
+    var store = PayloadStore.of(ObjectStore.directory(objects)).withThresholdBytes(1024);
+    RacingCluster cluster = new RacingCluster(Format.NEWEST, type);
+    cluster.nodes.reconfigure(config -> config.withEnvelopes(Envelopes.NONE.withStore(store)));
+    cluster.deployed.deploy(type);
+    cluster.deployed.execute(
+        new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
+    Path hidden = Files.move(objects.resolve("values"), directory.resolve("hidden"));
+    cluster.nodes.crash(3);
+    cluster.nodes.advance(11_000);
+    cluster.nodes.elect(1);
+
+    cluster.nodes.advance(Duration.ofMinutes(70).toMillis());
+    Files.move(hidden, objects.resolve("values"));
+    cluster.nodes.advance(30_000);
 
     assertCompensated(cluster);
   }

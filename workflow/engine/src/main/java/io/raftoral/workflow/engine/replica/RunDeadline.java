@@ -85,7 +85,7 @@ final class RunDeadline {
   /** Restarts an overdue run's time to compensate, and enforces its timeout without delay. */
   void onUnblocked() {
     long nowMs = services.clock().nowMs();
-    if (nowMs >= info.origin().deadlineMs()) {
+    if (nowMs >= info.origin().deadlineMs() && mayNeedCompensation()) {
       delayedUntilMs = nowMs;
       if (!host.isTimedOut()) {
         watch();
@@ -159,6 +159,9 @@ final class RunDeadline {
       return;
     }
     if (!skipCompensation && (incarnation == null || !isReplayComplete(incarnation))) {
+      if (host.blockage().isReportedAsBlocked() && mayNeedCompensation()) {
+        delayedUntilMs = nowMs;
+      }
       scheduleCheckIn(services.backoffMs(replayChecks++));
       return;
     }
@@ -231,7 +234,8 @@ final class RunDeadline {
       if (branch.isFinished() || branch.journal().hasBeenActive()) {
         continue;
       }
-      if (branch.isStalled() || branch.isRunning() && !branch.journal().reader().isAtEnd()) {
+      boolean mayHideSaga = branch.isStalled() && incarnation.openSagas() == 0;
+      if (mayHideSaga || branch.isRunning() && !branch.journal().reader().isAtEnd()) {
         computingChecks = 0;
         return false;
       }
