@@ -22,9 +22,9 @@ import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A run that is blocked at its deadline times out as soon as it can be replayed. */
 class BlockedRunTimeoutTest {
@@ -182,8 +182,9 @@ class BlockedRunTimeoutTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void anOutageOfThePayloadStoreLosesNoSaga(boolean inStalledBranch, @TempDir Path directory)
+  @CsvSource({"true, false, 1", "false, true, 1", "true, true, 2"})
+  void anOutageOfThePayloadStoreLosesNoSaga(
+      boolean inActiveBranch, boolean inStalledBranch, int refunds, @TempDir Path directory)
       throws IOException {
     var type =
         Rules.THREADS.type(
@@ -191,7 +192,7 @@ class BlockedRunTimeoutTest {
               Callable<String> active =
                   () -> {
                     context.sleep(Duration.ofSeconds(10));
-                    return inStalledBranch ? "" : orderInSaga(context, input);
+                    return inActiveBranch ? orderInSaga(context, input) : "";
                   };
               Callable<String> stalled =
                   () -> {
@@ -216,6 +217,7 @@ class BlockedRunTimeoutTest {
     Files.move(hidden, objects.resolve("values"));
     cluster.nodes.advance(30_000);
 
-    assertCompensated(cluster);
+    assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(ledger).hasSize(2 * refunds).filteredOn("refund"::equals).hasSize(refunds);
   }
 }

@@ -143,14 +143,16 @@ final class RunDeadline {
       return;
     }
     long overdueMs = nowMs - deadlineMs - (host.isTimedOut() ? COMPENSATION_TIMEOUT_MS : 0);
-    if (delayedUntilMs == 0 && overdueMs > BLOCKED_CHECK_MS && mayNeedCompensation()) {
+    // This includes a wait for a key or for the payload store.
+    boolean blocked = host.blockage().isReportedAsBlocked();
+    if ((blocked || delayedUntilMs == 0 && overdueMs > BLOCKED_CHECK_MS) && mayNeedCompensation()) {
       delayedUntilMs = nowMs;
     }
     long endMs = Math.max(deadlineMs, delayedUntilMs) + COMPENSATION_TIMEOUT_MS;
     boolean skipCompensation =
         !RunFeature.COMPENSATION_AT_LIMITS.isIn(info.format()) || nowMs >= endMs;
     if (!skipCompensation && host.isTimedOut()) {
-      scheduleCheckAt(endMs);
+      scheduleCheckAt(blocked ? nowMs + BLOCKED_CHECK_MS : endMs);
       return;
     }
     Incarnation incarnation = host.incarnation();
@@ -159,9 +161,6 @@ final class RunDeadline {
       return;
     }
     if (!skipCompensation && (incarnation == null || !isReplayComplete(incarnation))) {
-      if (host.blockage().isReportedAsBlocked() && mayNeedCompensation()) {
-        delayedUntilMs = nowMs;
-      }
       scheduleCheckIn(services.backoffMs(replayChecks++));
       return;
     }
