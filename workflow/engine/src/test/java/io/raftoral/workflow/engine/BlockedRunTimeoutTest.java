@@ -97,13 +97,28 @@ class BlockedRunTimeoutTest {
     assertThat(cluster.run().problem()).contains("renamed");
     assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.RUNNING);
 
+    cluster.signal("go", "ship");
     firstEffect = "charge";
     rebuild(cluster);
-    cluster.signal("go", "ship");
 
     assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
     assertThat(ledger)
         .isEqualTo(scenario.inSaga() ? List.of("charge", "refund") : List.of("charge"));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRunThatWasCancelledWhileBlockedCompensatesOnce(Rules rules) {
+    var type = rules.type(this::orderInSaga);
+    RacingCluster cluster = start(Format.NEWEST, type);
+    block(cluster, type);
+    cluster.cancel();
+    cluster.nodes.advance(TIMEOUT_MS);
+
+    firstEffect = "charge";
+    rebuild(cluster);
+
+    assertCompensated(cluster);
   }
 
   @ParameterizedTest
@@ -182,7 +197,7 @@ class BlockedRunTimeoutTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"true, false, 1", "false, true, 1", "true, true, 2"})
+  @CsvSource({"true, false, 1", "false, true, 1", "true, true, 2", "false, false, 0"})
   void anOutageOfThePayloadStoreLosesNoSaga(
       boolean inActiveBranch, boolean inStalledBranch, int refunds, @TempDir Path directory)
       throws IOException {
@@ -192,7 +207,9 @@ class BlockedRunTimeoutTest {
               Callable<String> active =
                   () -> {
                     context.sleep(Duration.ofSeconds(10));
-                    return inActiveBranch ? orderInSaga(context, input) : "";
+                    return inActiveBranch
+                        ? orderInSaga(context, input)
+                        : call(context, ledger, context.receive("late", String.class));
                   };
               Callable<String> stalled =
                   () -> {
@@ -214,6 +231,7 @@ class BlockedRunTimeoutTest {
     cluster.nodes.elect(1);
 
     cluster.nodes.advance(Duration.ofMinutes(70).toMillis());
+    cluster.signal("late", "ship");
     Files.move(hidden, objects.resolve("values"));
     cluster.nodes.advance(30_000);
 

@@ -415,6 +415,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
       }
     }
     if (outcome == null) {
+      var _ = host.awaitIfOverdue(this, operation, () -> mayRepeatSagaStep(operation, keyPosition));
       // An effect with a recorded intent may already have run. Record that before the cancellation.
       String cancel =
           operation.isCancellable() && !journal.hasIntent() ? scope.pendingCancel() : null;
@@ -432,6 +433,16 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
     boolean endsEffect = operation instanceof Operation.Effect && effectDepth == 1;
     tracker.advance(endsEffect ? journal.position() : progressPosition());
     return scope.deliver(outcome);
+  }
+
+  /**
+   * Whether an earlier owner may have run this effect while a saga was open. Its compensation may
+   * depend on the result, so even an overdue run repeats it. Requires the lock.
+   */
+  private boolean mayRepeatSagaStep(Operation operation, long position) {
+    return operation instanceof Operation.Effect
+        && incarnation.openSagas() > 0
+        && !journal.followsOwnOutcome(position);
   }
 
   /**

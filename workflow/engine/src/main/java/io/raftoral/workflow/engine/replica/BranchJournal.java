@@ -242,6 +242,10 @@ public final class BranchJournal {
   @Nullable Outcome poll(
       Operation operation, Branch.AwaitedEvent event, BooleanSupplier interrupted) {
     branch.incarnation().guard().beforeNewStep(branch, operation);
+    if (!host.awaitIfOverdue(
+        branch, operation, () -> !canProduce() || interrupted.getAsBoolean())) {
+      return null;
+    }
     Outcome eventOutcome = branch.scope().pendingCancel() == null ? event.pollBeforeCommit() : null;
     if (eventOutcome != null || !awaitOutputCommitUnless(interrupted)) {
       return eventOutcome;

@@ -8,6 +8,7 @@ import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.RunFeature;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,6 +119,39 @@ final class RunDeadline {
    */
   boolean allowsSaga() {
     return !host.activeEpoch().equals(expiringEpoch);
+  }
+
+  /**
+   * Holds back a new step of an overdue run until its timeout is applied, so that a run which
+   * recovers after its deadline cannot outrun the timeout. Called on the branch's thread, without
+   * the lock.
+   *
+   * @return false if {@code interrupted} ended the wait
+   */
+  boolean awaitIfOverdue(Branch branch, Operation operation, BooleanSupplier interrupted) {
+    if (!isExternal(operation) || services.clock().nowMs() < info.origin().deadlineMs()) {
+      return true;
+    }
+    boolean[] timedOut = {false};
+    branch.parkUntil(
+        () -> {
+          timedOut[0] = host.isTimedOut();
+          return timedOut[0] || interrupted.getAsBoolean();
+        });
+    return timedOut[0];
+  }
+
+  /** Whether an operation acts on something outside the run, or consumes an event. */
+  private static boolean isExternal(Operation operation) {
+    return switch (operation) {
+      case Operation.Effect _,
+          Operation.Wait _,
+          Operation.Poll _,
+          Operation.StartChild _,
+          Operation.Send _ ->
+          true;
+      default -> false;
+    };
   }
 
   private void check(Epoch scheduledEpoch) {

@@ -20,6 +20,7 @@ import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -672,6 +673,11 @@ public final class RunHost implements GuardedRun {
   @Override
   public boolean isActive() {
     return !activeEpoch.isNone();
+  }
+
+  /** See {@link RunDeadline#awaitIfOverdue}. */
+  boolean awaitIfOverdue(Branch branch, Operation operation, BooleanSupplier interrupted) {
+    return deadline == null || deadline.awaitIfOverdue(branch, operation, interrupted);
   }
 
   /** Whether a saga may be opened. */

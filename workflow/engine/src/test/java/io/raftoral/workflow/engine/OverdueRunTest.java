@@ -1,0 +1,172 @@
+package io.raftoral.workflow.engine;
+
+import static io.raftoral.workflow.engine.RacingCluster.call;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.AesGcm;
+import io.raftoral.workflow.EncryptionKeys;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A run that recovers after its deadline compensates, and starts no new work. */
+class OverdueRunTest {
+  private static final long TIMEOUT_MS = 60_000;
+  private static final EncryptionKeys KEYS = EncryptionKeys.NONE.withEncrypting("k", new byte[32]);
+
+  private final List<String> ledger = new ArrayList<>();
+  private String firstEffect = "charge";
+  private EncryptionKeys keys = KEYS;
+
+  enum Outage {
+    WRONG_CODE,
+    MISSING_KEY,
+    ALL_NODES_DOWN
+  }
+
+  /** What the run does once its timer, which is due during the outage, has fired. */
+  enum Next {
+    EFFECT,
+    EFFECTS_IN_BRANCHES,
+    RETURN,
+    CONTINUE_AS_NEW
+  }
+
+  record Scenario(Rules rules, OwnersMode owners, Outage outage, Next next, boolean inSaga) {}
+
+  static List<Scenario> scenarios() {
+    List<Scenario> scenarios = new ArrayList<>();
+    for (Rules rules : Rules.values()) {
+      for (OwnersMode owners : OwnersMode.values()) {
+        for (Outage outage : Outage.values()) {
+          for (Next next : Next.values()) {
+            scenarios.add(new Scenario(rules, owners, outage, next, false));
+            scenarios.add(new Scenario(rules, owners, outage, next, true));
+          }
+        }
+      }
+    }
+    return scenarios;
+  }
+
+  private String order(WorkflowContext context, Next next) throws Exception {
+    call(context, ledger, firstEffect);
+    Callable<String> rest =
+        () -> {
+          context.sleep(Duration.ofSeconds(50));
+          return switch (next) {
+            case EFFECT, EFFECTS_IN_BRANCHES -> call(context, ledger, "ship");
+            case RETURN, CONTINUE_AS_NEW -> "done";
+          };
+        };
+    return next == Next.EFFECTS_IN_BRANCHES
+        ? context.all(List.of(rest, rest)).toString()
+        : rest.call();
+  }
+
+  private WorkflowType<String, String> type(Scenario scenario) {
+    return scenario
+        .rules()
+        .type(
+            (context, input) -> {
+              String result =
+                  scenario.inSaga()
+                      ? context.saga(
+                          saga -> {
+                            saga.compensateWith(() -> call(context, ledger, "refund"));
+                            return order(context, scenario.next());
+                          })
+                      : order(context, scenario.next());
+              if (scenario.next() == Next.CONTINUE_AS_NEW) {
+                return context.continueAsNew(input);
+              }
+              return result;
+            });
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aSagaStepWhoseResultWasLostIsRepeatedAndCompensated(Rules rules) {
+    var type =
+        rules.type(
+            (context, input) ->
+                context.saga(
+                    saga -> {
+                      context.sleep(Duration.ofSeconds(10));
+                      String receipt = call(context, ledger, "charge");
+                      saga.compensateWith(() -> call(context, ledger, "refund " + receipt));
+                      return call(context, ledger, "ship");
+                    }));
+    var cluster = new RacingCluster(Format.NEWEST, type);
+    cluster.deployed.execute(
+        new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
+    cluster.runAhead(10_000);
+    cluster.commitOnce();
+    cluster.runAhead(0);
+    assertThat(ledger).containsExactly("charge");
+
+    cluster.nodes.crash(1);
+    cluster.nodes.runtime.pass(TIMEOUT_MS);
+    cluster.nodes.elect(2);
+    cluster.nodes.advance(5_000);
+
+    assertThat(ledger).containsExactly("charge", "charge", "refund charge");
+    assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+  }
+
+  @ParameterizedTest
+  @MethodSource("scenarios")
+  void theTimeoutPrecedesEveryNewStep(Scenario scenario) {
+    var type = type(scenario);
+    var cluster = new DeployedCluster(scenario.owners(), type);
+    TestCluster nodes = cluster.three;
+    if (scenario.outage() == Outage.MISSING_KEY) {
+      nodes.reconfigure(config -> config.withEnvelopes(Envelopes.of(AesGcm.of(() -> keys))));
+      cluster.deploy(type);
+    }
+    cluster.execute(new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
+
+    switch (scenario.outage()) {
+      case WRONG_CODE -> {
+        firstEffect = "renamed";
+        cluster.deploy(type);
+        nodes.advance(TIMEOUT_MS);
+        firstEffect = "charge";
+        IntStream.rangeClosed(1, 3)
+            .forEach(node -> nodes.engine(node).views().resolveBlocked("w", true));
+      }
+      case MISSING_KEY -> {
+        keys = EncryptionKeys.NONE.withEncrypting("other", new byte[32]);
+        cluster.deploy(type);
+        nodes.advance(TIMEOUT_MS);
+        assertThat(cluster.problems("w")).isNotEmpty();
+        keys = KEYS;
+      }
+      case ALL_NODES_DOWN -> {
+        IntStream.rangeClosed(1, 3).forEach(nodes::crash);
+        nodes.runtime.pass(TIMEOUT_MS);
+        IntStream.rangeClosed(1, 3).forEach(nodes::restart);
+        nodes.elect(1);
+        nodes.settle();
+        nodes.announceAll();
+      }
+    }
+    nodes.advance(30_000);
+
+    assertThat(ledger)
+        .isEqualTo(scenario.inSaga() ? List.of("charge", "refund") : List.of("charge"));
+    assertThat(cluster.describe("w").summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+  }
+}
