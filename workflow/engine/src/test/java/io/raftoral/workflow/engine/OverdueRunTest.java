@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -94,6 +95,45 @@ class OverdueRunTest {
               }
               return result;
             });
+  }
+
+  @ParameterizedTest
+  @CsvSource({"THREADS, 45", "EDITION_1, 45", "EDITION_2, 2", "EDITION_2, 45", "EDITION_2, 2880"})
+  void aChildCompensatesBeforeItsParentAcrossAFailover(Rules rules, int outageMinutes) {
+    var child =
+        rules.type(
+            "child",
+            (context, input) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(
+                          () -> {
+                            context.sleep(Duration.ofMinutes(20));
+                            call(context, ledger, "release");
+                          });
+                      return context.receive("never", String.class);
+                    }));
+    var parent =
+        rules.type(
+            (context, input) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(() -> call(context, ledger, "refund"));
+                      return context.startChild(child, "c", input).result();
+                    }));
+    var cluster = new RacingCluster(Format.NEWEST, parent, child);
+    cluster.deployed.execute(
+        new Request.Start("w", 0, "w", DeployedCluster.json("''"), TIMEOUT_MS));
+    cluster.nodes.crash(1);
+    cluster.nodes.runtime.pass(Duration.ofMinutes(outageMinutes).toMillis());
+    cluster.nodes.elect(2);
+    cluster.nodes.advance(5_000);
+
+    cluster.nodes.elect(3);
+    cluster.nodes.advance(Duration.ofMinutes(21).toMillis());
+
+    assertThat(ledger).containsExactly("release", "refund");
+    assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
   }
 
   @ParameterizedTest

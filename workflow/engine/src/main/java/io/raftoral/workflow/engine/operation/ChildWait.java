@@ -73,7 +73,14 @@ final class ChildWait implements Branch.AwaitedEvent {
     if (cancelledMs == NOT_CANCELLED) {
       return false;
     }
-    deadlineMs = Math.min(cancelledMs, parent.origin().deadlineMs()) + COMPENSATION_WAIT_MS;
+    long latestStartMs =
+        context
+            .branch()
+            .incarnation()
+            .host()
+            .requests()
+            .compensationStartMs(parent.origin().deadlineMs());
+    deadlineMs = Math.min(cancelledMs, latestStartMs) + COMPENSATION_WAIT_MS;
     return context.services().clock().nowMs() < deadlineMs;
   }
 

@@ -437,7 +437,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
 
   /**
    * Whether an earlier owner may have run this effect while a saga was open. Its compensation may
-   * depend on the result, so even an overdue run repeats it. Requires the lock.
+   * depend on the result, so an overdue run does not hold it back. Requires the lock.
    */
   private boolean mayRepeatSagaStep(Operation operation, long position) {
     return operation instanceof Operation.Effect

@@ -176,13 +176,14 @@ final class RunDeadline {
       awaitWorkingCode(nowMs);
       return;
     }
-    long overdueMs = nowMs - deadlineMs - (host.isTimedOut() ? COMPENSATION_TIMEOUT_MS : 0);
+    long startMs = host.requests().compensationStartMs(deadlineMs);
+    long overdueMs = nowMs - startMs - (host.isTimedOut() ? COMPENSATION_TIMEOUT_MS : 0);
     // This includes a wait for a key or for the payload store.
     boolean blocked = host.blockage().isReportedAsBlocked();
     if ((blocked || delayedUntilMs == 0 && overdueMs > BLOCKED_CHECK_MS) && mayNeedCompensation()) {
       delayedUntilMs = nowMs;
     }
-    long endMs = Math.max(deadlineMs, delayedUntilMs) + COMPENSATION_TIMEOUT_MS;
+    long endMs = Math.max(startMs, delayedUntilMs) + COMPENSATION_TIMEOUT_MS;
     boolean skipCompensation =
         !RunFeature.COMPENSATION_AT_LIMITS.isIn(info.format()) || nowMs >= endMs;
     if (!skipCompensation && host.isTimedOut()) {

@@ -108,6 +108,11 @@ public record RunHead(
               signals, pending, reason, cancelObserved, timedOut, childrenCancelledMs, atMs);
     }
 
+    /** When the limited time to compensate starts. After an outage, that is past the deadline. */
+    public long compensationStartMs(long deadlineMs) {
+      return Math.max(deadlineMs, cancelledMs);
+    }
+
     public Requests withCancelObserved() {
       return new Requests(
           signals, pending, cancelReason, true, timedOut, childrenCancelledMs, cancelledMs);
