@@ -37,7 +37,13 @@ final class RunLockAnalysis {
 
   /** The methods of this package that evaluate their {@code BooleanSupplier} under the lock. */
   private static final Set<String> EVALUATES_LOCKED =
-      Set.of("parkUntil", "parkForEvent", "poll", "awaitGrantOr", "awaitOutputCommitUnless");
+      Set.of(
+          "parkUntil",
+          "parkForEvent",
+          "poll",
+          "awaitGrantOr",
+          "awaitOutputCommitUnless",
+          "awaitIfOverdue");
 
   private final Set<String> guardedFields = new TreeSet<>();
   private final Set<String> usedMembers = new HashSet<>();
