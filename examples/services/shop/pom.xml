@@ -16,7 +16,7 @@
 
   <properties>
     <java.version>25</java.version>
-    <version.raftoral>0.6.0</version.raftoral>
+    <version.raftoral>0.7.0-SNAPSHOT</version.raftoral>
     <!-- The classifier of RocksDB's jar. Without one, it has the native libraries of all platforms. -->
     <rocksdb.platform></rocksdb.platform>
   </properties>

@@ -33,7 +33,8 @@ final class FormatFields {
           read(Format.SECOND),
           read(Format.THIRD),
           read(Format.FOURTH),
-          read(Format.FIFTH));
+          read(Format.FIFTH),
+          read(Format.SIXTH));
 
   private FormatFields() {}
 

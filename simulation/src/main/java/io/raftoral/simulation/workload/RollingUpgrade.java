@@ -45,7 +45,8 @@ final class RollingUpgrade {
           new Release("0.2.0", Format.SECOND, 3),
           new Release("0.3.0", Format.THIRD, 4),
           new Release("0.4.0", Format.FOURTH, 5),
-          new Release("0.5.0", Format.FIFTH, 6));
+          new Release("0.5.0", Format.FIFTH, 6),
+          new Release("0.6.0", Format.SIXTH, 7));
 
   private static final double RETRY_NANOS = 100_000_000;
   private static final double CHECK_NANOS = 1_000_000_000;

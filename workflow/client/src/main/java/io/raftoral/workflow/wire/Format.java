@@ -34,8 +34,11 @@ public final class Format {
   /** Release 0.6.0. Commands that need this format have version 7. */
   public static final int SIXTH = 6;
 
+  /** Release 0.7.0. Commands that need this format have version 8. */
+  public static final int SEVENTH = 7;
+
   /** The newest format that this release supports. */
-  public static final int NEWEST = SIXTH;
+  public static final int NEWEST = SEVENTH;
 
   private Format() {}
 }

@@ -32,7 +32,7 @@ import java.util.List;
  */
 public final class CommandCodec {
   /** The newest command version that this release can apply. */
-  static final int APPLIER_VERSION = 7;
+  static final int APPLIER_VERSION = 8;
 
   private CommandCodec() {}
 
