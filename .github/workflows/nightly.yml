@@ -16,7 +16,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - id: list
-        run: echo "suites=$(.ci/nightly --list | jq -Rnc '[inputs]')" >> "$GITHUB_OUTPUT"
+        run: |
+          echo "::warning::The kubernetes suite is not run: it needs cgroup v1, which GitHub's runners lack."
+          echo "suites=$(.ci/nightly --list | jq -Rnc '[inputs] - ["kubernetes"]')" >> "$GITHUB_OUTPUT"
 
   # Each suite has its own job: together they approach the time limit of one.
   suite:

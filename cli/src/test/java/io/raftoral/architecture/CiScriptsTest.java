@@ -1,0 +1,99 @@
+package io.raftoral.architecture;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Runs copies of the CI scripts, with a Maven that only writes the given test report. */
+@EnabledOnOs(OS.LINUX)
+class CiScriptsTest {
+  private static final Path ROOT = Path.of(System.getProperty("raftoral.root"));
+
+  @TempDir Path checkout;
+
+  @BeforeEach
+  void copyScripts() throws IOException {
+    for (String name :
+        List.of("nightly", "common", "parts", "expected-skips", "kubernetes/suite")) {
+      write(".ci/" + name, Files.readString(ROOT.resolve(".ci/" + name)));
+    }
+    // For a user other than root, the scripts install nothing and cannot start Kubernetes.
+    write("bin/id", "#!/bin/sh\necho 1000");
+    write("bin/git", "#!/bin/sh\necho 0123456789");
+    write(
+        "mvnw",
+        """
+        #!/bin/sh
+        mkdir -p target/surefire-reports
+        cp report target/surefire-reports/TEST-all.xml
+        touch -d '1 minute' target/surefire-reports/TEST-all.xml
+        """);
+  }
+
+  @Test
+  void aSuiteThatCannotRunIsRecordedAsSkippedAndIsTriedAgain() throws Exception {
+    assertThat(run(".ci/nightly kubernetes", 77))
+        .contains("== skipped: kubernetes")
+        .doesNotContain("passed");
+    run(".ci/nightly --resume kubernetes", 77);
+
+    assertThat(results()).hasSize(2).allMatch(line -> line.endsWith("\tskipped"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "values, a.ClassShapesTest, '', passed",
+    "values, a.RenamedClassShapesTest, '', failed",
+    "races, a.QueueInterleavingsTest[1], '', passed",
+    "upgrades, a.MixedClusterTest, '', failed",
+    "rolling, a.RollingRestartIT, '', passed",
+    "rolling, a.RollingRestartIT, <skipped/>, failed"
+  })
+  void aSuitePassesOnlyIfItsTestsRan(String suite, String testClass, String outcome, String result)
+      throws Exception {
+    report(testClass, "works", outcome);
+
+    run(".ci/nightly " + suite, result.equals("passed") ? 0 : 1);
+
+    assertThat(results()).singleElement().asString().endsWith("\t" + result);
+  }
+
+  private void report(String testClass, String method, String outcome) throws IOException {
+    write(
+        "report",
+        "<testcase name=\"%s\" classname=\"%s\">\n%s\n</testcase>\n"
+            .formatted(method, testClass, outcome));
+  }
+
+  private List<String> results() throws IOException {
+    return Files.readAllLines(checkout.resolve("target/nightly.tsv"));
+  }
+
+  private void write(String name, String content) throws IOException {
+    Path file = checkout.resolve(name);
+    Files.createDirectories(file.getParent());
+    assertThat(Files.writeString(file, content).toFile().setExecutable(true)).isTrue();
+  }
+
+  private String run(String command, int expectedExitCode) throws Exception {
+    ProcessBuilder builder = new ProcessBuilder("bash", "-c", command);
+    builder.environment().clear();
+    builder.environment().put("PATH", checkout.resolve("bin") + ":" + System.getenv("PATH"));
+    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    Process process = builder.directory(checkout.toFile()).redirectErrorStream(true).start();
+    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
+    assertThat(process.waitFor()).as(output).isEqualTo(expectedExitCode);
+    return output;
+  }
+}
