@@ -510,21 +510,17 @@ final class AttemptRunner<T extends @Nullable Object> {
       boolean cancellable,
       EffectPermits.@Nullable PermitRequest request) {
     Epoch epoch = branch.effects().epoch();
-    ProgressReporter progress = new ProgressReporter(context, branch, epoch, attempt.firstPosition);
+    BranchEffects.RunningEffect running =
+        new BranchEffects.RunningEffect(
+            description(), cancellable, limitMs, options.cancellationWaitMs(), request);
+    ProgressReporter progress =
+        new ProgressReporter(context, branch, running, epoch, attempt.firstPosition);
     Supplier<TimeoutException> timeoutException =
         () -> new TimeoutException(timeoutReason(progress, limitMs));
     boolean repeatable = options.delivery() == Delivery.AT_LEAST_ONCE;
-    BranchEffects.RunningEffect running =
-        branch
-            .effects()
-            .begin(
-                description(),
-                cancellable,
-                limitMs,
-                options.cancellationWaitMs(),
-                progress,
-                repeatable ? () -> recordTimeout(timeoutException.get()) : null,
-                request);
+    branch
+        .effects()
+        .begin(running, repeatable ? () -> recordTimeout(timeoutException.get()) : null);
     bodyStarted |= cancellable;
     RunCounts.AttemptCounts attemptCounts = context.counts().new AttemptCounts();
     if (cancellable) {

@@ -6,8 +6,8 @@ import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.base.CommitGuard;
-import io.raftoral.workflow.engine.replica.AttemptReporter;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchEffects.RunningEffect;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Command;
@@ -25,7 +25,7 @@ import org.slf4j.Logger;
  * Reports are stored outside the journal: workflow code never sees them, only later attempts of the
  * same effect do.
  */
-public final class ProgressReporter implements EffectProgress, CommitGuard, AttemptReporter {
+public final class ProgressReporter implements EffectProgress, CommitGuard {
   /** How long reports are coalesced before the latest one is sent. */
   static final long COALESCE_MS = 100;
 
@@ -36,6 +36,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   private final ShortLock lock = ShortLock.outer();
   private final RunEnvironment context;
   private final Branch branch;
+  private final RunningEffect running;
   private final Epoch epoch;
   private final long firstAttemptPosition;
 
@@ -58,21 +59,21 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
   private volatile boolean heartbeatTimedOut;
 
   /**
-   * Whether the workflow has abandoned the effect. Written without the lock, because the writer
-   * holds locks for which the holder of this lock may be waiting.
-   */
-  private volatile boolean abandoned;
-
-  /**
    * Creates the progress of an attempt that has not reported yet.
    *
    * @param epoch the term or epoch in which the attempt runs
    * @param firstAttemptPosition the position of the effect's first attempt, which identifies the
    *     effect
    */
-  ProgressReporter(RunEnvironment context, Branch branch, Epoch epoch, long firstAttemptPosition) {
+  ProgressReporter(
+      RunEnvironment context,
+      Branch branch,
+      RunningEffect running,
+      Epoch epoch,
+      long firstAttemptPosition) {
     this.context = context;
     this.branch = branch;
+    this.running = running;
     this.epoch = epoch;
     this.firstAttemptPosition = firstAttemptPosition;
     reportedNanos = runtime().nanoTime();
@@ -157,7 +158,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     long position = branch.journal().nextPosition();
     try (ShortLock _ = lock.hold()) {
       byte[] json = latestReport;
-      if (sendPending && json != null && !abandoned) {
+      if (sendPending && json != null && !running.isAbandoned()) {
         // If the command is lost, a retry resumes from an earlier report.
         context
             .services()
@@ -237,12 +238,12 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
 
   @Override
   public boolean beginCommit(Duration grace) {
-    return branch.effects().beginCommit(this, RunEnvironment.saturatedMs(grace));
+    return branch.effects().beginCommit(running, RunEnvironment.saturatedMs(grace));
   }
 
   @Override
   public void endCommit(boolean committed) {
-    branch.effects().endCommit(this, committed);
+    branch.effects().endCommit(running, committed);
   }
 
   /** Calls {@code onTimeout} if no progress is reported for {@code timeoutMs}. */
@@ -275,9 +276,8 @@ public final class ProgressReporter implements EffectProgress, CommitGuard, Atte
     return heartbeatTimedOut;
   }
 
-  @Override
-  public void abandon() {
-    abandoned = true;
+  RunningEffect running() {
+    return running;
   }
 
   /** Sends the pending report of a finished effect, so that it precedes the outcome. */

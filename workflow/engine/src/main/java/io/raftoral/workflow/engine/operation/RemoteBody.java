@@ -230,7 +230,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     ProgressReporter progress = (ProgressReporter) effect.progress();
     branch.effects().setAwaitedWorker(null);
     try {
-      EngineRuntime.EngineThread bodyThread = branch.effects().bodyThread(progress);
+      EngineRuntime.EngineThread bodyThread = branch.effects().bodyThread(progress.running());
       if (bodyThread == null) {
         throw interrupted();
       }
@@ -334,12 +334,13 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
    * is retained, and the outcome of an at-most-once task is unknown.
    */
   private void timeOut(ProgressReporter progress) {
-    branch.effects().timeOut(progress);
+    branch.effects().onTimeout(progress.running());
   }
 
   /** Parks the body. The runtime consumes interrupts, so the attempt's state is checked instead. */
   private void park(ProgressReporter progress) throws InterruptedException {
-    if (branch.effects().bodyThread(progress) == null && !branch.effects().isCommitting(progress)) {
+    if (branch.effects().bodyThread(progress.running()) == null
+        && !branch.effects().isCommitting(progress.running())) {
       throw interrupted();
     }
     context.services().runtime().park();

@@ -58,7 +58,7 @@ final class TaskTransfers {
    */
   void onHandlerReturned(ProgressReporter attempt) {
     handlerReturned = true;
-    var _ = branch.effects().beginCommit(attempt, RESULT_GRACE_MS);
+    var _ = branch.effects().beginCommit(attempt.running(), RESULT_GRACE_MS);
   }
 
   Result result(
@@ -72,7 +72,7 @@ final class TaskTransfers {
 
   void end(ProgressReporter attempt, boolean accepted) {
     if (handlerReturned) {
-      branch.effects().endCommit(attempt, accepted);
+      branch.effects().endCommit(attempt.running(), accepted);
     }
   }
 }

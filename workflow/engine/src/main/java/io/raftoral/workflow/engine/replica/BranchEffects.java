@@ -76,13 +76,11 @@ public final class BranchEffects {
     /** How long a cancellation waits for the body; 0 for the default. */
     private final long cancellationWaitMs;
 
-    private final AttemptReporter progress;
-
     /**
      * Supplies the outcome to record if the effect times out and does not return; null if the next
      * incarnation determines the outcome.
      */
-    private final @Nullable Supplier<Outcome> timeoutOutcome;
+    private @Nullable Supplier<Outcome> timeoutOutcome;
 
     /** The effect's own thread; null if it runs on the branch's thread. */
     private EngineRuntime.@Nullable EngineThread thread;
@@ -95,16 +93,14 @@ public final class BranchEffects {
 
     private long token;
     private volatile boolean finished;
-    private boolean timedOut;
-    private volatile boolean cancelled;
+
+    /** Written under the run's lock. */
+    private volatile StopState state = StopState.RUNNING;
 
     /** Whether the workflow stopped waiting for the effect while the body was still running. */
-    private boolean abandoned;
+    private volatile boolean abandoned;
 
     @GuardedByRun private boolean returned;
-
-    /** Whether the effect is cancelled, and the workflow still waits for it to end. */
-    @GuardedByRun private boolean stopping;
 
     @GuardedByRun private EngineRuntime.@Nullable Cancellable stopTimer;
 
@@ -114,26 +110,29 @@ public final class BranchEffects {
      */
     @GuardedByRun private @Nullable Long commitGraceMs;
 
+    /** Delivers an interrupt that a commit has deferred; null if there is none. */
     @GuardedByRun private EngineRuntime.@Nullable Cancellable graceTimer;
 
-    @GuardedByRun private boolean interruptDeferred;
     private boolean committed;
 
-    private RunningEffect(
+    /**
+     * Creates an effect that has yet to {@linkplain BranchEffects#begin begin}.
+     *
+     * @param name describes the effect in log messages
+     * @param cancellable whether cancelling the branch interrupts the effect
+     * @param timeoutMs the timeout, or {@code EffectCall.NO_LIMIT}
+     */
+    public RunningEffect(
         String name,
         boolean cancellable,
         long timeoutMs,
         long cancellationWaitMs,
-        AttemptReporter progress,
-        @Nullable Supplier<Outcome> timeoutOutcome,
         EffectPermits.@Nullable PermitRequest permit) {
       this.permit = permit;
       this.name = name;
       this.cancellable = cancellable;
       this.timeoutMs = timeoutMs;
       this.cancellationWaitMs = cancellationWaitMs;
-      this.progress = progress;
-      this.timeoutOutcome = timeoutOutcome;
     }
 
     /** Returns the fencing token. */
@@ -154,7 +153,7 @@ public final class BranchEffects {
     }
 
     public boolean timedOut() {
-      return timedOut;
+      return state.isTimedOut();
     }
 
     /** Whether the body has committed a transaction while the workflow was still waiting for it. */
@@ -164,7 +163,7 @@ public final class BranchEffects {
 
     /** Returns whether the effect was interrupted because its branch was cancelled. */
     public boolean cancelled() {
-      return cancelled;
+      return state.isCancelled();
     }
   }
 
@@ -273,26 +272,12 @@ public final class BranchEffects {
   /**
    * Waits for the lease and registers an effect as running. All earlier outcomes must be committed.
    *
-   * @param name describes the effect in log messages
-   * @param cancellable whether cancelling the branch interrupts the effect
-   * @param timeoutMs the timeout, or {@code EffectCall.NO_LIMIT}
    * @param timeoutOutcome supplies the outcome to record if the effect times out and its body keeps
    *     this thread; null if the next incarnation determines the outcome
-   * @param permit the queue permit to release when the body returns; null if none is needed
    */
-  public RunningEffect begin(
-      String name,
-      boolean cancellable,
-      long timeoutMs,
-      long cancellationWaitMs,
-      AttemptReporter progress,
-      @Nullable Supplier<Outcome> timeoutOutcome,
-      EffectPermits.@Nullable PermitRequest permit) {
-    RunningEffect effect =
-        new RunningEffect(
-            name, cancellable, timeoutMs, cancellationWaitMs, progress, timeoutOutcome, permit);
+  public void begin(RunningEffect effect, @Nullable Supplier<Outcome> timeoutOutcome) {
+    effect.timeoutOutcome = timeoutOutcome;
     branch.parkUntil(() -> tryBegin(effect));
-    return effect;
   }
 
   /** See {@link TaskBoard#adopt}. */
@@ -318,17 +303,12 @@ public final class BranchEffects {
   }
 
   /**
-   * Returns the thread that runs the body of the attempt that owns {@code progress}, or null once
-   * that attempt has been interrupted or has ended. Any thread.
+   * Returns the thread that runs the body of an attempt, or null once that attempt has been
+   * interrupted or has ended. Any thread.
    */
-  public EngineRuntime.@Nullable EngineThread bodyThread(AttemptReporter progress) {
+  public EngineRuntime.@Nullable EngineThread bodyThread(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
-      boolean awaited =
-          running != null
-              && running.progress.equals(progress)
-              && !running.timedOut
-              && (!running.cancelled || running.stopping)
-              && !running.abandoned;
+      boolean awaited = running == effect && effect.state.isAwaited() && !effect.abandoned;
       return awaited ? branch.workingThread() : null;
     }
   }
@@ -339,16 +319,7 @@ public final class BranchEffects {
    */
   public boolean isStopping() {
     try (ShortLock _ = host.hold()) {
-      return running != null && running.stopping;
-    }
-  }
-
-  /** Times out the attempt that owns {@code progress}, if it is still running. Any thread. */
-  public void timeOut(AttemptReporter progress) {
-    try (ShortLock _ = host.hold()) {
-      if (running != null && running.progress.equals(progress)) {
-        onTimeout(running);
-      }
+      return running != null && running.state == StopState.CANCELLING;
     }
   }
 
@@ -397,7 +368,7 @@ public final class BranchEffects {
           platform
               ? services.runtime().spawnPlatform(name, task)
               : services.runtime().spawn(name, task);
-      if (effect.cancelled || effect.timedOut) {
+      if (effect.state != StopState.RUNNING) {
         effect.thread.interrupt();
         clearInterrupt();
       }
@@ -423,7 +394,7 @@ public final class BranchEffects {
   public void onBodyReturned(RunningEffect effect, boolean failed) {
     boolean failedAfterInterrupt;
     try (ShortLock _ = host.hold()) {
-      failedAfterInterrupt = failed && (effect.timedOut || effect.cancelled || effect.abandoned);
+      failedAfterInterrupt = failed && (effect.state != StopState.RUNNING || effect.abandoned);
       effect.returned = true;
       if (effect.stopTimer != null) {
         effect.stopTimer.cancel();
@@ -547,9 +518,8 @@ public final class BranchEffects {
   /** Interrupts an effect that has exceeded its timeout, if it is still running. */
   public void onTimeout(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
-      if (running == effect && !effect.timedOut && !effect.stopping) {
-        effect.timedOut = true;
-        stop(effect);
+      if (running == effect) {
+        transition(effect, effect.state.onTimeout());
       }
     }
   }
@@ -560,27 +530,27 @@ public final class BranchEffects {
    */
   void interruptIfCancelled() {
     try (ShortLock _ = host.hold()) {
-      if (running != null
-          && running.cancellable
-          && !running.cancelled
-          && branch.scope().pendingCancel() != null) {
-        RunningEffect effect = running;
-        effect.cancelled = true;
-        effect.stopping = effect.cancellationWaitMs > 0 && !effect.timedOut;
-        if (effect.stopping) {
-          effect.stopTimer =
-              services
-                  .runtime()
-                  .schedule(effect.cancellationWaitMs, () -> endCancellationWait(effect));
-        }
-        stop(effect);
+      if (running != null && running.cancellable && branch.scope().pendingCancel() != null) {
+        transition(running, running.state.onCancel(running.cancellationWaitMs > 0));
       }
     }
   }
 
+  private void transition(RunningEffect effect, StopState next) {
+    if (next == effect.state) {
+      return;
+    }
+    effect.state = next;
+    if (next == StopState.CANCELLING) {
+      effect.stopTimer =
+          services.runtime().schedule(effect.cancellationWaitMs, () -> endCancellationWait(effect));
+    }
+    stop(effect);
+  }
+
   private void endCancellationWait(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
-      effect.stopping = false;
+      effect.state = effect.state.onCancellationWaitEnded();
       if (running == effect && !effect.returned) {
         stop(effect);
       }
@@ -591,63 +561,48 @@ public final class BranchEffects {
   private void stop(RunningEffect effect) {
     if (effect.commitGraceMs == null) {
       interrupt(effect);
-      if (!effect.stopping) {
+      if (!effect.state.isAwaited()) {
         scheduleAbandon(effect, ABANDON_AFTER_MS);
       }
-    } else if (!effect.interruptDeferred) {
-      effect.interruptDeferred = true;
+    } else if (effect.graceTimer == null) {
       effect.graceTimer =
-          services
-              .runtime()
-              .schedule(effect.commitGraceMs, () -> endCommit(effect.progress, false));
+          services.runtime().schedule(effect.commitGraceMs, () -> endCommit(effect, false));
     }
   }
 
-  /**
-   * Implements {@code CommitGuard.beginCommit} for the attempt that owns {@code progress}. Any
-   * thread.
-   */
-  public boolean beginCommit(AttemptReporter progress, long graceMs) {
+  /** Implements {@code CommitGuard.beginCommit} for an attempt. Any thread. */
+  public boolean beginCommit(RunningEffect effect, long graceMs) {
     try (ShortLock _ = host.hold()) {
-      if (running == null || !running.progress.equals(progress) || running.abandoned) {
+      if (running != effect || effect.abandoned) {
         return false;
       }
-      running.commitGraceMs = graceMs;
+      effect.commitGraceMs = graceMs;
       return true;
     }
   }
 
-  /**
-   * Implements {@code CommitGuard.endCommit} for the attempt that owns {@code progress}. Any
-   * thread.
-   */
-  public void endCommit(AttemptReporter progress, boolean committed) {
+  /** Implements {@code CommitGuard.endCommit} for an attempt. Any thread. */
+  public void endCommit(RunningEffect effect, boolean committed) {
     try (ShortLock _ = host.hold()) {
-      RunningEffect effect = running;
-      if (effect == null || !effect.progress.equals(progress)) {
+      if (running != effect) {
         return;
       }
       effect.committed |= committed;
       effect.commitGraceMs = null;
       if (effect.graceTimer != null) {
         effect.graceTimer.cancel();
-      }
-      if (effect.interruptDeferred && !effect.returned) {
-        effect.interruptDeferred = false;
-        stop(effect);
+        effect.graceTimer = null;
+        if (!effect.returned) {
+          stop(effect);
+        }
       }
     }
   }
 
-  /**
-   * Whether interrupts of the attempt that owns {@code progress} are being deferred. Any thread.
-   */
-  public boolean isCommitting(AttemptReporter progress) {
+  /** Whether interrupts of an attempt are being deferred. Any thread. */
+  public boolean isCommitting(RunningEffect effect) {
     try (ShortLock _ = host.hold()) {
-      return running != null
-          && running.progress.equals(progress)
-          && !running.abandoned
-          && running.commitGraceMs != null;
+      return running == effect && !effect.abandoned && effect.commitGraceMs != null;
     }
   }
 
@@ -681,7 +636,7 @@ public final class BranchEffects {
       if (effect.thread == null) {
         // The body keeps the branch's thread. Rebuild the run on a new thread, which replays the
         // journal.
-        if (effect.timedOut && effect.timeoutOutcome != null) {
+        if (effect.timedOut() && effect.timeoutOutcome != null) {
           recordTimeoutOutcome(effect.timeoutOutcome.get());
         }
         host.discardAndRebuild("an effect did not return after an interrupt");
@@ -705,7 +660,6 @@ public final class BranchEffects {
   private void markAbandoned(RunningEffect effect) {
     if (!effect.abandoned && !effect.returned) {
       effect.abandoned = true;
-      effect.progress.abandon();
       services.abandonedEffects().onAbandoned();
       if (effect.thread != null) {
         effect.thread.discard(false);

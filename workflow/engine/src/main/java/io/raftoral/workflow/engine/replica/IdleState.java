@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -36,16 +37,9 @@ public record IdleState(
       if (host.residency().hasEvictedTasks()) {
         return null;
       }
-      Residency.Suspension suspension = host.residency().suspension();
-      if (suspension != null) {
-        long wakeMs = Math.min(suspension.untilMs(), host.info().origin().deadlineMs());
-        return idleState(
-            host,
-            services,
-            minSleepMs,
-            services.runtime().nanoTime() - suspension.sinceNanos(),
-            wakeMs,
-            List.of());
+      IdleWait evicted = host.residency().idleWait();
+      if (evicted != null) {
+        return idleState(host, services, minSleepMs, evicted, List.of());
       }
       Incarnation incarnation = host.incarnation();
       if (!host.isActive()
@@ -54,9 +48,6 @@ public record IdleState(
           || !incarnation.allConfirmed()) {
         return null;
       }
-      long nowNanos = services.runtime().nanoTime();
-      long untilMs = host.info().origin().deadlineMs();
-      long idleNanos = Long.MAX_VALUE;
       if (incarnation.branches().stream()
               .filter(branch -> branch.effects().awaitedPermit() != null)
               .count()
@@ -80,11 +71,10 @@ public record IdleState(
             }
             awaitedPermits.add(requestNumber.getAsLong());
           }
-          untilMs = Math.min(untilMs, branch.idleUntilMs());
-          idleNanos = Math.min(idleNanos, nowNanos - branch.lastProgressNanos());
         }
       }
-      return idleState(host, services, minSleepMs, idleNanos, untilMs, awaitedPermits);
+      IdleWait waiting = IdleWait.of(incarnation, RunHead.NEVER, services.runtime().nanoTime());
+      return idleState(host, services, minSleepMs, waiting, awaitedPermits);
     }
   }
 
@@ -92,9 +82,10 @@ public record IdleState(
       RunHost host,
       RunServices services,
       long minSleepMs,
-      long idleNanos,
-      long untilMs,
+      IdleWait waiting,
       List<Long> awaitedPermits) {
+    long untilMs = Math.min(waiting.untilMs(), host.info().origin().deadlineMs());
+    long idleNanos = services.runtime().nanoTime() - waiting.sinceNanos();
     return untilMs - services.clock().nowMs() < minSleepMs
         ? null
         : new IdleState(idleNanos, untilMs, host.revision(), host.activeEpoch(), awaitedPermits);

@@ -58,7 +58,7 @@ public final class Residency implements RunMemory.Resident {
   /** The estimated size of the present incarnation. */
   @GuardedByRun private long sizeBytes;
 
-  @GuardedByRun private @Nullable Suspension suspension;
+  @GuardedByRun private @Nullable IdleWait idleWait;
 
   /**
    * What the run was waiting for when it was suspended. Kept while it is queued, so that failing
@@ -74,15 +74,6 @@ public final class Residency implements RunMemory.Resident {
 
   @GuardedByRun private EngineRuntime.@Nullable Cancellable alarm;
   @GuardedByRun private @Nullable Long sleepProposedNanos;
-
-  /**
-   * What an evicted run waits for.
-   *
-   * @param untilMs when its first timer is due, on the group's clock; {@link RunHead#NEVER} if it
-   *     has none
-   * @param sinceNanos since when all its branches have waited
-   */
-  public record Suspension(long untilMs, long sinceNanos) {}
 
   Residency(RunHost host, RunServices services, SleepScheduler sleepScheduler) {
     this.host = host;
@@ -220,8 +211,8 @@ public final class Residency implements RunMemory.Resident {
   }
 
   /** How the run waits if it is suspended, otherwise null. */
-  public @Nullable Suspension suspension() {
-    return suspension;
+  @Nullable IdleWait idleWait() {
+    return idleWait;
   }
 
   /**
@@ -276,16 +267,9 @@ public final class Residency implements RunMemory.Resident {
 
   private boolean trySuspend(Incarnation incarnation) {
     // When the run times out, only its threads know whether it has a saga to compensate.
-    long untilMs = host.isTimedOut() ? RunHead.NEVER : host.info().origin().deadlineMs();
-    long nowNanos = services.runtime().nanoTime();
-    long idleNanos = Long.MAX_VALUE;
-    for (Branch branch : incarnation.branches()) {
-      if (!branch.isFinished()) {
-        untilMs = Math.min(untilMs, branch.idleUntilMs());
-        idleNanos = Math.min(idleNanos, nowNanos - branch.lastProgressNanos());
-      }
-    }
-    if (untilMs <= services.clock().nowMs()) {
+    long deadlineMs = host.isTimedOut() ? RunHead.NEVER : host.info().origin().deadlineMs();
+    IdleWait waiting = IdleWait.of(incarnation, deadlineMs, services.runtime().nanoTime());
+    if (waiting.untilMs() <= services.clock().nowMs()) {
       return false;
     }
     List<TaskBoard.Offer> tasks =
@@ -298,7 +282,7 @@ public final class Residency implements RunMemory.Resident {
     }
     List<TaskBoard.Offer> evicted =
         tasks.stream().filter(task -> task.tryEvict(this::resumeForWorker)).toList();
-    suspend(new Suspension(untilMs, nowNanos - idleNanos), evicted);
+    suspend(waiting, evicted);
     if (evicted.size() < tasks.size()) {
       // A worker has reserved a task in the meantime.
       resume();
@@ -327,10 +311,10 @@ public final class Residency implements RunMemory.Resident {
     }
   }
 
-  private void suspend(Suspension waiting, List<TaskBoard.Offer> tasks) {
+  private void suspend(IdleWait waiting, List<TaskBoard.Offer> tasks) {
     List<RunActivity> waitsFor = sleepScheduler.summarizeWaits(host);
     unload(true);
-    suspension = waiting;
+    idleWait = waiting;
     evictedTasks = tasks;
     setActivities(waitsFor);
     setAlarm(waiting);
@@ -343,19 +327,19 @@ public final class Residency implements RunMemory.Resident {
     }
   }
 
-  private void setAlarm(Suspension waiting) {
-    if (waiting.untilMs != RunHead.NEVER) {
+  private void setAlarm(IdleWait waiting) {
+    if (waiting.untilMs() != RunHead.NEVER) {
       long delayMs =
           Math.clamp(
-              waiting.untilMs - services.clock().nowMs(), 1, services.runtime().longestWaitMs());
+              waiting.untilMs() - services.clock().nowMs(), 1, services.runtime().longestWaitMs());
       alarm = services.runtime().schedule(delayMs, this::checkTimer);
     }
   }
 
   private void checkTimer() {
     try (ShortLock _ = host.hold()) {
-      Suspension waiting = suspension;
-      if (waiting != null && services.clock().nowMs() < waiting.untilMs) {
+      IdleWait waiting = idleWait;
+      if (waiting != null && services.clock().nowMs() < waiting.untilMs()) {
         cancelAlarm();
         setAlarm(waiting);
       } else {
@@ -366,7 +350,7 @@ public final class Residency implements RunMemory.Resident {
 
   /** Loads the run if it is suspended, because what it waits for may have happened. */
   void resume() {
-    if (suspension != null) {
+    if (idleWait != null) {
       host.load();
     }
   }
@@ -381,7 +365,7 @@ public final class Residency implements RunMemory.Resident {
 
   private void endSuspension() {
     sleepProposedNanos = null;
-    suspension = null;
+    idleWait = null;
     cancelAlarm();
   }
 

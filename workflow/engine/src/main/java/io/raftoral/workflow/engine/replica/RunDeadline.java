@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
+import static io.raftoral.workflow.engine.replica.DeadlineFacts.BLOCKED_CHECK_MS;
+
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -13,24 +15,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Enforces a run's timeout on the active node. A run that exceeds it is ended, unless it has an
- * open saga: then it is cancelled and gets {@link #COMPENSATION_TIMEOUT_MS} to compensate.
+ * open saga: then it is cancelled and gets {@link DeadlineFacts#COMPENSATION_TIMEOUT_MS} to
+ * compensate.
  *
  * <p>Only the run's threads know whether a saga is open, and only after they have replayed the
  * journal. Once this class has decided that none is open, no saga can be opened. Guarded by the
  * run's lock.
  */
 final class RunDeadline {
-  /** How long a run may compensate after its timeout: one hour. */
-  static final long COMPENSATION_TIMEOUT_MS = 3_600_000;
 
   /** The delay before the expiry is proposed again. */
   private static final long RETRY_MS = 1_000;
-
-  /**
-   * How often a blocked replica is checked. A check that is later than this was delayed by an
-   * outage.
-   */
-  private static final long BLOCKED_CHECK_MS = 60_000;
 
   /**
    * After this many checks (a few seconds), a thread that is still running past its last entry
@@ -164,50 +159,55 @@ final class RunDeadline {
 
   private void check() {
     long nowMs = services.clock().nowMs();
+    DeadlineFacts facts = collectFacts(nowMs);
+    delayedUntilMs = facts.delayedUntilMs(delayedUntilMs);
+    switch (facts.phase(delayedUntilMs)) {
+      case NOT_DUE -> scheduleCheckAt(facts.deadlineMs());
+      case BLOCKED -> awaitWorkingCode(nowMs);
+      case EXPIRED -> endRun(nowMs);
+      case COMPENSATING ->
+          scheduleCheckAt(
+              facts.reportedAsBlocked()
+                  ? nowMs + BLOCKED_CHECK_MS
+                  : facts.compensationEndMs(delayedUntilMs));
+      case QUEUED -> scheduleCheckIn(RETRY_MS);
+      case DUE -> timeOutAfterReplay(nowMs);
+    }
+  }
+
+  private DeadlineFacts collectFacts(long nowMs) {
     long deadlineMs = info.origin().deadlineMs();
-    if (nowMs < deadlineMs) {
-      scheduleCheckAt(deadlineMs);
-      return;
-    }
-    if (RunFeature.COMPENSATION_AT_LIMITS.isIn(info.format())
-        && host.blockage().isBlocked()
-        && mayNeedCompensation()) {
-      delayedUntilMs = nowMs;
-      awaitWorkingCode(nowMs);
-      return;
-    }
-    long startMs = host.requests().compensationStartMs(deadlineMs);
-    long overdueMs = nowMs - startMs - (host.isTimedOut() ? COMPENSATION_TIMEOUT_MS : 0);
-    // This includes a wait for a key or for the payload store.
-    boolean blocked = host.blockage().isReportedAsBlocked();
-    if ((blocked || delayedUntilMs == 0 && overdueMs > BLOCKED_CHECK_MS) && mayNeedCompensation()) {
-      delayedUntilMs = nowMs;
-    }
-    long endMs = Math.max(startMs, delayedUntilMs) + COMPENSATION_TIMEOUT_MS;
-    boolean skipCompensation =
-        !RunFeature.COMPENSATION_AT_LIMITS.isIn(info.format()) || nowMs >= endMs;
-    if (!skipCompensation && host.isTimedOut()) {
-      scheduleCheckAt(blocked ? nowMs + BLOCKED_CHECK_MS : endMs);
-      return;
-    }
+    return new DeadlineFacts(
+        nowMs,
+        deadlineMs,
+        host.requests().compensationStartMs(deadlineMs),
+        RunFeature.COMPENSATION_AT_LIMITS.isIn(info.format()),
+        mayNeedCompensation(),
+        host.isTimedOut(),
+        host.blockage().isBlocked(),
+        host.blockage().isReportedAsBlocked(),
+        host.residency().isQueued());
+  }
+
+  private void timeOutAfterReplay(long nowMs) {
     Incarnation incarnation = host.incarnation();
-    if (!skipCompensation && host.residency().isQueued()) {
-      scheduleCheckIn(RETRY_MS);
-      return;
-    }
-    if (!skipCompensation && (incarnation == null || !isReplayComplete(incarnation))) {
+    if (incarnation == null || !isReplayComplete(incarnation)) {
       scheduleCheckIn(services.backoffMs(replayChecks++));
-      return;
+    } else if (incarnation.openSagas() > 0) {
+      proposeExpiry(nowMs, true);
+    } else {
+      endRun(nowMs);
     }
-    boolean compensate = !skipCompensation && incarnation != null && incarnation.openSagas() > 0;
-    if (!compensate) {
-      expiringEpoch = host.activeEpoch();
-      if (incarnation != null) {
-        // Otherwise the journal could lack the outcomes that have finished a saga.
-        incarnation.branches().forEach(branch -> branch.journal().writer().flushBeforeEnd());
-      }
+  }
+
+  private void endRun(long nowMs) {
+    Incarnation incarnation = host.incarnation();
+    expiringEpoch = host.activeEpoch();
+    if (incarnation != null) {
+      // Otherwise the journal could lack the outcomes that have finished a saga.
+      incarnation.branches().forEach(branch -> branch.journal().writer().flushBeforeEnd());
     }
-    proposeExpiry(nowMs, compensate);
+    proposeExpiry(nowMs, false);
   }
 
   /**

@@ -143,7 +143,7 @@ public final class Settlement {
     if (host.blockage().isReportedAsBlocked()) {
       return applied == 0 ? NOT_STARTED : applied;
     }
-    return host.residency().suspension() != null ? applied : UNSETTLED;
+    return host.residency().idleWait() != null ? applied : UNSETTLED;
   }
 
   private boolean haveAllYielded(Incarnation current) {

@@ -1,0 +1,49 @@
+package io.raftoral.workflow.engine.replica;
+
+/**
+ * Whether and why the engine is stopping an attempt of a side effect. An event that does not apply
+ * to a state leaves it unchanged, because timers race with each other and with cancellations.
+ */
+enum StopState {
+  RUNNING,
+
+  /** Interrupted by a cancellation. The cancellation wait replaces the attempt's timeout. */
+  CANCELLING,
+
+  CANCELLED,
+  TIMED_OUT,
+  CANCELLED_AND_TIMED_OUT;
+
+  StopState onTimeout() {
+    return switch (this) {
+      case RUNNING -> TIMED_OUT;
+      case CANCELLED -> CANCELLED_AND_TIMED_OUT;
+      case CANCELLING, TIMED_OUT, CANCELLED_AND_TIMED_OUT -> this;
+    };
+  }
+
+  StopState onCancel(boolean hasCancellationWait) {
+    return switch (this) {
+      case RUNNING -> hasCancellationWait ? CANCELLING : CANCELLED;
+      case TIMED_OUT -> CANCELLED_AND_TIMED_OUT;
+      case CANCELLING, CANCELLED, CANCELLED_AND_TIMED_OUT -> this;
+    };
+  }
+
+  StopState onCancellationWaitEnded() {
+    return this == CANCELLING ? CANCELLED : this;
+  }
+
+  boolean isTimedOut() {
+    return this == TIMED_OUT || this == CANCELLED_AND_TIMED_OUT;
+  }
+
+  boolean isCancelled() {
+    return this == CANCELLING || this == CANCELLED || this == CANCELLED_AND_TIMED_OUT;
+  }
+
+  /** Whether the workflow still waits for the body's result. */
+  boolean isAwaited() {
+    return this == RUNNING || this == CANCELLING;
+  }
+}
