@@ -367,6 +367,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
     playback.await(() -> false);
     cluster.awaitEnd(id);
     cluster.heal();
+    session.awaitExternalCalls();
     session.awaitCatchUp();
     session.awaitShadows();
   }

@@ -13,6 +13,7 @@ import io.raftoral.simulation.plan.SimPlan.Workload;
 import io.raftoral.simulation.trace.Trace;
 import io.raftoral.simulation.workflow.EngineSetup;
 import io.raftoral.simulation.workflow.EngineThreads;
+import io.raftoral.simulation.workflow.ExternalCalls;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.workflow.StateKey;
 import io.raftoral.simulation.world.SimRandom;
@@ -121,6 +122,7 @@ final class Session {
   private final Setup setup;
   private final UserErrors userErrors;
   private final SimulatedWorkers workers;
+  private final ExternalCalls externalCalls;
 
   /** For each deployment, newest first, the types that its nodes had before. */
   private final Deque<Map<Integer, List<WorkflowType<?, ?>>>> rollbacks = new ArrayDeque<>();
@@ -145,6 +147,7 @@ final class Session {
     this.size = size;
     this.envelopes = envelopes;
     world = new World(seed);
+    externalCalls = new ExternalCalls(world, this::nowMs);
     Knobs knobs =
         new Knobs(
             20,
@@ -292,6 +295,10 @@ final class Session {
     return workers;
   }
 
+  ExternalCalls externalCalls() {
+    return externalCalls;
+  }
+
   ClusterControl control() {
     return control;
   }
@@ -369,6 +376,13 @@ final class Session {
         () -> "workflow " + workflowId + " has not ended",
         () -> userErrors.unfinished(workflowId),
         done);
+    // Otherwise a test would check its fake service before an interrupted call has taken effect.
+    awaitUntil(externalCalls.lastInterruptedDueMs(), () -> false);
+  }
+
+  /** Advances time until the external calls that are now in flight have taken effect. */
+  void awaitExternalCalls() {
+    awaitUntil(externalCalls.lastDueMs(), () -> false);
   }
 
   /** Runs events, skipping idle time, until the condition holds. */
@@ -429,7 +443,7 @@ final class Session {
       callers.enter(
           () -> {
             while (!stopCondition.getAsBoolean()) {
-              step(Math.min(untilMs, callers.untilMs()));
+              step(Math.min(untilMs, Math.min(callers.untilMs(), externalCalls.nextDueMs())));
             }
           });
     }
@@ -491,6 +505,7 @@ final class Session {
       control.kill(nodeToKill);
       world.after(DOWN_NANOS, nodeToKill, EventKind.PROCESS, () -> control.restart(nodeToKill));
     }
+    externalCalls.processDue();
     callers.wakeWaiters();
     check();
   }
@@ -636,6 +651,7 @@ final class Session {
 
     @Override
     public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
+      runtime.connectTo(externalCalls);
       return typesOf(node);
     }
 

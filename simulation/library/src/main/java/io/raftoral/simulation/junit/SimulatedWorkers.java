@@ -60,6 +60,7 @@ final class SimulatedWorkers implements SimWorker.Environment {
   /** Creates the process of a worker. */
   SimWorker newProcess() {
     SimWorker process = new SimWorker(world, "worker." + ++processCount, this, threads);
+    process.connectTo(session.externalCalls());
     processes.add(process);
     return process;
   }

@@ -58,8 +58,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Nodes are named {@code n1}, {@code n2} and so on. Virtual time advances only in {@link
  * #advance}, and while a method of this class or of {@link SimulatedRun} waits. Idle time is
- * skipped, so a 30-day sleep takes milliseconds. Side effects take no virtual time. Tests are
- * deterministic.
+ * skipped, so a 30-day sleep takes milliseconds. Side effects take no virtual time, unless they
+ * make a {@link SimulatedCall}. Tests are deterministic.
  *
  * <p>Workflow code and side effects run on the test's thread, or on threads that it schedules. They
  * must not block on anything outside the simulation, such as {@code Thread.sleep} or a socket,

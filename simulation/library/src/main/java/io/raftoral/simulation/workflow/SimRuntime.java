@@ -84,6 +84,7 @@ public final class SimRuntime implements EngineRuntime {
   private World.@Nullable Event timerEvent;
   private long timerEventNanos;
   private long generation;
+  private @Nullable ExternalCalls externalCalls;
 
   /** A timer's deadline, on a clock that includes skipped time. */
   private record TimerDeadline(long atNanos, long order) implements Comparable<TimerDeadline> {
@@ -264,6 +265,16 @@ public final class SimRuntime implements EngineRuntime {
   /** The runtime of the side effect that the calling thread runs, null if it runs none. */
   public static @Nullable SimRuntime ofEffect() {
     return OF_EFFECT.isBound() ? OF_EFFECT.get() : null;
+  }
+
+  /** Lets this process's side effects call simulated services. */
+  public void connectTo(ExternalCalls calls) {
+    externalCalls = calls;
+  }
+
+  /** Returns null if the simulation has no external services. */
+  public @Nullable ExternalCalls externalCalls() {
+    return externalCalls;
   }
 
   /** Sets a listener that is called on a side effect's thread before and after its body. */

@@ -117,6 +117,11 @@ public final class SimWorker implements WorkerRuntime {
         });
   }
 
+  /** Lets this worker's tasks call simulated services. */
+  public void connectTo(ExternalCalls calls) {
+    runtime.connectTo(calls);
+  }
+
   /** Kills the process. Its threads never run again. */
   public void kill() {
     alive = false;

@@ -78,6 +78,34 @@ public final class ClusterStepper {
     return points.points().stream().map(Position::new).toList();
   }
 
+  /** Advances until a wall-clock time, unless the condition holds in an idle cluster before. */
+  public boolean advanceUntil(long untilMs, BooleanSupplier done) {
+    long[] checkedIndex = {-1};
+    boolean[] holds = {false};
+    return session.awaitUntil(
+        untilMs,
+        () -> {
+          long committed = session.control().committed();
+          if (!holds[0] && committed != checkedIndex[0] && session.control().isIdle()) {
+            checkedIndex[0] = committed;
+            holds[0] = done.getAsBoolean();
+          }
+          return holds[0];
+        });
+  }
+
+  public void awaitExternalCalls() {
+    session.awaitExternalCalls();
+  }
+
+  /** Crashes all nodes and workers, and restarts them after the given time. */
+  public void blackOut(Duration duration) {
+    cluster.nodes().forEach(cluster::kill);
+    cluster.killWorkers();
+    session.control().skipTime(duration.toNanos());
+    cluster.heal();
+  }
+
   /** Advances without skipping idle time, so that waiting runs fall asleep. */
   public void advanceSlowly(Duration duration) {
     session.runFor(duration, () -> false);

@@ -46,7 +46,7 @@ record Builds(Program program, int edition, Class<?> first, Class<?> next) {
     return builds;
   }
 
-  private static List<Class<?>> compile(List<String> sources, Path parent) {
+  static List<Class<?>> compile(List<String> sources, Path parent) {
     List<JavaFileObject> files = new ArrayList<>();
     for (String source : sources) {
       String name = "p" + files.size();
