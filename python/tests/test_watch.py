@@ -58,3 +58,8 @@ class WatchTest(unittest.TestCase):
         self.console.script("changes", page("1", "B"), page("1", ""), page("1", "a"))
         self.assertEqual(self.client.await_value("w", "v", lambda value: True, 0), "B")
         self.assertRaises(TimeoutError, self.client.await_value, "w", "v", lambda value: False, 0)
+
+    def test_a_wait_starts_with_the_settled_value_unless_the_console_is_older(self) -> None:
+        self.console.script("changes", problem(400, "BAD_REQUEST"), page("1", "a"))
+        self.assertEqual(self.client.await_value("w", "v", lambda value: True), "a")
+        self.assertEqual([self.query(), self.query()], ["after=settled&waitSeconds=0", "after=latest&waitSeconds=0"])

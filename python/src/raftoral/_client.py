@@ -107,11 +107,13 @@ class Client:
     ) -> Any:
         """Tests a variable's last assigned value and each later one, and returns the first match.
 
+        Waits up to a second for earlier messages, and skips the last value if they replace it.
+
         Raises `TimeoutError`, or `Rejected` with the code `RUN_ENDED` if the run ends without a match.
         """
         deadline = math.inf if timeout_seconds is None else time.monotonic() + timeout_seconds
         subject = f"variable {variable} of workflow {workflow_id}"
-        cursor, wait = "latest", 0
+        cursor, wait = "latest" if timeout_seconds == 0 else "settled", 0
         held: list[Any] = []
         while True:
             page = self._changes(workflow_id, variable, cursor, wait)
@@ -133,7 +135,13 @@ class Client:
 
     def _changes(self, workflow_id: str, variable: str, cursor: str, wait: int) -> Any:
         query = urlencode({"after": cursor, "waitSeconds": wait})
-        return self._send(path("runs", workflow_id, "variables", variable, "changes") + "?" + query, None, {}, wait)
+        try:
+            return self._send(path("runs", workflow_id, "variables", variable, "changes") + "?" + query, None, {}, wait)
+        except Rejected as rejected:
+            if cursor != "settled" or rejected.status != 400:
+                raise
+        # A console of release 0.6.0 does not know this cursor.
+        return self._changes(workflow_id, variable, "latest", wait)
 
     def signal(self, workflow_id: str, name: str, value: object = None, *, request_id: str | None = None) -> None:
         """Returns once the signal is committed."""

@@ -3,13 +3,15 @@ package io.raftoral.examples.manual;
 import io.raftoral.workflow.Change;
 import io.raftoral.workflow.TypedRun;
 import java.time.Duration;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
 /** The manual's examples of watches. */
 class WatchesPage {
   String await(TypedRun<?, ?> run, Duration timeout) {
-    String status = run.awaitValue("status", String.class, "PAID"::equals, timeout);
+    String status =
+        run.awaitValue("status", String.class, Set.of("PAID", "SHIPPED")::contains, timeout);
     return status;
   }
 

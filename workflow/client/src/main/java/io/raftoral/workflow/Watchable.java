@@ -43,7 +43,9 @@ public interface Watchable {
 
   /**
    * Waits until a variable satisfies a condition, and returns that value. The calling thread tests
-   * the last assigned value and each later one, but none that was replaced before this call.
+   * the last assigned value and each later one, but none that was replaced before this call. Before
+   * it accepts the last value, it waits up to a second for the run to process earlier messages, and
+   * skips that value if it has been replaced by then.
    *
    * @param timeout how long to wait; reading the last value may take five seconds regardless
    * @throws StillRunningException if no value matched in time

@@ -421,7 +421,7 @@ paths:
         A deleted run is a 404. These are a 400: an undeclared variable, a cursor from before a restore, a run with the `THREADS`
         scheduler, and an encrypted value without `--console-values`.
       parameters:
-        - {name: after, in: query, description: "A cursor, or `latest` to start with the last assigned value. By default, the beginning of the newest run", schema: {type: string}}
+        - {name: after, in: query, description: "A cursor, or `latest` to start with the last assigned value. `settled` also waits up to a second for earlier messages, and omits that value if they replace it. By default, the beginning of the newest run", schema: {type: string}}
         - {name: waitSeconds, in: query, description: "How long to wait if there is no change", schema: {type: integer, minimum: 0, maximum: 60, default: 30}}
         - {$ref: "#/components/parameters/values"}
       responses:

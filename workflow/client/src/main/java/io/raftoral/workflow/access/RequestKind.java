@@ -103,7 +103,14 @@ public record RequestKind(
       case Request.ListRuns r -> row(READ, ROUTINE, "list", GENERAL, RECEIVER);
       case Request.Search r -> row(READ, ROUTINE, "other", GENERAL, RECEIVER);
       case Request.ReadExport r -> row(READ, ROUTINE, "other", GENERAL, RECEIVER);
-      case Request.AskRecovery r -> row(READ, NONE, "other", GENERAL, RECEIVER);
+      case Request.AskInbox r -> row(READ, NONE, "other", GENERAL, RECEIVER);
+      case Request.AskRecovery r ->
+          row(
+              r.equals(Request.AskRecovery.STATE_ONLY) ? DISCOVER : READ,
+              NONE,
+              "other",
+              GENERAL,
+              RECEIVER);
       case Request.AskQueues r -> row(READ, NONE, "queues", GENERAL, RECEIVER);
       case Request.AskSchedules r -> row(READ, NONE, "schedules", GENERAL, RECEIVER);
       case Request.AskStatistics r -> row(READ, NONE, "other", GENERAL, RECEIVER);
@@ -178,6 +185,7 @@ public record RequestKind(
       case Request.AskTypes ignored -> "the workflow types";
       case Request.AskStatistics ignored -> "the counts of runs";
       case Request.AskSchedules ignored -> "the schedules";
+      case Request.AskInbox ask -> "the pending messages of workflow \"" + ask.workflowId() + "\"";
       case Request.AskRecovery ignored -> "the state of the recovery";
       case Request.AskQueues ignored -> "the queues";
       case Request.OfWorker worker -> "the tasks of " + worker.node();

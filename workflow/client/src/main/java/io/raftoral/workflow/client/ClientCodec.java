@@ -147,6 +147,11 @@ public final class ClientCodec {
       case Request.PutQueue put -> out.setPutQueue(QueueCodec.encode(put));
       case Request.ChangeQueue change -> out.setChangeQueue(QueueCodec.encode(change));
       case Request.AskRecovery ask -> out.setAskRecovery(ask.afterId());
+      case Request.AskInbox ask ->
+          out.setAskInbox(
+              ClientProto.AskInbox.newBuilder()
+                  .setWorkflowId(ask.workflowId())
+                  .setAfterSequence(ask.afterSequence()));
       case Request.ChangeRecovery change -> out.setChangeRecovery(WireCodec.encode(change));
       case Request.AskQueues ask ->
           out.setAskQueues(ClientProto.AskQueues.newBuilder().setName(ask.name()));
@@ -367,6 +372,9 @@ public final class ClientCodec {
           case PUT_QUEUE -> QueueMessages.checked(() -> QueueCodec.decode(in.getPutQueue()));
           case CHANGE_QUEUE -> QueueMessages.checked(() -> QueueCodec.decode(in.getChangeQueue()));
           case ASK_RECOVERY -> new Request.AskRecovery(in.getAskRecovery());
+          case ASK_INBOX ->
+              new Request.AskInbox(
+                  in.getAskInbox().getWorkflowId(), in.getAskInbox().getAfterSequence());
           case CHANGE_RECOVERY -> WireCodec.decode(in.getChangeRecovery());
           case ASK_QUEUES -> new Request.AskQueues(in.getAskQueues().getName());
           case ASK_SCHEDULES -> new Request.AskSchedules(in.getAskSchedules().getId());
@@ -492,6 +500,7 @@ public final class ClientCodec {
       case Answer.Listed listed -> out.setPage(RunCodec.encode(listed));
       case Answer.History history -> out.setHistory(RunCodec.encode(history));
       case Answer.Replicas replicas -> out.setReplicas(RunCodec.encode(replicas.replicas()));
+      case Answer.Inbox inbox -> out.setInboxPage(inbox.page());
       case Answer.RecoveryPage page ->
           out.setRecoveryPage(
               ClientProto.RecoveryPage.newBuilder()
@@ -564,6 +573,7 @@ public final class ClientCodec {
           case PAGE -> RunCodec.decode(in.getPage());
           case HISTORY -> RunCodec.decode(in.getHistory());
           case REPLICAS -> new Answer.Replicas(RunCodec.decode(in.getReplicas()));
+          case INBOX_PAGE -> new Answer.Inbox(in.getInboxPage());
           case RECOVERY_PAGE ->
               new Answer.RecoveryPage(
                   in.getRecoveryPage().getState(), in.getRecoveryPage().getHeldIdsList());

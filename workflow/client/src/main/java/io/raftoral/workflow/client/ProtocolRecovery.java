@@ -1,5 +1,6 @@
 package io.raftoral.workflow.client;
 
+import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.RefusedException;
@@ -12,11 +13,11 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Implements {@link ClusterRecovery} over the client protocol. */
-record ProtocolRecovery(Function<Request, Answer> sender) implements ClusterRecovery {
+/** Implements {@link ClusterRecovery} over the client protocol, and further steps for the CLI. */
+public record ProtocolRecovery(Function<Request, Answer> sender) implements ClusterRecovery {
   @Override
   public Status status() {
-    RecoveryState state = read("").state();
+    RecoveryState state = read(Request.AskRecovery.STATE_ONLY.afterId()).state();
     return new Status(
         state.getAllHeld(),
         state.getHeldIds(),
@@ -34,7 +35,7 @@ record ProtocolRecovery(Function<Request, Answer> sender) implements ClusterReco
 
   @Override
   public void resumeExcept(Collection<String> workflowIds) {
-    sendInPages(Kind.KEEP_HELD, workflowIds);
+    keepHeld(workflowIds);
     send(Kind.RESUME_OTHERS, List.of());
   }
 
@@ -46,6 +47,37 @@ record ProtocolRecovery(Function<Request, Answer> sender) implements ClusterReco
   @Override
   public void confirmOriginalGone() {
     send(Kind.CONFIRM_ORIGINAL_GONE, List.of());
+  }
+
+  /** Excepts workflows from a later {@link #resumeExcept}. */
+  public void keepHeld(Collection<String> workflowIds) {
+    sendInPages(Kind.KEEP_HELD, workflowIds);
+  }
+
+  /** Returns the messages that the newest run has not received, oldest first. */
+  public List<InboxPage.Entry> pendingMessages(String workflowId) {
+    return Stream.iterate(
+            inbox(workflowId, 0),
+            page -> !page.isEmpty(),
+            page -> inbox(workflowId, page.getLast().getSequence()))
+        .flatMap(List::stream)
+        .toList();
+  }
+
+  private List<InboxPage.Entry> inbox(String workflowId, long afterSequence) {
+    Answer answer = sender.apply(new Request.AskInbox(workflowId, afterSequence));
+    return ProtocolClient.expected(Answer.Inbox.class, answer).page().getEntriesList();
+  }
+
+  /** Removes pending messages of a held workflow. Resending them then has no effect. */
+  public void discardMessages(String workflowId, List<String> requestIds) {
+    int size = Request.ChangeRecovery.MAX_IDS - 1;
+    for (int from = 0; from < requestIds.size(); from += size) {
+      send(
+          Kind.DISCARD_MESSAGES,
+          Stream.concat(Stream.of(workflowId), requestIds.stream().skip(from).limit(size))
+              .toList());
+    }
   }
 
   private void sendInPages(Kind kind, Collection<String> ids) {

@@ -182,7 +182,10 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
           new Answer.Answered(envelopes.open("the answer", answered.json()));
       case Answer.Changes page ->
           new Answer.Changes(
-              page.entries().stream().map(this::opened).toList(), page.cursor(), page.ended());
+              page.entries().stream().map(this::opened).toList(),
+              page.cursor(),
+              page.ended(),
+              page.unsettled());
       case Answer.Failed failed -> {
         Result.Failure failure =
             failed.failure() == null ? null : SealedResults.show(envelopes, failed.failure());

@@ -105,7 +105,11 @@ final class WaitCodec {
   }
 
   static ClientProto.Changes.Builder encode(Answer.Changes page) {
-    var out = ClientProto.Changes.newBuilder().setCursor(page.cursor()).setEnded(page.ended());
+    var out =
+        ClientProto.Changes.newBuilder()
+            .setCursor(page.cursor())
+            .setEnded(page.ended())
+            .setUnsettled(page.unsettled());
     for (Answer.Changes.Entry entry : page.entries()) {
       out.addEntriesBuilder()
           .setValueJson(UnsafeByteOperations.unsafeWrap(entry.json()))
@@ -123,6 +127,6 @@ final class WaitCodec {
       entries.add(
           new Answer.Changes.Entry(json, each.getCursor(), each.getRestarted(), each.getCopied()));
     }
-    return new Answer.Changes(entries, in.getCursor(), in.getEnded());
+    return new Answer.Changes(entries, in.getCursor(), in.getEnded(), in.getUnsettled());
   }
 }

@@ -34,6 +34,12 @@ final class Watch {
   /** The least duration of a stream's long polls, and of an outage that ends it. */
   private static final Duration STREAM_POLL = Duration.ofMinutes(5);
 
+  /** The longest wait for earlier messages, which a slow handler can delay. */
+  private static final Duration MAX_SETTLE = Duration.ofSeconds(1);
+
+  /** Like {@link Change#LATEST}, but a poll omits a value that earlier messages replace. */
+  private static final String SETTLED = "settled";
+
   private final Requester requester;
   private final LongSupplier clock;
   private final Duration timeout;
@@ -41,17 +47,24 @@ final class Watch {
   private final ArrayDeque<Answer.Changes.Entry> unread = new ArrayDeque<>();
   private String cursor;
   private boolean ended;
+  private boolean unsettled;
 
   Watch(Requester requester, LongSupplier clock, Duration timeout, Request.AwaitChanges first) {
     this.requester = requester;
     this.clock = clock;
     this.timeout = timeout;
     this.first = first;
-    cursor = first.cursor();
+    cursor = first.cursor().equals(SETTLED) ? Change.LATEST : first.cursor();
   }
 
   ChangePage poll(Duration wait) {
     Deadline deadline = open(wait);
+    if (first.cursor().equals(SETTLED) && !unread.isEmpty()) {
+      Answer.Changes.Entry last = unread.remove();
+      if (!isReplacedByEarlierMessage(MAX_SETTLE)) {
+        unread.addFirst(last);
+      }
+    }
     while (unread.isEmpty() && !ended && !deadline.isOver()) {
       fetch(true, deadline);
     }
@@ -66,7 +79,7 @@ final class Watch {
     String end = "the run has completed";
     try {
       Deadline deadline = open(wait);
-      while (!unread.isEmpty() || !ended) {
+      for (boolean isLastValue = true; !unread.isEmpty() || !ended; isLastValue = false) {
         Answer.Changes.Entry entry = unread.poll();
         if (entry == null && deadline.isOver()) {
           String problem = new WaitDiagnosis(requester).problem(first.workflowId(), wait);
@@ -81,7 +94,7 @@ final class Watch {
           fetch(true, deadline);
         } else if (!entry.copied() || isLastCopy()) {
           T value = decoder.apply(entry.json());
-          if (condition.test(value)) {
+          if (condition.test(value) && !(isLastValue && isReplacedByEarlierMessage(wait))) {
             return value;
           }
         }
@@ -93,18 +106,41 @@ final class Watch {
         RefusedException.Code.RUN_ENDED, subject + " does not match, and will not change: " + end);
   }
 
+  /**
+   * Waits until the run has processed earlier messages, and returns whether an assignment has
+   * followed the first page. Returns false if that takes too long.
+   */
+  private boolean isReplacedByEarlierMessage(Duration wait) {
+    if (!unsettled || wait.isZero()) {
+      return false;
+    }
+    Deadline deadline = Deadline.after(wait.compareTo(MAX_SETTLE) < 0 ? wait : MAX_SETTLE, clock);
+    try {
+      return requester.ask(Request.Query.barrier(first.workflowId()), deadline)
+              instanceof Answer.Answered
+          && peekStored() != null;
+    } catch (RequestOutcomeUnknownException | RefusedException notSettled) {
+      return false;
+    }
+  }
+
   /** Whether no further copy follows. A restart resumes with only the last value that it copies. */
   private boolean isLastCopy() {
+    Answer.Changes.Entry next = peekStored();
+    return next == null || !next.copied() || next.restarted();
+  }
+
+  /** Returns the next assignment, without waiting for one. */
+  private Answer.Changes.@Nullable Entry peekStored() {
     try {
       for (String before = ""; unread.isEmpty() && !before.equals(cursor); ) {
         before = cursor;
         read(timeout);
       }
     } catch (WorkflowFailedException reportedByNextRead) {
-      return true;
+      return null;
     }
-    Answer.Changes.Entry next = unread.peek();
-    return next == null || !next.copied() || next.restarted();
+    return unread.peek();
   }
 
   <T extends @Nullable Object> Stream<Change<T>> stream(Function<byte[], T> decoder) {
@@ -152,6 +188,7 @@ final class Watch {
     unread.addAll(page.entries());
     cursor = page.cursor();
     ended = page.ended();
+    unsettled |= page.unsettled();
     return true;
   }
 

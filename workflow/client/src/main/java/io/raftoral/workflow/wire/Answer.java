@@ -1,6 +1,7 @@
 package io.raftoral.workflow.wire;
 
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.workflow.BranchFailedException;
@@ -306,6 +307,9 @@ public sealed interface Answer {
   /** Answers {@link Request.AskRecovery}. */
   record RecoveryPage(RecoveryState state, List<String> heldIds) implements Answer {}
 
+  /** Answers {@link Request.AskInbox}. An empty page is the last one. */
+  record Inbox(InboxPage page) implements Answer {}
+
   /**
    * Answers {@link Request.TakeBackup}.
    *
@@ -394,8 +398,15 @@ public sealed interface Answer {
    * Answers {@link Request.AwaitChanges}.
    *
    * @param ended whether the run has completed, and no entries follow
+   * @param unsettled on a page that starts with the last value, whether an earlier message may be
+   *     about to replace it
    */
-  record Changes(List<Changes.Entry> entries, String cursor, boolean ended) implements Answer {
+  record Changes(List<Changes.Entry> entries, String cursor, boolean ended, boolean unsettled)
+      implements Answer {
+    public Changes(List<Changes.Entry> entries, String cursor, boolean ended) {
+      this(entries, cursor, ended, false);
+    }
+
     /**
      * One assignment.
      *

@@ -166,7 +166,10 @@ public enum FormatFeature {
   SCHEDULE_INPUT_WRITES(Format.SIXTH),
 
   /** Members verify that they share one payload store. */
-  STORE_VERIFICATION(Format.SIXTH);
+  STORE_VERIFICATION(Format.SIXTH),
+
+  /** An operator may discard pending messages of a held run. */
+  DISCARDED_MESSAGES(Format.SEVENTH);
 
   private final int since;
 

@@ -657,7 +657,14 @@ public sealed interface Request {
   record AskQueues(String name) implements Read {}
 
   /** Reads the state of the recovery, and a page of the held IDs that follow {@code afterId}. */
-  record AskRecovery(String afterId) implements Read {}
+  record AskRecovery(String afterId) implements Read {
+    /** Sorts after every workflow ID, so that nodes of any release respond without IDs. */
+    public static final AskRecovery STATE_ONLY =
+        new AskRecovery(Character.toString(Character.MAX_CODE_POINT).repeat(65));
+  }
+
+  /** Reads a page of the messages that the newest run of a workflow has not received. */
+  record AskInbox(String workflowId, long afterSequence) implements Read {}
 
   /** An operator's change to a restored cluster. Every kind is idempotent. */
   record ChangeRecovery(ChangeRecovery.Kind kind, List<String> ids, String requestId)
@@ -672,7 +679,9 @@ public sealed interface Request {
       RESUME,
       CONFIRM_ORIGINAL_GONE,
       /** Proposed only by the leader, with the restore ID as the request ID. */
-      ASSIGN_ID
+      ASSIGN_ID,
+      /** Removes pending messages. The IDs are a held workflow, and then their request IDs. */
+      DISCARD_MESSAGES
     }
 
     @Override
@@ -775,6 +784,8 @@ public sealed interface Request {
     /** Not a valid query name. */
     private static final String SETTLE = "\0settle";
 
+    private static final String BARRIER = "\0barrier";
+
     /**
      * Creates the request with which a node asks a run's owner for the position that a query may
      * see. It has the form of a query so that nodes of release 0.4.0 refuse it with a response.
@@ -786,6 +797,16 @@ public sealed interface Request {
     /** Whether {@link #settle} created this request. */
     public boolean isSettle() {
       return name.equals(SETTLE);
+    }
+
+    /** Creates a query that only waits for the run to process earlier messages. */
+    public static Query barrier(String workflowId) {
+      return new Query(workflowId, BARRIER, new byte[] {'0'});
+    }
+
+    /** Whether the response is only the settled position, for which no query code runs. */
+    public boolean asksForPosition() {
+      return isSettle() || name.equals(BARRIER);
     }
   }
 

@@ -183,6 +183,7 @@ class ClientCodecTest {
         new Request.ChangeQueue("q", Request.ChangeQueue.Kind.PURGE, "r", "1-2"),
         new Request.AskQueues("q"),
         new Request.AskRecovery(""),
+        new Request.AskInbox("w", 7),
         new Request.ChangeRecovery(Request.ChangeRecovery.Kind.RESUME, List.of("a", "b"), "r"),
         new Request.Restart("id", 7, 2, "r"),
         new Request.Restart("id", 7, 2, "r", 17),

@@ -84,7 +84,7 @@ final class PendingQuery {
       case WAIT -> stepAfter(task, Math.clamp(polls++ / POLLS_PER_DELAY_MS, 1, MAX_POLL_MS));
       case ASK_OWNER -> askOwner(task);
       case READY -> {
-        if (query.isSettle()) {
+        if (query.asksForPosition()) {
           pending.answer().complete(task.execute());
         } else {
           call.submit(replica.workflowType(query.workflowId()), task::execute);

@@ -51,12 +51,14 @@ class NodeAccessTest extends RequestServerFixture {
       AskCluster: member operator reader service
       AskCluster brief: joiner member operator reader service starter worker
       AskExtensionAge: member
+      AskInbox: member operator reader service
       AskMembers: joiner member operator reader service starter worker
       AskNode: member operator reader service
       AskNode brief: joiner member operator reader service starter worker
       AskPermit: member
       AskQueues: member operator reader service
       AskRecovery: member operator reader service
+      AskRecovery state: joiner member operator reader service starter worker
       AskSchedules: member operator reader service
       AskStatistics: member operator reader service
       AskTasks: member operator reader service worker
@@ -330,6 +332,7 @@ class NodeAccessTest extends RequestServerFixture {
     ValueReference input =
         new ValueReference("transfers/1-" + "a".repeat(32), 1, "b".repeat(64), "");
     all.put("Download temporary", new Request.Download(Payloads.text(input.encode()), 0));
+    all.put("AskRecovery state", Request.AskRecovery.STATE_ONLY);
     all.put("Query settle", Request.Query.settle("w"));
     all.put("Replicas retry", new Request.Replicas("w", Request.Replicas.Decision.RETRY));
     all.put("Replicas skip", new Request.Replicas("w", Request.Replicas.Decision.SKIP));

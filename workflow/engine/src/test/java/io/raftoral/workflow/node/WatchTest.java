@@ -102,6 +102,32 @@ class WatchTest {
   }
 
   @Test
+  void everyNodeWaitsForAnEarlierSignalBeforeTheLastValueIsAccepted() {
+    AesGcm codec = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k", new byte[32]));
+    try (TestCluster cluster = new TestCluster(directory, 3, ECHO)) {
+      cluster.others = (_, node) -> node.valueCodec(codec);
+      cluster.startAll().leader().client().start(ECHO, "w", "");
+      for (String address : cluster.addresses()) {
+        try (RaftoralClient client =
+            RaftoralClient.connect(ClientOptions.of(List.of(address)).withValueCodec(codec))) {
+          var run = client.handle("w", String.class);
+          // A busy machine may exceed the wait for earlier messages, but not in every series.
+          Awaitility.await()
+              .atMost(WAIT)
+              .untilAsserted(
+                  () -> {
+                    for (int i = 0; i < 20; i++) {
+                      run.signal("set", address + i);
+                      assertThat(run.awaitValue("value", String.class, _ -> true, WAIT))
+                          .isEqualTo(address + i);
+                    }
+                  });
+        }
+      }
+    }
+  }
+
+  @Test
   void closingAStreamReleasesItsReader() throws Exception {
     try (TestCluster cluster = new TestCluster(directory, 1, ECHO).startAll();
         RaftoralClient remote = cluster.remote()) {

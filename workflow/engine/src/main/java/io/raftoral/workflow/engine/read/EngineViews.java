@@ -149,6 +149,7 @@ public final class EngineViews {
       case Request.ListRuns list -> new Answer.Listed(list(list.filter()));
       case Request.AskSchedules ask -> schedules(ask.id());
       case Request.AskQueues ask -> queues(ask.name());
+      case Request.AskInbox ask -> InboxPages.read(reader, ask);
       case Request.AskRecovery ask ->
           new Answer.RecoveryPage(
               reader.recovery(), reader.heldIds(ask.afterId(), Request.ChangeRecovery.MAX_IDS));

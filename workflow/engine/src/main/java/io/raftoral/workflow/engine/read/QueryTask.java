@@ -98,7 +98,7 @@ public final class QueryTask implements AutoCloseable {
         settledPoint.run == newest.run() ? newest : reader.info(newest.slot(), settledPoint.run);
     needsReplay =
         info != null
-            && !query.isSettle()
+            && !query.asksForPosition()
             && settledPoint.position != Settlement.NOT_STARTED
             && queries.needsReplay(info, query.name());
     return info != null && needsReplay
@@ -283,7 +283,7 @@ public final class QueryTask implements AutoCloseable {
       return Answer.unknown(query.workflowId());
     }
     byte[] result =
-        query.isSettle()
+        query.asksForPosition()
             ? ByteBuffer.allocate(2 * Long.BYTES)
                 .putLong(settledPoint.run)
                 .putLong(settledPoint.position)

@@ -17,6 +17,7 @@ import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.ValueReference;
@@ -40,6 +41,8 @@ import org.jspecify.annotations.Nullable;
 public final class VariableChanges {
   /** A page ends at this size, which includes its values in the payload store. */
   private static final int PAGE_BYTES = 256 << 10;
+
+  private static final int MAX_SCANNED_ENTRIES = 16;
 
   private final StateReader reader;
   private final WorkflowTypes types;
@@ -99,7 +102,12 @@ public final class VariableChanges {
     }
     // A deletion between two reads can cause any failure, or look like the end of the values.
     try {
+      // Read before the page: a message leaves the inbox when its receipt enters the journal.
+      boolean unsettled = latest && mayReactToMessage(info, request.variable());
       Answer page = page(request, info, given);
+      if (unsettled && page instanceof Answer.Changes read) {
+        page = new Answer.Changes(read.entries(), read.cursor(), read.ended(), true);
+      }
       return exists(info) ? page : deleted(id);
     } catch (IllegalStateException | RefusedException failure) {
       if (exists(info)) {
@@ -107,6 +115,29 @@ public final class VariableChanges {
       }
       return deleted(id);
     }
+  }
+
+  /** Whether a message is pending, or may have been received since the last assignment. */
+  private boolean mayReactToMessage(RunInfo info, String variable) {
+    RunHead head = reader.head(info);
+    if (head.status().ended() || head.isAsleep()) {
+      return head.status() == RunStatus.CONTINUED_AS_NEW;
+    }
+    if (head.requests().pending() > 0 || head.requests().cancelReason() != null) {
+      return true;
+    }
+    if (head.requests().signals() == 0) {
+      return false;
+    }
+    long from = Math.max(0, lastAssignment(info, variable)) + 1;
+    long end = head.main().next();
+    if (from >= end) {
+      return false;
+    }
+    List<JournalEntry> later =
+        reader.journal(info, BranchPath.MAIN, from, end, MAX_SCANNED_ENTRIES);
+    return later.size() < end - from
+        || later.stream().anyMatch(entry -> entry.outcome() instanceof Outcome.Received);
   }
 
   private Answer page(Request.AwaitChanges request, RunInfo info, @Nullable WatchCursor given) {

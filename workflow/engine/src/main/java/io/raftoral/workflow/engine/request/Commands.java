@@ -157,7 +157,11 @@ final class Commands {
           throw RequestErrors.badRequest(change.shown() + " is internal, or has too many IDs");
         }
         change.ids().forEach(RunInfo::checkId);
-        requireFormatOrFailFast(FormatFeature.RECOVERY, change.shown());
+        requireFormatOrFailFast(
+            change.kind() == Request.ChangeRecovery.Kind.DISCARD_MESSAGES
+                ? FormatFeature.DISCARDED_MESSAGES
+                : FormatFeature.RECOVERY,
+            change.shown());
         yield new Command.ChangeRecovery(clock.nowMs(), change);
       }
       case Request.Delete delete -> {

@@ -5,11 +5,15 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.IdFilter;
+import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
+import java.util.List;
+import java.util.Set;
 
 /** Records a restore in the state, and applies the commands that end its hold (decision 0092). */
 public final class Restores {
@@ -92,6 +96,7 @@ public final class Restores {
           }
         }
       }
+      case DISCARD_MESSAGES -> status = discardMessages(writer, request.ids());
       case CONFIRM_ORIGINAL_GONE -> next.setOriginalGone(true);
       case ASSIGN_ID ->
           next.setRestoreId(
@@ -100,6 +105,26 @@ public final class Restores {
     store(writer, next);
     writer.events.add(
         new Applied.RequestHandled(request.workflowId(), request.requestId(), status));
+  }
+
+  /** The request IDs stay known, so the messages cannot be delivered again. */
+  private static RequestStatus discardMessages(StateWriter writer, List<String> ids) {
+    if (ids.isEmpty() || !writer.isHeld(writer.recovery, ids.getFirst())) {
+      return RequestStatus.NOT_HELD;
+    }
+    RunInfo info = writer.info(ids.getFirst());
+    OpenRun run = info == null ? null : writer.openRun(info);
+    if (run != null) {
+      Set<String> requestIds = Set.copyOf(ids.subList(1, ids.size()));
+      Signals signals = new Signals(writer);
+      writer.recordChange(run);
+      for (var entry : writer.inbox(run.info)) {
+        if (requestIds.contains(entry.requestId())) {
+          signals.markReceived(run, entry.sequence());
+        }
+      }
+    }
+    return RequestStatus.ACCEPTED;
   }
 
   private static void store(StateWriter writer, RecoveryState.Builder next) {

@@ -1,0 +1,41 @@
+package io.raftoral.workflow.engine.read;
+
+import io.raftoral.proto.v1.ClientProto.InboxPage;
+import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Request;
+
+/** Lists a run's pending messages, for the review after a restore. */
+final class InboxPages {
+  private static final int MAX_ENTRIES = 100;
+  private static final int MAX_VALUE_CHARS = 2_000;
+
+  private InboxPages() {}
+
+  static Answer read(StateReader reader, Request.AskInbox request) {
+    RunInfo.checkId(request.workflowId());
+    RunInfo info = reader.info(request.workflowId());
+    if (info == null) {
+      return Answer.unknown(request.workflowId());
+    }
+    InboxPage.Builder page = InboxPage.newBuilder();
+    long last = reader.head(info).requests().signals();
+    var _ =
+        reader.findSignal(
+            info,
+            Math.clamp(request.afterSequence(), 0, last) + 1,
+            last,
+            entry -> {
+              page.addEntriesBuilder()
+                  .setSequence(entry.sequence())
+                  .setRequestId(entry.requestId())
+                  .setName(entry.name())
+                  .setValue(Texts.cut(Payloads.text(entry.value()), MAX_VALUE_CHARS));
+              return page.getEntriesCount() == MAX_ENTRIES;
+            });
+    return new Answer.Inbox(page.build());
+  }
+}
