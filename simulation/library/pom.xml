@@ -52,7 +52,7 @@
             <phase>compile</phase>
             <configuration>
               <includes><include>io/raftoral/simulation/junit/*.java</include></includes>
-              <excludes><exclude>io/raftoral/simulation/junit/TestEffect.java</exclude></excludes>
+              <excludes><exclude>io/raftoral/simulation/junit/TestEffect.java</exclude><exclude>io/raftoral/simulation/junit/SimulatedCall.java</exclude></excludes>
             </configuration>
           </execution>
         </executions>

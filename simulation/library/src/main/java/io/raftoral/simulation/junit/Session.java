@@ -52,6 +52,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -134,17 +135,9 @@ final class Session {
   private int pauseAfterSkips = SKIPS_BEFORE_FIRST_PAUSE;
   private long pausedUntilNanos;
 
-  Session(
-      int size,
-      long seed,
-      int snapshotEntries,
-      List<WorkflowType<?, ?>> types,
-      List<WorkflowInterceptor> interceptors,
-      NodeListener listener,
-      EngineThreads.Kind threads,
-      Owners owners,
-      Envelopes envelopes) {
-    this.size = size;
+  Session(SimulatedCluster.Builder settings, int snapshotEntries, Envelopes envelopes) {
+    size = settings.nodes;
+    long seed = settings.seed;
     this.envelopes = envelopes;
     world = new World(seed);
     externalCalls = new ExternalCalls(world, this::nowMs);
@@ -172,19 +165,12 @@ final class Session {
         SimPlan.calm(seed, size, Long.MAX_VALUE / 2)
             .withKnobs(knobs)
             .withWorkload(Workload.DEFAULT);
-    setup =
-        new Setup(
-            types,
-            interceptors,
-            listener,
-            threads,
-            owners.equals(Owners.EVERY_NODE),
-            knobs.electionTimeoutMs(),
-            envelopes);
+    setup = new Setup(settings, knobs.electionTimeoutMs(), envelopes);
     cluster = new SimCluster(world, plan, Trace.recent(), marks, setup);
     control = new ClusterControl(cluster);
-    userErrors = new UserErrors(control, types);
-    workers = new SimulatedWorkers(this, world, threads, envelopes);
+    userErrors = new UserErrors(control, settings.types);
+    workers = new SimulatedWorkers(this, world, settings.threads, envelopes);
+    settings.beforeStart.accept(cluster);
     cluster.start();
     await("a leader", () -> control.active() != 0);
     IntStream.rangeClosed(1, size).forEach(this::announce);
@@ -192,7 +178,7 @@ final class Session {
         "a cluster of this release's format",
         () ->
             IntStream.rangeClosed(1, size)
-                .allMatch(node -> engine(node).views().format() == Format.NEWEST));
+                .allMatch(node -> engine(node).views().format() == setup.initialFormat));
     if (setup.everyNode && !runFor(WAIT_TIMEOUT, this::areSlotsDistributed)) {
       throw new AssertionError("the nodes do not share the workflows" + cluster.describeNodes());
     }
@@ -578,6 +564,7 @@ final class Session {
     private final NodeListener listener;
     private final EngineThreads.Kind threads;
     private final boolean everyNode;
+    private final UnaryOperator<EngineConfig> engineConfig;
     private final long electionMs;
 
     private final Envelopes envelopes;
@@ -585,19 +572,16 @@ final class Session {
     /** The latest process generation. */
     private long generations;
 
-    private Setup(
-        List<WorkflowType<?, ?>> types,
-        List<WorkflowInterceptor> interceptors,
-        NodeListener listener,
-        EngineThreads.Kind threads,
-        boolean everyNode,
-        long electionMs,
-        Envelopes envelopes) {
-      this.types = forEveryNode(types).toList();
-      this.interceptors = interceptors;
-      this.listener = listener;
-      this.threads = threads;
-      this.everyNode = everyNode;
+    /** The newest format that all nodes supported when they first started. */
+    private int initialFormat = Format.NEWEST;
+
+    private Setup(SimulatedCluster.Builder settings, long electionMs, Envelopes envelopes) {
+      types = forEveryNode(settings.types).toList();
+      interceptors = settings.interceptors;
+      listener = settings.listener;
+      threads = settings.threads;
+      everyNode = settings.owners.equals(Owners.EVERY_NODE);
+      engineConfig = settings.engineConfig;
       this.electionMs = electionMs;
       this.envelopes = envelopes;
     }
@@ -641,12 +625,16 @@ final class Session {
 
     @Override
     public EngineConfig config(int node, SimRandom random) {
-      return EngineConfig.of("simulated", "n" + node, SimCluster.GROUP)
-          .withSharing(
-              new EngineConfig.Sharing(
-                  everyNode, new Holder(node, ++generations), electionMs, Set.of()))
-          .withInterceptors(interceptors)
-          .withEnvelopes(envelopes);
+      EngineConfig config =
+          engineConfig.apply(
+              EngineConfig.of("simulated", "n" + node, SimCluster.GROUP)
+                  .withSharing(
+                      new EngineConfig.Sharing(
+                          everyNode, new Holder(node, ++generations), electionMs, Set.of()))
+                  .withInterceptors(interceptors)
+                  .withEnvelopes(envelopes));
+      initialFormat = Math.min(initialFormat, config.format());
+      return config;
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.raftoral.simulation.junit;
 
+import io.raftoral.simulation.cluster.SimCluster;
 import io.raftoral.simulation.workflow.EngineThreads;
 import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ConfigurationException;
@@ -10,10 +11,12 @@ import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Worker;
 import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
@@ -80,6 +83,10 @@ public final class SimulatedCluster extends VirtualCluster
     @Nullable PayloadStore payloadStore;
     Runnable reset = () -> {};
     boolean failOnInPlaceMutation;
+
+    // For Raftoral's own tests, which simulate older releases and restores.
+    UnaryOperator<EngineConfig> engineConfig = config -> config;
+    Consumer<SimCluster> beforeStart = cluster -> {};
 
     Builder(int nodes) {
       this.nodes = nodes;

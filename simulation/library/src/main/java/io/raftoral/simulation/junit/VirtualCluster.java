@@ -119,17 +119,7 @@ public class VirtualCluster implements AutoCloseable {
   void open(int snapshotEntries) {
     settings.reset.run();
     deployedClasses.clear();
-    currentSession =
-        new Session(
-            settings.nodes,
-            settings.seed,
-            snapshotEntries,
-            settings.types,
-            settings.interceptors,
-            settings.listener,
-            settings.threads,
-            settings.owners,
-            envelopes());
+    currentSession = new Session(settings, snapshotEntries, envelopes());
     if (settings.failOnInPlaceMutation) {
       currentSession.userErrors().forbidMutations();
     }

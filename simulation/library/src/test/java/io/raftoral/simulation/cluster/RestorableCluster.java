@@ -4,23 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.GroupConfig;
-import io.raftoral.raft.driver.StateMachine;
 import io.raftoral.raft.membership.ConfChange;
-import io.raftoral.raft.membership.ConfState;
-import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.simulation.check.Marks;
 import io.raftoral.simulation.plan.SimPlan;
 import io.raftoral.simulation.plan.SimPlan.Knobs;
 import io.raftoral.simulation.trace.Trace;
 import io.raftoral.simulation.workflow.EngineSetup;
 import io.raftoral.simulation.workflow.EngineThreads;
-import io.raftoral.simulation.workflow.ObservedState;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.simulation.workflow.SimWorker;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
-import io.raftoral.storage.StateStore;
-import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.NodeListener;
 import io.raftoral.workflow.NodeSettings;
@@ -31,10 +25,6 @@ import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.client.Requester;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
-import io.raftoral.workflow.engine.state.apply.Restores;
-import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.RecordCodec;
-import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
@@ -53,7 +43,7 @@ import java.util.stream.IntStream;
 /** A simulated cluster of three voters and a spare node, which may start from a backup. */
 final class RestorableCluster implements EngineSetup, Requester {
   static final int SPARE = 4;
-  private static final KeyLayout KEYS = new KeyLayout(SimCluster.GROUP);
+
   private static final int SNAPSHOT_ENTRIES = 20;
   private static final Knobs KNOBS =
       new Knobs(
@@ -124,9 +114,7 @@ final class RestorableCluster implements EngineSetup, Requester {
   }
 
   byte[] backup(int node) {
-    try (StateMachine.SnapshotView view = engine(node).backupView()) {
-      return view.read(StateMachine.SnapshotView.START, Integer.MAX_VALUE).data();
-    }
+    return SimBackups.take(engine(node));
   }
 
   /** Starts a new cluster with this one's settings, a minute from now. */
@@ -138,31 +126,7 @@ final class RestorableCluster implements EngineSetup, Requester {
     next.generation = generation;
     next.origin = "backup";
     next.control.skipTime((control.nowMs(1) - next.control.nowMs(1) + 60_000) * 1_000_000);
-    for (int node = 1; node <= 3; node++) {
-      TableStateStore store =
-          new TableStateStore(
-              new ObservedState(
-                  next.cluster.node(node).engineState, (_, _, _) -> {}, _ -> {}, () -> {}),
-              "restored");
-      try (StateImage.Staging staging =
-          new StateImage.Staging(KEYS, store, new StateImage.NewCluster(ConfState.EMPTY, null))) {
-        staging.add(backup);
-        staging.install();
-      }
-      Restores.record(KEYS, store, hold, "restored");
-      // The simulator's Raft checks need a log that starts at index 1.
-      StateStore.Batch batch = store.newBatch();
-      batch.put(
-          KEYS.meta(),
-          RecordCodec.meta(
-              RecordCodec.meta(Objects.requireNonNull(store.get(KEYS.meta())))
-                  .withApplied(SnapshotMetadata.EMPTY)));
-      batch.delete(KEYS.checksumHead());
-      batch.delete(KEYS.checksumSamples());
-      store.write(batch);
-      store.flush();
-      store.close();
-    }
+    SimBackups.install(next.cluster, 3, backup, hold);
     return next.start();
   }
 

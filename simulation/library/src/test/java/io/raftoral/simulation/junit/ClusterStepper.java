@@ -1,8 +1,11 @@
 package io.raftoral.simulation.junit;
 
 import io.raftoral.raft.driver.StateMachine;
+import io.raftoral.simulation.cluster.ClusterControl;
+import io.raftoral.simulation.cluster.SimBackups;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.client.Deadline;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.BackupFile;
 import io.raftoral.workflow.wire.Request;
@@ -12,6 +15,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 
 /** Gives tests in other packages the injection points that {@link EveryStep} uses. */
 public final class ClusterStepper {
@@ -104,6 +108,32 @@ public final class ClusterStepper {
     cluster.killWorkers();
     session.control().skipTime(duration.toNanos());
     cluster.heal();
+  }
+
+  /** Changes the configuration of every process that a cluster starts. */
+  public static void configure(
+      SimulatedCluster.Builder builder, UnaryOperator<EngineConfig> change) {
+    builder.engineConfig = change;
+  }
+
+  /**
+   * Replaces the cluster with one that starts a minute later from a backup taken now, and returns
+   * its stepper.
+   */
+  public ClusterStepper restore(SimulatedCluster.Builder builder) {
+    byte[] backup = SimBackups.take(cluster.engine(session.awaitUpToDateLeader()));
+    cluster.nodes().forEach(cluster::kill);
+    cluster.killWorkers();
+    session.awaitExternalCalls();
+    builder.beforeStart =
+        next -> {
+          ClusterControl control = new ClusterControl(next);
+          control.skipTime((session.nowMs() - control.nowMs(1) + 60_000) * 1_000_000);
+          SimBackups.install(next, session.size(), backup, true);
+        };
+    cluster.open(Session.SNAPSHOT_ENTRIES);
+    cluster.client().recovery().resumeExcept(List.of());
+    return new ClusterStepper(cluster);
   }
 
   /** Advances without skipping idle time, so that waiting runs fall asleep. */
