@@ -27,6 +27,20 @@ public interface Effect<T extends @Nullable Object> {
   Effect<T> withRetry(RetryPolicy retry);
 
   /**
+   * Makes the step wait for an operator after its last attempt, instead of failing. {@link
+   * RaftoralClient#retryStep} starts another round of attempts with the same operation key, and
+   * {@link RaftoralClient#failStep} throws the last failure. The wait is a backoff without an end,
+   * so it survives failover and can be cancelled.
+   *
+   * <p>Failures that the retry policy never retries are still thrown. While a member runs release
+   * 0.6.0, the step keeps retrying at its maximum backoff. {@link #call} rejects the combination
+   * with {@link #withTotalTimeout}.
+   */
+  default Effect<T> thenWait() {
+    throw new UnsupportedOperationException("this effect cannot wait for an operator");
+  }
+
+  /**
    * Sets the timeout of each attempt. An attempt that exceeds it is interrupted and fails with
    * {@link java.util.concurrent.TimeoutException}. If the body ignores the interrupt, the workflow
    * continues without it, and its later result and progress reports are discarded. The next attempt

@@ -4,6 +4,7 @@ import java.io.Serializable;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -461,6 +462,41 @@ public interface RaftoralClient extends AutoCloseable {
             + id
             + ": "
             + reason);
+  }
+
+  /**
+   * Retries a failed side effect or task now, with the same operation key. In an open run, this
+   * ends the step's backoff, or its {@linkplain Effect#thenWait wait for an operator}. A run that
+   * the step has ended is restarted just before it.
+   *
+   * @param step the name of the side effect; empty for all that wait, or have ended the run
+   * @throws RefusedException with code {@code BAD_REQUEST} if there is no such step, if a failed
+   *     run cannot safely keep the key, or while a member runs release 0.6.0
+   */
+  default void retryStep(String id, String step) {
+    retryStep(id, step, UUID.randomUUID().toString());
+  }
+
+  /** Retries a step, deduplicating by request ID; see {@link #retryStep(String, String)}. */
+  default void retryStep(String id, String step, String requestId) {
+    throw new UnsupportedOperationException("this client cannot retry a step of " + id);
+  }
+
+  /**
+   * Gives up on a side effect or task that is in a backoff or {@linkplain Effect#thenWait waits for
+   * an operator}. The workflow code receives its last failure, and a saga compensates.
+   *
+   * @param step the name of the side effect
+   * @throws RefusedException with code {@code RUN_ENDED}, or {@code BAD_REQUEST} if the step is not
+   *     waiting, or while a member runs release 0.6.0
+   */
+  default void failStep(String id, String step) {
+    failStep(id, step, UUID.randomUUID().toString());
+  }
+
+  /** Fails a step, deduplicating by request ID; see {@link #failStep(String, String)}. */
+  default void failStep(String id, String step, String requestId) {
+    throw new UnsupportedOperationException("this client cannot fail a step of " + id);
   }
 
   /**

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
  *
  * @param branch the branch path, as in {@link HistoryEntry}; empty for the main branch
  * @param kind "effect", "compute" or "code" while executing; "retry" while a failed side effect
- *     awaits its next attempt; "timer", "signal", "child", "condition" or "branches" while waiting
- *     for one of those; "queue" while waiting for a permit; "worker" while a task waits for a
- *     worker; "memory" while waiting for the memory budget; "cancelled" for a run that is still
- *     open an hour after its cancellation; "held" for a run that a {@linkplain ClusterRecovery
- *     restore} holds; or "blocked". Later releases may add kinds
+ *     awaits its next attempt, or an operator if {@code until} is null; "timer", "signal", "child",
+ *     "condition" or "branches" while waiting for one of those; "queue" while waiting for a permit;
+ *     "worker" while a task waits for a worker; "memory" while waiting for the memory budget;
+ *     "cancelled" for a run that is still open an hour after its cancellation; "held" for a run
+ *     that a {@linkplain ClusterRecovery restore} holds; or "blocked". Later releases may add kinds
  * @param name the name of the side effect, signal, child, queue or computation; empty for other
  *     kinds
  * @param attempt the number of the side effect's current or next attempt, starting at 1; 0 for
@@ -153,9 +153,9 @@ public record RunActivity(
     return switch (kind) {
       case "effect" -> "runs effect " + name + (attempt > 1 ? ", attempt " + attempt : "");
       case "retry" ->
-          "retries effect "
-              + name
-              + (until == null ? "" : " at " + formatTime(until))
+          (until == null
+                  ? "waits for an operator to retry effect " + name
+                  : "retries effect " + name + " at " + formatTime(until))
               + ", attempt "
               + attempt;
       case "timer" -> "waits" + (until == null ? "" : " until " + formatTime(until));

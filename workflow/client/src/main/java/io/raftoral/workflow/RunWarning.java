@@ -33,6 +33,15 @@ public record RunWarning(String kind, String message, long count) {
   /** A side effect changed a workflow field or an argument, which other replicas do not see. */
   public static final String EFFECT_WRITE = "effect-write";
 
+  /** A repeated step has a new or possibly expired operation key, so it may take effect twice. */
+  public static final String OPERATION_KEY = "operation-key";
+
+  /** A step or child may have taken effect, or still may, without the run accounting for it. */
+  public static final String OUTCOME_UNKNOWN = "outcome-unknown";
+
+  /** A compensation failed, or was cut off. */
+  public static final String COMPENSATION_INCOMPLETE = "compensation-incomplete";
+
   /** Another problem of the workflow's code. */
   public static final String CODE = "code";
 }

@@ -127,6 +127,20 @@ public final class ClientCodec {
         boolean plain = restart.run() == Request.Command.ANY_RUN && !restart.dropsSignals();
         var ignored = plain ? out.setRestart(body) : out.setRestartRun(body);
       }
+      case Request.DecideStep step -> {
+        ClientProto.DecideStep.Builder body =
+            ClientProto.DecideStep.newBuilder()
+                .setWorkflowId(step.workflowId())
+                .setRequestId(step.requestId())
+                .setStep(step.step())
+                .setFail(step.fail())
+                .setRun(step.run())
+                .setBy(step.by());
+        out.setDecideStep(
+            step.position() == Request.DecideStep.OPEN_RUN
+                ? body
+                : body.setPosition(step.position()));
+      }
       case Request.ChangeExporter change -> out.setChangeExporter(WireCodec.encode(change));
       case Request.Delete delete ->
           out.setDeleteRun(
@@ -308,6 +322,17 @@ public final class ClientCodec {
         in.getBy());
   }
 
+  private static Request.DecideStep decideStep(ClientProto.DecideStep in) {
+    return new Request.DecideStep(
+        in.getWorkflowId(),
+        in.getRequestId(),
+        in.getStep(),
+        in.getFail(),
+        in.getRun(),
+        in.getBy(),
+        in.hasPosition() ? in.getPosition() : Request.DecideStep.OPEN_RUN);
+  }
+
   private static Request.Cancel cancel(ClientProto.Cancel in) {
     return new Request.Cancel(
         in.getWorkflowId(),
@@ -352,6 +377,7 @@ public final class ClientCodec {
           case SIGNAL_RUN -> signal(in.getSignalRun());
           case CANCEL -> cancel(in.getCancel());
           case CANCEL_RUN -> cancel(in.getCancelRun());
+          case DECIDE_STEP -> decideStep(in.getDecideStep());
           case RESTART -> restart(in.getRestart());
           case RESTART_RUN -> restart(in.getRestartRun());
           case CHANGE_EXPORTER -> WireCodec.decode(in.getChangeExporter());

@@ -532,6 +532,22 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   }
 
   @Override
+  public void retryStep(String id, String step, String requestId) {
+    endBackoff(id, step, false, requestId);
+  }
+
+  @Override
+  public void failStep(String id, String step, String requestId) {
+    endBackoff(id, step, true, requestId);
+  }
+
+  private void endBackoff(String id, String step, boolean fail, String requestId) {
+    sendCommand(
+        new Request.DecideStep(
+            id, requestId, step, fail, run, callerIdentity, Request.DecideStep.OPEN_RUN));
+  }
+
+  @Override
   public void restart(String id, long position) {
     restart(id, position, requestId());
   }
@@ -1149,6 +1165,8 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
       case Request.Query query -> call("query", query.workflowId(), query.name());
       case Request.Cancel cancel ->
           call(cancel.terminate() ? "terminate" : "cancel", cancel.workflowId(), "");
+      case Request.DecideStep step ->
+          call(step.fail() ? "fail-step" : "retry-step", step.workflowId(), step.step());
       case Request.Restart restart -> call("restart", restart.workflowId(), "");
       case Request.AwaitEnd await -> call("result", await.workflowId(), "");
       case Request.Describe describe -> call("describe", describe.workflowId(), "");

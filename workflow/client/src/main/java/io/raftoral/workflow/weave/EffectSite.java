@@ -56,6 +56,7 @@ final class EffectSite {
   private final boolean hasReceiver;
   private final Delivery delivery;
   private final RetryPolicy retry;
+  private final boolean thenWait;
   private final @Nullable Duration timeout;
   private final @Nullable Duration totalTimeout;
   private final @Nullable Duration heartbeatTimeout;
@@ -113,6 +114,12 @@ final class EffectSite {
     retry = policy(annotation.retry());
     timeout = duration("timeout", annotation.timeout());
     totalTimeout = duration("totalTimeout", annotation.totalTimeout());
+    thenWait = annotation.retry().thenWait();
+    if (thenWait && totalTimeout != null) {
+      throw new ConfigurationException(
+          effectLabel
+              + ": thenWait cannot be combined with totalTimeout; limit each attempt with timeout");
+    }
     heartbeatTimeout = duration("heartbeatTimeout", annotation.heartbeatTimeout());
     cancellationWait = duration("cancellationWait", annotation.cancellationWait());
     platformThread = annotation.platformThread();
@@ -300,7 +307,9 @@ final class EffectSite {
         throw new ConfigurationException(
             effectLabel + ": retry attempts must be at least 1, but are " + declared.attempts());
       }
-      return RetryPolicy.NONE;
+      if (!declared.thenWait()) {
+        return RetryPolicy.NONE.notOn(List.of(declared.notOn()));
+      }
     }
     Duration backoff = parseDuration("retry backoff", declared.backoff());
     RetryPolicy exponential = RetryPolicy.exponential(declared.attempts(), backoff);
@@ -478,6 +487,9 @@ final class EffectSite {
     }
     if (cancellationWait != null) {
       effect = effect.withCancellationWait(cancellationWait);
+    }
+    if (thenWait) {
+      effect = effect.thenWait();
     }
     if (platformThread) {
       effect = effect.withPlatformThread();

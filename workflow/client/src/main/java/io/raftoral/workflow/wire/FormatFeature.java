@@ -167,6 +167,8 @@ public enum FormatFeature {
 
   /** Members verify that they share one payload store. */
   STORE_VERIFICATION(Format.SIXTH),
+  /** Steps may wait for an operator, and keep their operation keys through a restart. */
+  STEP_RETRIES(Format.SEVENTH),
 
   /** An operator may discard pending messages of a held run. */
   DISCARDED_MESSAGES(Format.SEVENTH);

@@ -488,6 +488,37 @@ public sealed interface Request {
   }
 
   /**
+   * Retries or fails a step.
+   *
+   * @param step the name of the side effect; empty for all
+   * @param run the target run, as in {@link Signal}
+   * @param position the restart position in a failed run, or {@link #OPEN_RUN}
+   */
+  record DecideStep(
+      String workflowId,
+      String requestId,
+      String step,
+      boolean fail,
+      long run,
+      String by,
+      long position)
+      implements Command {
+    /** The position of a request that ends backoffs. */
+    public static final long OPEN_RUN = -1;
+
+    @Override
+    public String shown() {
+      return (fail ? "failing " : "retrying ")
+          + (step.isEmpty() ? "the failed steps" : "step " + step)
+          + " of \""
+          + workflowId
+          + "\" (request id "
+          + requestId
+          + ")";
+    }
+  }
+
+  /**
    * Deletes one finished run. It names the run by number, so a repetition cannot delete a later run
    * of the same ID.
    */

@@ -143,6 +143,15 @@ final class NodeAccess {
               var by)
           when !by.isEmpty() ->
           new Request.Signal(id, key, signal, json, update, run, strict, requester(name, by));
+      case Request.DecideStep r ->
+          new Request.DecideStep(
+              r.workflowId(),
+              r.requestId(),
+              r.step(),
+              r.fail(),
+              r.run(),
+              requester(name, r.by()),
+              r.position());
       case Request.Cancel(var id, var key, var reason, var terminate, var run, var by) ->
           new Request.Cancel(id, key, reason, terminate, run, requester(name, by));
       case Request.Restart(

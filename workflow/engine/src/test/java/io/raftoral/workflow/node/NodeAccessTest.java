@@ -75,6 +75,7 @@ class NodeAccessTest extends RequestServerFixture {
       ChangeRecovery: member operator
       ChangeSchedule: member operator
       CreateSchedule: member operator
+      DecideStep: member operator
       Delete: member operator
       Describe: member operator reader service
       Diverged: member

@@ -533,13 +533,15 @@ final class AttemptRunner<T extends @Nullable Object> {
             options.name(),
             attempt.number,
             key,
-            attempt.firstPosition == attempt.position ? key : attempt.operationKey(),
+            attempt.firstPosition == attempt.position && !attempt.inheritsKey()
+                ? key
+                : attempt.operationKey(),
             running.token(),
             context.services().config().node(),
             progress,
             context.workflowType(),
             context.headers(),
-            attempt.number > 1 || !branch.journal().followsOwnOutcome(attempt.position),
+            attempt.number > 1 || !attempt.isFirstExecution(),
             attemptCounts);
     if (cancellable) {
       startTimer();

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.proto.v1.WorkflowProto.StepAction;
+import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
@@ -67,15 +69,37 @@ final class BranchWaits {
         () -> false);
   }
 
-  /** Waits until a failed effect is due for its next attempt. */
-  void awaitRetry(String effect, Operation.FailedAttempts failedAttempts, long deadlineMs) {
-    var _ =
-        await(
-            timedWait(Operation.Purpose.RETRY, effect, deadlineMs, failedAttempts),
-            "",
-            Void.class,
-            new Timer(deadlineMs),
-            () -> false);
+  /**
+   * Waits for the backoff whose timer was just set. Returns false if an operator has failed the
+   * step.
+   */
+  boolean awaitRetry(String effect, Operation.FailedAttempts failedAttempts, long deadlineMs) {
+    Branch branch = context.branch();
+    String journal = context.info().cooperative() ? "" : branch.path().label();
+    long position = branch.journal().position();
+    Timer backoff =
+        new Timer(deadlineMs) {
+          @Override
+          public @Nullable Outcome poll() {
+            for (StepDecision decision :
+                branch.incarnation().host().requests().steps().getDecisionsList().reversed()) {
+              if ((decision.getEffect().isEmpty() || decision.getEffect().equals(effect))
+                  && decision.getLimitsList().stream()
+                      .anyMatch(
+                          limit ->
+                              limit.getJournal().equals(journal)
+                                  && position <= limit.getPosition())) {
+                return new Outcome.TimerFired(
+                    context.services().clock().nowMs(), decision.getAction());
+              }
+            }
+            return super.poll();
+          }
+        };
+    Outcome end =
+        await(timedWait(Operation.Purpose.RETRY, effect, deadlineMs, failedAttempts), backoff);
+    return !(end instanceof Outcome.TimerFired fired
+        && fired.action() == StepAction.STEP_ACTION_FAIL);
   }
 
   /** Handles the messages in the inbox, which precede a due timer. A cancellation stays pending. */
@@ -149,7 +173,7 @@ final class BranchWaits {
   }
 
   /** Fires at a deadline on the group's clock, or never. */
-  private final class Timer implements Branch.AwaitedEvent {
+  private class Timer implements Branch.AwaitedEvent {
     private final long deadlineMs;
 
     Timer(long deadlineMs) {

@@ -1,6 +1,8 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
+import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
+import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.base.InheritedVariables;
@@ -64,6 +66,9 @@ final class EffectAttempt<T extends @Nullable Object> {
   /** The variables as the body sees them, if other branches may assign them before it starts. */
   private final @Nullable InheritedVariables variables;
 
+  /** The key of the failed step in whose place this call is made; null if there is none. */
+  private final @Nullable InheritedKey inherited;
+
   private @Nullable FailureHandling handling;
   private boolean ranHere;
 
@@ -102,6 +107,10 @@ final class EffectAttempt<T extends @Nullable Object> {
     number = previous == null ? 1 : previous.number + 1;
     position = branch.journal().position() + 1;
     firstPosition = previous == null ? position : previous.firstPosition;
+    inherited =
+        previous == null
+            ? context.inheritedKeys().take(branch.path(), position)
+            : previous.inherited;
     sinceMs = branch.journal().operationStartMs();
     signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
     variables = branch.turn() == null ? null : branch.scope().captureInheritedVariables();
@@ -117,12 +126,24 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   /** The key that all attempts of the effect share. */
   String operationKey() {
-    return context.services().operationKey(context.info(), branch.path(), firstPosition);
+    return inherited != null && inheritsKey()
+        ? inherited.getKey()
+        : context.services().operationKey(context.info(), branch.path(), firstPosition);
+  }
+
+  /** Whether the call retries a step of an earlier run, under that step's key. */
+  boolean inheritsKey() {
+    return inherited != null && InheritedKeys.matches(inherited, options);
   }
 
   /** The snapshot of the variables for a body that runs on a separate thread. */
   InheritedVariables variables() {
     return variables == null ? branch.scope().captureInheritedVariables() : variables;
+  }
+
+  /** Whether neither an earlier run nor another incarnation can have started this attempt. */
+  boolean isFirstExecution() {
+    return !inheritsKey() && branch.journal().followsOwnOutcome(position);
   }
 
   /** Whether this incarnation produced the outcome. */
@@ -208,7 +229,29 @@ final class EffectAttempt<T extends @Nullable Object> {
   private Outcome execute() {
     ranHere = true;
     AttemptRunner<T> runner = new AttemptRunner<>(context, options, this);
+    if (inheritsKey() && options.delivery() == Delivery.AT_MOST_ONCE) {
+      // Older formats do not record the delivery, so the request to retry could not be refused.
+      return runner.toOutcome(Result.UNKNOWN);
+    }
     Outcome outcome = failureToRepeat == null ? runner.run() : runner.toOutcome(failureToRepeat);
+    if (inheritsKey()) {
+      branch
+          .journal()
+          .annotateNext(EntryNotes.newBuilder().setInheritedKey(operationKey()).build());
+    } else if (inherited != null) {
+      context.warn(
+          RunWarning.OUTCOME_UNKNOWN,
+          "the retry of step "
+              + inherited.getEffect()
+              + " has a new operation key, because the code now calls "
+              + options.name()
+              + (options.name().equals(inherited.getEffect())
+                  ? " with other arguments"
+                  : " in its place")
+              + "; check whether the call with key "
+              + inherited.getKey()
+              + " took effect");
+    }
     String write =
         options.body() instanceof ExceptionRebuilder woven ? woven.unrecordedWrite() : null;
     if (write != null) {

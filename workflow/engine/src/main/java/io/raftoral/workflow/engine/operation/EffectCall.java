@@ -30,6 +30,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
   // Assigned only while with() builds a modified copy.
   private Delivery delivery = Delivery.AT_LEAST_ONCE;
   private RetryPolicy retry = RetryPolicy.NONE;
+  private boolean thenWait;
 
   /** The task that a worker executes; null for a local effect. */
   private RemoteBody.@Nullable Call task;
@@ -87,6 +88,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
     EffectCall<T> changed = new EffectCall<>(context, name, type, body);
     changed.delivery = delivery;
     changed.retry = retry;
+    changed.thenWait = thenWait;
     changed.task = task;
     changed.lacksRetryPolicy = lacksRetryPolicy;
     changed.timeoutMs = timeoutMs;
@@ -120,6 +122,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
           call.retry = changed;
           call.lacksRetryPolicy = false;
         });
+  }
+
+  @Override
+  public Effect<T> thenWait() {
+    return with(call -> call.thenWait = true);
   }
 
   @Override
@@ -187,6 +194,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
 
   @Override
   public T call() {
+    if (thenWait && totalTimeoutMs != NO_LIMIT) {
+      throw new IllegalStateException(
+          "effect "
+              + name
+              + " cannot combine thenWait with a total timeout; limit each attempt with withTimeout");
+    }
     if (lacksRetryPolicy) {
       throw new IllegalStateException(
           "task "
@@ -208,6 +221,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                 task,
                 delivery,
                 retry,
+                thenWait,
                 timeoutMs,
                 totalTimeoutMs,
                 heartbeatTimeoutMs,

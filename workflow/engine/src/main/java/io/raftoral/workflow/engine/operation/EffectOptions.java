@@ -23,6 +23,7 @@ record EffectOptions<T extends @Nullable Object>(
     RemoteBody.@Nullable Call task,
     Delivery delivery,
     RetryPolicy retry,
+    boolean thenWait,
     long timeoutMs,
     long totalTimeoutMs,
     long heartbeatTimeoutMs,

@@ -83,7 +83,13 @@ final class EffectRetries<T extends @Nullable Object> {
     Operation.FailedAttempts failing =
         new Operation.FailedAttempts(
             failed.number, sinceMs, context.services().sealOrRedact(error));
-    context.waits().awaitRetry(options.name(), failing, context.setTimer(backoffMs));
+    long dueMs = context.setTimer(backoffMs);
+    if (!context
+        .waits()
+        .awaitRetry(
+            options.name(), failing, handling.awaitsOperator() ? BranchWaits.NO_TIMER : dueMs)) {
+      return null;
+    }
     return new EffectAttempt<>(failed, failing, failure.isA(RetryRules.RETURNED) ? failure : null);
   }
 
@@ -93,8 +99,9 @@ final class EffectRetries<T extends @Nullable Object> {
    */
   private FailureHandling recordedOrCurrentHandling(
       EffectAttempt<T> failed, Result.Failure failure) {
-    FailureHandling current = rules.applyRetryPolicy(failed, failure, false);
     FailureHandling recorded = failed.handling();
+    FailureHandling current =
+        rules.applyRetryPolicy(failed, failure, false, recorded == null ? null : recorded.call());
     if (recorded == null) {
       return current;
     }

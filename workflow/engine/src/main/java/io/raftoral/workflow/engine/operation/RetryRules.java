@@ -1,10 +1,13 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.proto.v1.WorkflowProto.FailedCall;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.RetryLaterException;
+import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
@@ -16,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /** Classifies the failures of a side effect, and applies its retry policy to them. */
 record RetryRules(RunEnvironment context, EffectOptions<?> options) {
@@ -31,17 +35,66 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
 
   private static final double MAX_HASH = 0xFFFF_FFFFL;
 
-  /** Decides whether and when a failed attempt is retried. */
+  /** Keeps a step without a backoff from spinning while it cannot wait for an operator. */
+  private static final long FALLBACK_BACKOFF_MS = 60_000;
+
+  /** Decides whether and when a failed attempt is retried, in the group's current format. */
   FailureHandling applyRetryPolicy(
       EffectAttempt<?> failed, Result.Failure failure, boolean rebuildable) {
-    if (failed.number >= options.retry().maxAttempts() || !isRetryable(failure)) {
+    FailedCall call =
+        FormatFeature.STEP_RETRIES.isIn(context.services().capabilities().format())
+            ? FailedCall.newBuilder()
+                .setKind(kindOf(failed, failure))
+                .setOperationKey(failed.operationKey())
+                .setFirstPosition(failed.firstPosition)
+                .setHasTotalTimeout(failed.deadlineMs != EffectCall.NO_LIMIT)
+                .build()
+            : null;
+    return applyRetryPolicy(failed, failure, rebuildable, call);
+  }
+
+  /** Decides as the format does that records {@code call}, which is null before format 7. */
+  FailureHandling applyRetryPolicy(
+      EffectAttempt<?> failed,
+      Result.Failure failure,
+      boolean rebuildable,
+      @Nullable FailedCall call) {
+    RetryPolicy policy = options.retry();
+    boolean exhausted = failed.number >= policy.maxAttempts();
+    if (!isRetryable(failure) || exhausted && (!options.thenWait() || failure.isA(RETURNED))) {
       return new FailureHandling(
-          FailureHandling.NO_RETRY, FailureHandling.NO_DEADLINE, rebuildable);
+          FailureHandling.NO_RETRY, FailureHandling.NO_DEADLINE, rebuildable, call);
     }
-    long backoffMs =
-        addJitter(options.retry().backoffAfter(failed.number).toMillis(), failed.key());
+    int numberInRound = failed.number % policy.maxAttempts();
+    long backoffMs;
+    if (exhausted && call == null) {
+      backoffMs =
+          policy.maxBackoff().isZero()
+              ? FALLBACK_BACKOFF_MS
+              : addJitter(policy.maxBackoff().toMillis(), failed.key());
+    } else if (numberInRound == 0) {
+      backoffMs = FailureHandling.UNLIMITED;
+    } else {
+      backoffMs = addJitter(policy.backoffAfter(numberInRound).toMillis(), failed.key());
+    }
     return new FailureHandling(
-        Math.max(backoffMs, requestedDelayMs(failure)), failed.deadlineMs, rebuildable);
+        Math.max(backoffMs, requestedDelayMs(failure)), failed.deadlineMs, rebuildable, call);
+  }
+
+  private FailedCall.Kind kindOf(EffectAttempt<?> failed, Result.Failure failure) {
+    boolean atMostOnce = options.delivery() == Delivery.AT_MOST_ONCE;
+    // The engine's own failures say nothing about the service, even if the policy lists them.
+    boolean fromService =
+        !failure.isA(TimeoutException.class.getName())
+            && !(options.task() == null && failure.isA(RETURNED));
+    // A refused connection does not rule out an earlier owner's execution of the same attempt.
+    boolean rejected =
+        options.retry().nonRetryable().stream().anyMatch(failure::isA)
+            || provesNotExecuted(failure) && (atMostOnce || failed.isFirstExecution());
+    if (fromService && rejected) {
+      return FailedCall.Kind.KIND_REJECTED;
+    }
+    return atMostOnce ? FailedCall.Kind.KIND_UNCERTAIN : FailedCall.Kind.KIND_REPEATABLE;
   }
 
   /** Whether this build can recreate the exception for the workflow code. */

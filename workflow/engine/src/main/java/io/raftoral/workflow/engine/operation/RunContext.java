@@ -62,6 +62,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
 
   private final BranchScheduler scheduler;
   private final SignalDispatcher signals;
+  private final InheritedKeys inheritedKeys = InheritedKeys.of(info().origin().inheritedKeys());
   private final BranchWaits waits;
   private final StartMessages startMessages;
 
@@ -170,6 +171,10 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
   @Override
   public void sleep(Duration duration) {
     waits.await(Operation.Purpose.TIMER, () -> false, setTimer(Math.max(0, saturatedMs(duration))));
+  }
+
+  InheritedKeys inheritedKeys() {
+    return inheritedKeys;
   }
 
   /** Records a timer and returns its deadline on the group clock. */

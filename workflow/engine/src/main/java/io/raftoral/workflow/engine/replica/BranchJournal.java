@@ -601,7 +601,7 @@ public final class BranchJournal {
 
   /** Adds notes to the outcome that this branch is about to produce. */
   public void annotateNext(EntryNotes notes) {
-    nextNotes = notes;
+    nextNotes = nextNotes.toBuilder().mergeFrom(notes).build();
   }
 
   public EntryNotes lastNotes() {

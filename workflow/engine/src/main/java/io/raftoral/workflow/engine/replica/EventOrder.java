@@ -105,8 +105,8 @@ final class EventOrder {
             || listener == waiter.turn && oldest.sequence() == received.entry().sequence())) {
       return null;
     }
-    return listener == null && event instanceof Outcome.TimerFired
-        ? earlierTimer(waiter, competes)
+    return listener == null && event instanceof Outcome.TimerFired fired
+        ? earlierTimer(waiter, fired.atMs(), competes)
         : listener;
   }
 
@@ -137,8 +137,18 @@ final class EventOrder {
     }
   }
 
-  private @Nullable BranchTurn earlierTimer(Waiter waiter, Predicate<Waiter> competes) {
+  private @Nullable BranchTurn earlierTimer(
+      Waiter waiter, long firedMs, Predicate<Waiter> competes) {
     try (ShortLock _ = host.hold()) {
+      if (firedMs < waiter.deadlineMs()) {
+        // An operator has ended a backoff, which only the timers that are due precede.
+        return timers.stream()
+            .takeWhile(each -> each.deadlineMs() <= firedMs)
+            .filter(competes)
+            .findFirst()
+            .map(Waiter::turn)
+            .orElse(null);
+      }
       Waiter earlier = timers.lower(waiter);
       while (earlier != null && !competes.test(earlier)) {
         earlier = timers.lower(earlier);

@@ -549,7 +549,7 @@ public sealed interface Operation {
       implements Operation {
     private boolean isEndedBy(Outcome recorded) {
       return switch (recorded) {
-        case Outcome.TimerFired t -> span.untilMs != RunHead.NEVER;
+        case Outcome.TimerFired t -> span.untilMs != RunHead.NEVER || purpose == Purpose.RETRY;
         case Outcome.ChildEnded c -> purpose == Purpose.CHILD && c.workflowId().equals(name);
         default -> isHandledSignal(signals, recorded);
       };

@@ -446,6 +446,7 @@ public final class RunHost implements GuardedRun {
   public void onRequestsChanged(RunHead.Requests changed) {
     try (ShortLock _ = lock.hold()) {
       boolean cancelled = requests.cancelReason() == null && changed.cancelReason() != null;
+      boolean decided = !requests.steps().equals(changed.steps());
       // Keep this order: a thread that sees the new change count without the lock must also see the
       // change.
       setRequests(changed);
@@ -454,7 +455,7 @@ public final class RunHost implements GuardedRun {
       if (current != null) {
         if (cancelled) {
           current.onCancelRequested();
-        } else if (changed.cancelReason() == null) {
+        } else if (changed.cancelReason() == null && !decided) {
           current.onMessageArrived();
         } else {
           current.wakeUp();

@@ -143,6 +143,14 @@ final class Commands {
         checkRunTargetSupported(restart, restart.run());
         yield restarts.restart(restart);
       }
+      case Request.DecideStep step -> {
+        RunInfo.checkId(step.workflowId());
+        if (step.fail() && step.step().isEmpty()) {
+          throw RequestErrors.badRequest("name the step that should fail");
+        }
+        requireFormatOrFailFast(FormatFeature.STEP_RETRIES, step.shown());
+        yield StepCommands.endBackoffs(reader, step, storedRequester(step.by()), clock.nowMs());
+      }
       case Request.ChangeExporter change -> {
         checkName("the name of an exporter", change.name());
         if (!change.workflowId().isEmpty()) {

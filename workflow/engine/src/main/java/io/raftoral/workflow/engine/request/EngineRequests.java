@@ -217,6 +217,7 @@ public final class EngineRequests {
     RunInfo existingRun = commands.existingRun(request);
     boolean dependsOnLocalState =
         request instanceof Request.Restart
+            || request instanceof Request.DecideStep
             || request instanceof Request.Start && existingRun != null;
     if (dependsOnLocalState && !caughtUp) {
       return null;

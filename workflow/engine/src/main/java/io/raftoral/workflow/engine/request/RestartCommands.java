@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.request;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
+import io.raftoral.proto.v1.WorkflowProto.RestartKeys;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
@@ -209,7 +210,8 @@ final class RestartCommands {
         request.requestId(),
         commands.storedRequester(request.by()),
         input,
-        startInput);
+        startInput,
+        RestartKeys.getDefaultInstance());
   }
 
   /**

@@ -34,6 +34,7 @@ import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.engine.state.store.WaitingStepTable;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
@@ -302,6 +303,7 @@ public final class Applier {
       case Command.ChangeRecovery change -> Restores.change(writer, queues, change.request());
       case Command.Delete delete -> RunDeletion.apply(writer, delete);
       case Command.Signal signal -> signals.signal(signal);
+      case Command.DecideStep decide -> signals.decideStep(decide.request());
       case Command.Cancel cancel -> signals.cancel(cancel);
       case Command.Expire expire -> {
         OpenRun run = writer.openRun(expire.slot(), expire.run());
@@ -502,8 +504,8 @@ public final class Applier {
     for (Outcome outcome : outcomes) {
       boolean step =
           switch (outcome) {
+            case Outcome.EffectDone effect -> !effect.awaitsOperator();
             case Outcome.Assigned _,
-                Outcome.EffectDone _,
                 Outcome.Computed _,
                 Outcome.TimeRead _,
                 Outcome.UuidDrawn _,
@@ -525,6 +527,8 @@ public final class Applier {
     for (int i = 0; i < entry.tag().notes().getWarningsCount(); i++) {
       writer.warnings.add(run.info, WarningCodec.decode(entry.tag().notes().getWarnings(i)));
     }
+    WaitingStepTable.onOutcome(
+        writer, run, run.info.cooperative() ? entry.tag().branch() : c.branch(), entry.outcome());
     switch (entry.outcome()) {
       case Outcome.Assigned assigned -> run.recordAssignment(assigned, c.branch(), position);
       case Outcome.Received received -> {

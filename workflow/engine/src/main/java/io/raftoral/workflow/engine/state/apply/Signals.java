@@ -1,7 +1,10 @@
 package io.raftoral.workflow.engine.state.apply;
 
 import com.google.protobuf.ByteString;
+import io.raftoral.proto.v1.WorkflowProto.DecideStep;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
+import io.raftoral.proto.v1.WorkflowProto.StepAction;
+import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
@@ -24,6 +27,7 @@ import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.WarningCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -63,6 +67,14 @@ public final class Signals {
 
   /** The maximum number of request IDs that are copied to the next run. */
   static final int MAX_CARRIED_REQUESTS = 1_000;
+
+  /**
+   * How many decisions about different steps a run keeps. Its code normally applies each at once.
+   */
+  private static final int MAX_STEP_DECISIONS = 100;
+
+  /** The kind of request that retries a step, whether its run is open or has failed. */
+  static final String RETRY_STEP = "retry-step";
 
   private final StateWriter writer;
 
@@ -308,6 +320,50 @@ public final class Signals {
       }
     }
     writer.events.add(new Applied.RequestHandled(c.workflowId(), c.requestId(), status));
+  }
+
+  void decideStep(DecideStep request) {
+    StepDecision decision = request.getDecision();
+    String kind = decision.getAction() == StepAction.STEP_ACTION_FAIL ? "fail-step" : RETRY_STEP;
+    RunInfo info = writer.info(request.getWorkflowId());
+    OpenRun run = info == null ? null : writer.openRun(info);
+    Applied.RequestStatus status;
+    if (info == null) {
+      status = Applied.RequestStatus.NO_RUN;
+    } else if (isKnownRequest(info, request.getRequestId())) {
+      status = classifyDuplicate(info, request.getRequestId(), RequestFingerprint.of(kind));
+    } else if (info.run() != request.getRun()) {
+      status = Applied.RequestStatus.REPLACED;
+    } else if (run == null) {
+      status = Applied.RequestStatus.ENDED;
+    } else {
+      status = Applied.RequestStatus.ACCEPTED;
+      recordRequest(
+          info,
+          request.getRequestId(),
+          RecordCodec.AuditEntry.of(kind, decision.getEffect(), request.getBy()),
+          RequestFingerprint.of(kind));
+      List<StepDecision> decisions = new ArrayList<>(run.asks().steps().getDecisionsList());
+      decisions.removeIf(earlier -> earlier.getEffect().equals(decision.getEffect()));
+      decisions.add(decision);
+      if (decisions.size() > MAX_STEP_DECISIONS) {
+        decisions.removeFirst();
+      }
+      writer.recordChangeAndWake(run);
+      run.asks(
+          run.asks()
+              .withSteps(
+                  run.asks().steps().toBuilder()
+                      .clearDecisions()
+                      .addAllDecisions(decisions)
+                      .build()));
+      request
+          .getWarningsList()
+          .forEach(each -> writer.warnings.add(info, WarningCodec.decode(each)));
+      writer.events.add(new Applied.RequestsChanged(info, run.asks()));
+    }
+    writer.events.add(
+        new Applied.RequestHandled(request.getWorkflowId(), request.getRequestId(), status));
   }
 
   void requestCancel(OpenRun run, String reason) {

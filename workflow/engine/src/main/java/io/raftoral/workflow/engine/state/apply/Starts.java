@@ -20,9 +20,11 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.engine.state.store.WaitingStepTable;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.WarningCodec;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -197,7 +199,8 @@ final class Starts {
               RunInfo.Origin.NO_RUN,
               null,
               Map.of(),
-              timeouts.timeoutToStore(child.timeoutMs()));
+              timeouts.timeoutToStore(child.timeoutMs()),
+              List.of());
       QueueEntry queue = child.queue();
       OpenRun childRun;
       if (queue == null || queues.find(queue.queue()) == null) {
@@ -259,7 +262,7 @@ final class Starts {
     if (source == null) {
       status = Applied.RequestStatus.NO_RUN;
     } else if (signals.isKnownRequest(source, r.requestId())) {
-      status = signals.classifyDuplicate(source, r.requestId(), RequestFingerprint.of("restart"));
+      status = signals.classifyDuplicate(source, r.requestId(), RequestFingerprint.of(kindOf(r)));
     } else if (source.run() != r.sourceRun()) {
       status = Applied.RequestStatus.REPLACED;
     } else if (r.signalCount()
@@ -296,7 +299,7 @@ final class Starts {
                 !FormatFeature.RUN_CHAINS.isIn(writer.meta.format())
                     ? RunInfo.Origin.NO_RUN
                     : source.family())
-            .withRestartOf(source.run())
+            .withRestartOf(source.run(), r.keys().getInheritedList())
             // The start delay is the first journal position, so it applies only if any position is
             // copied.
             .withDelayMs(
@@ -327,11 +330,14 @@ final class Starts {
     }
     signals.copyRecentRequests(source, run.info);
     signals.redeliver(run, r.signals());
+    r.keys()
+        .getWarningsList()
+        .forEach(each -> writer.warnings.add(run.info, WarningCodec.decode(each)));
     signals.recordRequest(
         run.info,
         r.requestId(),
-        RecordCodec.AuditEntry.of("restart", "", r.requester()),
-        RequestFingerprint.of("restart"));
+        RecordCodec.AuditEntry.of(kindOf(r), "", r.requester()),
+        RequestFingerprint.of(kindOf(r)));
     if (requeued != null) {
       queues.enqueue(run, requeued);
     } else {
@@ -339,6 +345,10 @@ final class Starts {
       // journal is not empty.
       writer.events.add(new Applied.Woken(run.info, run.head(), true));
     }
+  }
+
+  private static String kindOf(Command.Restart r) {
+    return r.keys().getInheritedCount() == 0 ? "restart" : Signals.RETRY_STEP;
   }
 
   /** Copied entries can only be replayed under the rules that wrote them. */
@@ -368,6 +378,11 @@ final class Starts {
               systemAuthor,
               null,
               writer.updateTimer(info, prefix.branch(), head, position, outcome));
+      WaitingStepTable.onOutcome(
+          writer,
+          run,
+          info.cooperative() ? OutcomeCodec.decodeTag(encoded).branch() : prefix.branch(),
+          outcome);
       if (outcome instanceof Outcome.Assigned assigned) {
         run.recordAssignment(assigned, prefix.branch(), position);
       } else if (outcome instanceof Outcome.Forked forked) {

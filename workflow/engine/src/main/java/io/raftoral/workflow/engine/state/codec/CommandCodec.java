@@ -55,6 +55,7 @@ public final class CommandCodec {
             .setTimeMs(command.timeMs());
     switch (command) {
       case Command.Start s -> builder.setStart(start(s));
+      case Command.DecideStep d -> builder.setDecideStep(d.request());
       case Command.Restart r -> builder.setRestart(restart(r));
       case Command.Signal s ->
           builder.setSignal(
@@ -273,6 +274,8 @@ public final class CommandCodec {
    */
   private static int requiredApplierVersion(Command command) {
     return switch (command) {
+      case Command.DecideStep _ -> 8;
+      case Command.Restart r when r.keys().getSerializedSize() > 0 -> 8;
       case Command.StartWithOptions options when options.update() -> 6;
       case Command.RecordExecution _, Command.EndExecution _ -> 6;
       case Command.Signal s when s.validated() -> 5;
@@ -373,6 +376,7 @@ public final class CommandCodec {
             s.getBy(),
             s.getValidated());
       }
+      case DECIDE_STEP -> new Command.DecideStep(timeMs, command.getDecideStep());
       case CANCEL -> {
         WorkflowProto.Cancel c = command.getCancel();
         yield new Command.Cancel(
@@ -650,7 +654,7 @@ public final class CommandCodec {
               .addAllTimesMs(part.timesMs()));
     }
     r.signals().forEach(entry -> restart.addSignals(RecordCodec.inboxRecord(entry)));
-    return restart.build();
+    return (r.keys().getSerializedSize() == 0 ? restart : restart.setKeys(r.keys())).build();
   }
 
   private static Command.Restart restart(long timeMs, WorkflowProto.Restart r) {
@@ -676,7 +680,8 @@ public final class CommandCodec {
         r.getRequestId(),
         r.getBy(),
         r.getInput().toByteArray(),
-        r.getStartInput().toByteArray());
+        r.getStartInput().toByteArray(),
+        r.getKeys());
   }
 
   private static WorkflowProto.ChangeSchedule.Action action(Command.ScheduleAction action) {

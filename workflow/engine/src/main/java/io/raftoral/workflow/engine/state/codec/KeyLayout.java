@@ -48,6 +48,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'P'                                           Roster
  * group:8 0xFFFF 'Q' queue's name                              Queue
  * group:8 0xFFFF 'S' length:1 queue's name                     the queue's contents: see {@link QueueKeys}
+ * group:8 0xFFFF 'V' run:8 depth:1 (fork:4 child:4)*           WaitingStep: a step that waits for an operator
  * group:8 0xFFFF 'X'                                           Exporters: their watermarks
  * group:8 0xFFFF 'W' execution id                              ExecutionRecord: a task that is running on a worker
  * </pre>
@@ -85,6 +86,7 @@ public final class KeyLayout {
   private static final byte OPEN = 'O';
   private static final byte RUN = 'R';
   private static final byte TIMER = 'T';
+  private static final byte WAITING_STEP = 'V';
   private static final byte EXPORTERS = 'X';
   private static final byte EXECUTION = 'W';
   private static final byte ASLEEP = 'Z';
@@ -202,6 +204,22 @@ public final class KeyLayout {
 
   public static String heldId(byte[] key) {
     return decodeString(key, SLOT_PREFIX_BYTES + 1);
+  }
+
+  public byte[] waitingStep(long run, BranchPath branch) {
+    byte[] path = path(branch);
+    return slotKey(GROUP_SLOT, WAITING_STEP, Long.BYTES + path.length)
+        .putLong(run)
+        .put(path)
+        .array();
+  }
+
+  public Range waitingSteps(long run) {
+    return new Range(waitingStep(run, BranchPath.MAIN), waitingStep(run + 1, BranchPath.MAIN));
+  }
+
+  public Range waitingSteps() {
+    return all(GROUP_SLOT, WAITING_STEP);
   }
 
   public byte[] exporters() {

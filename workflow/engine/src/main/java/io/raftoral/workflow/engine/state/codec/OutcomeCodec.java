@@ -146,7 +146,8 @@ public final class OutcomeCodec {
                   .setDurationMs(t.durationMs())
                   .setDeadlineMs(t.deadlineMs()));
       case TimerFired t ->
-          builder.setTimerFired(WorkflowProto.TimerFired.newBuilder().setAtMs(t.atMs()));
+          builder.setTimerFired(
+              WorkflowProto.TimerFired.newBuilder().setAtMs(t.atMs()).setAction(t.action()));
       case TimeRead t ->
           builder.setTimeRead(WorkflowProto.TimeRead.newBuilder().setTimeMs(t.timeMs()));
       case UuidDrawn u ->
@@ -253,7 +254,8 @@ public final class OutcomeCodec {
         WorkflowProto.TimerSet t = outcome.getTimerSet();
         yield new TimerSet(t.getDurationMs(), t.getDeadlineMs());
       }
-      case TIMER_FIRED -> new TimerFired(outcome.getTimerFired().getAtMs());
+      case TIMER_FIRED ->
+          new TimerFired(outcome.getTimerFired().getAtMs(), outcome.getTimerFired().getAction());
       case TIME_READ -> new TimeRead(outcome.getTimeRead().getTimeMs());
       case UUID_DRAWN -> {
         WorkflowProto.UuidDrawn u = outcome.getUuidDrawn();
@@ -423,13 +425,14 @@ public final class OutcomeCodec {
     if (handling.deadlineMs() != FailureHandling.NO_DEADLINE) {
       out.setDeadlineMs(handling.deadlineMs());
     }
-    return effect.setHandling(out);
+    return effect.setHandling(handling.call() == null ? out : out.setCall(handling.call()));
   }
 
   private static FailureHandling handling(WorkflowProto.FailureHandling in) {
     return new FailureHandling(
         in.hasBackoffMs() ? in.getBackoffMs() : FailureHandling.NO_RETRY,
         in.hasDeadlineMs() ? in.getDeadlineMs() : FailureHandling.NO_DEADLINE,
-        in.getRebuildable());
+        in.getRebuildable(),
+        in.hasCall() ? in.getCall() : null);
   }
 }

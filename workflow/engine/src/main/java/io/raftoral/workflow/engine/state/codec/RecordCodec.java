@@ -176,6 +176,7 @@ public final class RecordCodec {
         .addAllHeaders(WireCodec.encode(origin.headers()))
         .setDelayMs(origin.delayMs())
         .setFamily(origin.family())
+        .addAllInheritedKeys(origin.inheritedKeys())
         .addAllCounts(counts(origin.counts()));
     if (info.format() != Format.FIRST) {
       builder.setFormat(info.format());
@@ -227,7 +228,8 @@ public final class RecordCodec {
             info.getFamily(),
             info.hasQueued() ? decodeQueued(info.getQueued()) : null,
             counts(info.getCountsList()),
-            info.hasTimeoutMs() ? info.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE),
+            info.hasTimeoutMs() ? info.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE,
+            info.getInheritedKeysList()),
         Math.max(info.getFormat(), Format.FIRST),
         info.getOwnerSlot() == 0 ? slot : info.getOwnerSlot(),
         new ExecutionRules(info.getCooperative(), info.getEdition()),
@@ -285,6 +287,9 @@ public final class RecordCodec {
     if (requests.cancelReason() != null) {
       builder.setCancelReason(requests.cancelReason());
     }
+    if (requests.steps().getSerializedSize() > 0) {
+      builder.setSteps(requests.steps());
+    }
     if (head.isAsleep()) {
       builder.setWakeMs(head.wakeMs());
     }
@@ -307,7 +312,8 @@ public final class RecordCodec {
             head.getCancelHeard(),
             head.getTimedOut(),
             head.getChildrenCancelledMs(),
-            head.getCancelledMs()),
+            head.getCancelledMs(),
+            head.getSteps()),
         head.getActivitiesList().stream().map(WireCodec::decode).toList(),
         head.getRelease(),
         List.copyOf(head.getTurnsList()),

@@ -99,4 +99,14 @@ public record BranchPath(List<Fork> path) implements Comparable<BranchPath> {
     }
     return Integer.compare(path.size(), other.path.size());
   }
+
+  /**
+   * Blanks the positions of the forks that a restart repeats, since they may move in the new run.
+   */
+  public BranchPath withoutPositionsAfter(long position) {
+    return new BranchPath(
+        path.stream()
+            .map(fork -> fork.position() > position ? new Fork(0, fork.child()) : fork)
+            .toList());
+  }
 }

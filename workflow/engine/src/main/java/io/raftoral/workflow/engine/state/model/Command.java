@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.state.model;
 
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunActivity;
@@ -192,6 +193,9 @@ public sealed interface Command {
     }
   }
 
+  /** Ends backoffs of an open run at an operator's request. Needs format 7. */
+  record DecideStep(long timeMs, WorkflowProto.DecideStep request) implements Command {}
+
   /**
    * Times out a run that has passed its deadline. If {@code compensate} is set, the run is
    * cancelled instead, so that it can compensate.
@@ -365,6 +369,8 @@ public sealed interface Command {
    * @param input the source run's input, re-encrypted; empty to keep it. Needs format 4
    * @param startInput like {@code input}, for the input of the ID's first run, if the source run
    *     continues another run
+   * @param keys the operation keys that the new run inherits, and warnings about them. Needs format
+   *     7
    */
   record Restart(
       long timeMs,
@@ -377,7 +383,8 @@ public sealed interface Command {
       String requestId,
       String requester,
       byte[] input,
-      byte[] startInput)
+      byte[] startInput,
+      WorkflowProto.RestartKeys keys)
       implements Command {
     /** Creates a restart that records no requester and keeps the inputs. */
     public Restart(
@@ -400,7 +407,8 @@ public sealed interface Command {
           requestId,
           "",
           Outcome.Reencrypted.UNCHANGED,
-          Outcome.Reencrypted.UNCHANGED);
+          Outcome.Reencrypted.UNCHANGED,
+          WorkflowProto.RestartKeys.getDefaultInstance());
     }
 
     /** The signal count of a source run that had ended, and so accepts no more signals. */

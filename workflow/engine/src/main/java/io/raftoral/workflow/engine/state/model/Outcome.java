@@ -1,6 +1,8 @@
 package io.raftoral.workflow.engine.state.model;
 
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
+import io.raftoral.proto.v1.WorkflowProto.FailedCall;
+import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunStatus;
@@ -147,6 +149,21 @@ public sealed interface Outcome {
       this(name, attempt, result, arguments, input, counts, null, "");
     }
 
+    /** Whether the step waits for an operator after this attempt. */
+    public boolean awaitsOperator() {
+      return handling != null && handling.awaitsOperator();
+    }
+
+    /** Classifies a failed attempt. Failures from before format 7 count as repeatable. */
+    public FailedCall.Kind failureKind() {
+      if (result instanceof Result.Unknown) {
+        return FailedCall.Kind.KIND_UNCERTAIN;
+      }
+      return handling == null || handling.call() == null
+          ? FailedCall.Kind.KIND_REPEATABLE
+          : handling.call().getKind();
+    }
+
     /** Creates an attempt without recorded arguments. */
     public EffectDone(String name, int attempt, Result result) {
       this(name, attempt, result, ArgumentFingerprints.UNKNOWN, NO_INPUT, Map.of());
@@ -161,13 +178,23 @@ public sealed interface Outcome {
    * @param deadlineMs the deadline for all attempts, on the group's clock, or {@link #NO_DEADLINE}
    * @param rebuildable whether the build that recorded the failure could recreate the exception for
    *     the workflow code
+   * @param call null before format 7
    */
-  record FailureHandling(long backoffMs, long deadlineMs, boolean rebuildable) {
+  record FailureHandling(
+      long backoffMs, long deadlineMs, boolean rebuildable, @Nullable FailedCall call) {
+    /** The backoff of a step that waits for an operator. */
+    public static final long UNLIMITED = Long.MAX_VALUE;
+
     /** The retry policy allowed no further attempt. */
     public static final long NO_RETRY = -1;
 
     /** The effect has no total timeout. */
     public static final long NO_DEADLINE = Long.MAX_VALUE;
+
+    /** Whether only an operator or a cancellation ends the backoff. */
+    public boolean awaitsOperator() {
+      return call != null && backoffMs == UNLIMITED;
+    }
 
     /** Whether the retry policy allowed another attempt. */
     public boolean allowsRetry() {
@@ -182,7 +209,12 @@ public sealed interface Outcome {
   record TimerSet(long durationMs, long deadlineMs) implements Outcome {}
 
   /** The timer that was set at the previous position fired. */
-  record TimerFired(long atMs) implements Outcome {}
+  record TimerFired(long atMs, StepAction action) implements Outcome {
+    /** Creates the outcome of a timer that no operator has ended. */
+    public TimerFired(long atMs) {
+      this(atMs, StepAction.STEP_ACTION_NONE);
+    }
+  }
 
   /** The clock was read. */
   record TimeRead(long timeMs) implements Outcome {}

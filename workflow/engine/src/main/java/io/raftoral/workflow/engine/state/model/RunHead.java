@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state.model;
 
+import io.raftoral.proto.v1.WorkflowProto.StepState;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
@@ -68,6 +69,7 @@ public record RunHead(
    * @param childrenCancelledMs when the cancellation first reached a child, on the group's clock; 0
    *     if it has not
    * @param cancelledMs when cancellation was first requested; 0 if it was not, or before format 6
+   * @param steps the operators' decisions about its failed steps
    */
   public record Requests(
       long signals,
@@ -76,8 +78,10 @@ public record RunHead(
       boolean cancelObserved,
       boolean timedOut,
       long childrenCancelledMs,
-      long cancelledMs) {
-    public static final Requests NONE = new Requests(0, 0, null, false, false, 0, 0);
+      long cancelledMs,
+      StepState steps) {
+    public static final Requests NONE =
+        new Requests(0, 0, null, false, false, 0, 0, StepState.getDefaultInstance());
 
     public Requests withSignalAdded() {
       return new Requests(
@@ -87,7 +91,8 @@ public record RunHead(
           cancelObserved,
           timedOut,
           childrenCancelledMs,
-          cancelledMs);
+          cancelledMs,
+          steps);
     }
 
     public Requests withSignalReceived() {
@@ -98,14 +103,15 @@ public record RunHead(
           cancelObserved,
           timedOut,
           childrenCancelledMs,
-          cancelledMs);
+          cancelledMs,
+          steps);
     }
 
     public Requests withCancelRequested(String reason, long atMs) {
       return cancelReason != null
           ? this
           : new Requests(
-              signals, pending, reason, cancelObserved, timedOut, childrenCancelledMs, atMs);
+              signals, pending, reason, cancelObserved, timedOut, childrenCancelledMs, atMs, steps);
     }
 
     /** When the limited time to compensate starts. After an outage, that is past the deadline. */
@@ -115,17 +121,36 @@ public record RunHead(
 
     public Requests withCancelObserved() {
       return new Requests(
-          signals, pending, cancelReason, true, timedOut, childrenCancelledMs, cancelledMs);
+          signals, pending, cancelReason, true, timedOut, childrenCancelledMs, cancelledMs, steps);
+    }
+
+    public Requests withSteps(StepState changed) {
+      return new Requests(
+          signals,
+          pending,
+          cancelReason,
+          cancelObserved,
+          timedOut,
+          childrenCancelledMs,
+          cancelledMs,
+          changed);
     }
 
     public Requests withTimedOut() {
       return new Requests(
-          signals, pending, cancelReason, cancelObserved, true, childrenCancelledMs, cancelledMs);
+          signals,
+          pending,
+          cancelReason,
+          cancelObserved,
+          true,
+          childrenCancelledMs,
+          cancelledMs,
+          steps);
     }
 
     public Requests withChildrenCancelled(long atMs) {
       return new Requests(
-          signals, pending, cancelReason, cancelObserved, timedOut, atMs, cancelledMs);
+          signals, pending, cancelReason, cancelObserved, timedOut, atMs, cancelledMs, steps);
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state.model;
 
+import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.payload.Envelopes;
@@ -7,6 +8,7 @@ import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +81,7 @@ public record RunInfo(
    *     that this one continues
    * @param timeoutMs the original timeout, for restarts; {@link #NO_DEADLINE} if there is none, and
    *     before format 4
+   * @param inheritedKeys the operation keys of the failed steps that this run retries
    */
   public record Origin(
       long deadlineMs,
@@ -94,7 +97,8 @@ public record RunInfo(
       long family,
       @Nullable Queued queued,
       Map<String, Long> counts,
-      long timeoutMs) {
+      long timeoutMs,
+      List<InheritedKey> inheritedKeys) {
     /** The deadline or timeout of a run that never times out. */
     public static final long NO_DEADLINE = Long.MAX_VALUE;
 
@@ -117,7 +121,8 @@ public record RunInfo(
             NO_RUN,
             null,
             Map.of(),
-            NO_DEADLINE);
+            NO_DEADLINE,
+            List.of());
 
     /** Returns a copy with another deadline. */
     public Origin withDeadlineMs(long changed) {
@@ -135,7 +140,8 @@ public record RunInfo(
           family,
           queued,
           counts,
-          timeoutMs);
+          timeoutMs,
+          inheritedKeys);
     }
 
     public Origin withTimeoutMs(long changed) {
@@ -153,7 +159,8 @@ public record RunInfo(
           family,
           queued,
           counts,
-          changed);
+          changed,
+          inheritedKeys);
     }
 
     /** Returns the origin of the run that continues {@code run}, which has this origin. */
@@ -172,7 +179,8 @@ public record RunInfo(
           NO_RUN,
           queued,
           counts,
-          timeoutMs);
+          timeoutMs,
+          List.of());
     }
 
     /** Returns a copy for a run that this schedule started. */
@@ -191,11 +199,12 @@ public record RunInfo(
           family,
           queued,
           counts,
-          timeoutMs);
+          timeoutMs,
+          inheritedKeys);
     }
 
     /** Returns a copy for a run that was restarted from this earlier run. */
-    public Origin withRestartOf(long changed) {
+    public Origin withRestartOf(long changed, List<InheritedKey> keys) {
       return new Origin(
           deadlineMs,
           parent,
@@ -210,7 +219,8 @@ public record RunInfo(
           family,
           queued,
           counts,
-          timeoutMs);
+          timeoutMs,
+          keys);
     }
 
     /** Returns a copy that inherits the children of another run. */
@@ -229,7 +239,8 @@ public record RunInfo(
           changed,
           queued,
           counts,
-          timeoutMs);
+          timeoutMs,
+          inheritedKeys);
     }
 
     public Origin withDelayMs(long changed) {
@@ -247,7 +258,8 @@ public record RunInfo(
           family,
           queued,
           counts,
-          timeoutMs);
+          timeoutMs,
+          inheritedKeys);
     }
 
     public Origin withQueued(@Nullable Queued changed) {
@@ -265,7 +277,8 @@ public record RunInfo(
           family,
           changed,
           counts,
-          timeoutMs);
+          timeoutMs,
+          inheritedKeys);
     }
 
     public Origin withCounts(Map<String, Long> changed) {
@@ -283,7 +296,8 @@ public record RunInfo(
           family,
           queued,
           changed,
-          timeoutMs);
+          timeoutMs,
+          inheritedKeys);
     }
 
     /**
@@ -307,7 +321,8 @@ public record RunInfo(
               family,
               queued,
               counts,
-              timeoutMs);
+              timeoutMs,
+              inheritedKeys);
     }
 
     private Origin withoutStartInput() {
@@ -327,7 +342,8 @@ public record RunInfo(
               family,
               queued,
               counts,
-              timeoutMs);
+              timeoutMs,
+              inheritedKeys);
     }
 
     public Origin withHeaders(Map<String, String> changed) {
@@ -345,7 +361,8 @@ public record RunInfo(
           family,
           queued,
           counts,
-          timeoutMs);
+          timeoutMs,
+          inheritedKeys);
     }
   }
 

@@ -736,6 +736,7 @@ public final class StateWriter extends StateReader {
       warnings.addPendingMessages(info);
     }
     abandonParkedWaiters(run);
+    WaitingStepTable.onRunEnded(this, run);
     RunHead head = run.end(status, clockMs(), release);
     put(keys.head(info.slot(), info.run()), RecordCodec.head(head));
     uncache(run);
