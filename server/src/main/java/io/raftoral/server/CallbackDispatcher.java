@@ -10,16 +10,17 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Completes the futures that the application holds, so that its callbacks block neither the server
  * nor each other. Thread-safe.
  *
- * <p>One thread completes futures in order, which costs one wake-up per batch. If callbacks keep a
- * future waiting for a quarter of a second, every waiting future gets a virtual thread, and a new
- * thread takes over the queue. That also bounds the queue. Idle threads end, so there is nothing to
- * close.
+ * <p>One thread completes futures in order, which costs one wake-up per batch. If blocking
+ * callbacks stall it for a quarter of a second, every waiting future gets a virtual thread, and a
+ * new thread takes over the queue. A backlog of short callbacks keeps its order however long it
+ * takes, and is bounded by rejecting requests. Idle threads end, so there is nothing to close.
  */
 final class CallbackDispatcher {
   private static final long CHECK_MS = 25;
@@ -30,6 +31,15 @@ final class CallbackDispatcher {
    */
   private static final int MAX_DELAY_CHECKS = 10;
 
+  /** The thread is stalled if it starts no more completions than this between two checks. */
+  private static final int STALLED_COMPLETIONS = 2;
+
+  private static final long MAX_BACKLOG_BYTES = 64 << 20;
+
+  /** The estimated size of a future and its callback, without the result. */
+  private static final long COMPLETION_BYTES = 256;
+
+  private final long checkMs;
   private final ThreadFactory overflow;
   private final ExecutorService threads;
   private final ScheduledThreadPoolExecutor watchdog;
@@ -42,14 +52,26 @@ final class CallbackDispatcher {
   private @Nullable Object drainer;
 
   @GuardedBy("this")
-  private long checks;
+  private long completionsSinceCheck;
+
+  /** Rises while the thread is stalled, and falls while it makes progress. */
+  @GuardedBy("this")
+  private int delayChecks;
+
+  /** Written under the lock. */
+  private volatile long backlogBytes;
 
   @GuardedBy("this")
   private boolean watching;
 
-  private record QueuedCompletion(Runnable task, long check) {}
+  private record QueuedCompletion(Runnable task, long bytes) {}
 
   CallbackDispatcher(String threadPrefix) {
+    this(threadPrefix, CHECK_MS);
+  }
+
+  CallbackDispatcher(String threadPrefix, long checkMs) {
+    this.checkMs = checkMs;
     ThreadFactory factory =
         Thread.ofPlatform().daemon().name(threadPrefix + "-callbacks").factory();
     overflow = Thread.ofVirtual().name(threadPrefix + "-callbacks").factory();
@@ -59,6 +81,16 @@ final class CallbackDispatcher {
     watchdog = new ScheduledThreadPoolExecutor(1, factory);
     watchdog.setKeepAliveTime(1, TimeUnit.SECONDS);
     watchdog.allowCoreThreadTimeOut(true);
+  }
+
+  /** Starts a request and dispatches its result, unless too many results await their callbacks. */
+  CompletableFuture<byte[]> admit(Supplier<CompletableFuture<byte[]>> request) {
+    return backlogBytes < MAX_BACKLOG_BYTES
+        ? dispatch(request.get())
+        : CompletableFuture.failedFuture(
+            new NotAppliedException(
+                NotAppliedException.Reason.OVERLOADED,
+                "the callbacks of earlier requests are too far behind; retry later, or register them with the Async methods of CompletableFuture"));
   }
 
   /** Returns a future for the application that completes like {@code source}. */
@@ -73,7 +105,8 @@ final class CallbackDispatcher {
                 add(
                     failure == null
                         ? () -> target.complete(value)
-                        : () -> target.completeExceptionally(failure)));
+                        : () -> target.completeExceptionally(failure),
+                    COMPLETION_BYTES + (value instanceof byte[] result ? result.length : 0)));
     return target;
   }
 
@@ -85,8 +118,9 @@ final class CallbackDispatcher {
     dispatch(CompletableFuture.completedFuture(true)).join();
   }
 
-  private synchronized void add(Runnable task) {
-    queue.add(new QueuedCompletion(task, checks));
+  private synchronized void add(Runnable task, long bytes) {
+    queue.add(new QueuedCompletion(task, bytes));
+    backlogBytes += bytes;
     if (drainer == null) {
       Object token = new Object();
       drainer = token;
@@ -110,19 +144,30 @@ final class CallbackDispatcher {
       return null;
     }
     drainer = queue.isEmpty() ? null : token;
-    return queue.poll();
+    QueuedCompletion next = queue.poll();
+    if (next == null) {
+      delayChecks = 0;
+    } else {
+      completionsSinceCheck++;
+      backlogBytes -= next.bytes();
+    }
+    return next;
   }
 
   private synchronized void check() {
-    checks++;
-    if (!queue.isEmpty() && checks - queue.element().check() > MAX_DELAY_CHECKS) {
+    int change = completionsSinceCheck <= STALLED_COMPLETIONS ? 1 : -1;
+    delayChecks = queue.isEmpty() ? 0 : Math.max(0, delayChecks + change);
+    completionsSinceCheck = 0;
+    if (delayChecks > MAX_DELAY_CHECKS) {
       queue.forEach(each -> overflow.newThread(each.task()).start());
       queue.clear();
+      backlogBytes = 0;
+      delayChecks = 0;
       drainer = null;
     }
     watching = !queue.isEmpty();
     if (watching) {
-      var ignored = watchdog.schedule(this::check, CHECK_MS, TimeUnit.MILLISECONDS);
+      var ignored = watchdog.schedule(this::check, checkMs, TimeUnit.MILLISECONDS);
     }
   }
 }
