@@ -105,6 +105,19 @@ final class RestartCommand implements Callable<Integer> {
     if (!plan.warning().isEmpty()) {
       screen.err().println("raftoral: warning: " + plan.warning());
     }
+    plan.steps().stream()
+        .filter(
+            step -> step.state() == RestartPlan.State.UNDONE && step.position() > plan.position())
+        .map(step -> step.kind() + " " + step.name())
+        .distinct()
+        .forEach(
+            step ->
+                screen
+                    .err()
+                    .println(
+                        "raftoral: note: "
+                            + step
+                            + " runs again, because its compensation has run"));
     return plan.position();
   }
 

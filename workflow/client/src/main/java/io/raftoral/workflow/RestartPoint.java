@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RestartPoint {
   private static final Set<String> EXCEPTIONAL_ENDS = Set.of("failed", "cancelled", "timed-out");
+  private static final int MAX_LOGGED_STEPS = 10;
 
   private final RestartJournal journal;
   private final List<Step> steps;
@@ -85,6 +86,7 @@ final class RestartPoint {
         point.doubt(false, "effect " + activity.name() + " is in flight, and would get a new key");
       }
     }
+    point.logAssumptions(id);
     String warning = "workflow \"" + id + "\" has no clearly safe restart point: ";
     return new RestartPlan(
         point.position,
@@ -92,6 +94,37 @@ final class RestartPoint {
         point.positionRequired
             || (!point.doubt.isEmpty() && client.edition(id, description.summary().run()) >= 2),
         point.steps.stream().map(Step::preview).toList());
+  }
+
+  /** Logs what the journal cannot confirm. As a doubt, it would refuse every correct saga. */
+  private void logAssumptions(String id) {
+    List<String> undone =
+        steps.stream()
+            .filter(
+                undo ->
+                    undo.target != null
+                        && undo.target.state == State.UNDONE
+                        && undo.target.position > position)
+            .limit(MAX_LOGGED_STEPS)
+            .map(undo -> undo + " has undone " + undo.target)
+            .toList();
+    if (!undone.isEmpty()) {
+      QueuedLog.of(RestartPoint.class)
+          .warn(
+              "the suggested restart of workflow \"{}\" repeats compensated steps, assuming that {}. If not, pass a position that keeps them",
+              id,
+              String.join(", and ", undone));
+    } else if (cause == null && journal.end.equals("completed")) {
+      last(step -> step.state == State.FAILED)
+          .ifPresent(
+              step ->
+                  QueuedLog.of(RestartPoint.class)
+                      .warn(
+                          "the suggested restart of workflow \"{}\" does not retry {}, because its failure was handled. To retry it, pass position {}",
+                          id,
+                          step,
+                          step.before));
+    }
   }
 
   private boolean isUnhandled(Step step) {
