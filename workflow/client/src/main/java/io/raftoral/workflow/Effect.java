@@ -64,10 +64,10 @@ public interface Effect<T extends @Nullable Object> {
   Effect<T> withHeartbeatTimeout(Duration timeout);
 
   /**
-   * Makes a cancelled workflow wait for this side effect to end before it continues, so that a
-   * compensation does not overlap with it. The body is still interrupted, and a value that it
-   * returns counts as its result. By default, the workflow waits 250 ms for a local side effect,
-   * and not at all for a task.
+   * Makes a cancelled workflow wait for this side effect to end before it continues. Unlike with
+   * {@link #withFinishOnCancel}, the body is still interrupted, and a value that it returns counts
+   * as its result. By default, the workflow waits 250 ms for a local side effect, and not at all
+   * for a task.
    *
    * <p>The wait for a task also ends when its worker's lease expires. Other timeouts do not shorten
    * it. You can add or remove this setting while runs are open.
@@ -76,6 +76,20 @@ public interface Effect<T extends @Nullable Object> {
    */
   default Effect<T> withCancellationWait(Duration limit) {
     throw new UnsupportedOperationException("this effect does not support a cancellation wait");
+  }
+
+  /**
+   * Lets a running attempt finish when its workflow or branch is cancelled, instead of interrupting
+   * it. Use this for a step that has a compensation: an interrupted request can still take effect
+   * after that compensation. Requires {@link #withTimeout}, which limits the delay.
+   *
+   * <p>The code receives the attempt's outcome. It receives the cancellation at its next step or
+   * wait, or at the end of the enclosing saga, which then compensates. No further attempt starts.
+   * This setting overrides {@link #withCancellationWait}, and you can add or remove it while runs
+   * are open.
+   */
+  default Effect<T> withFinishOnCancel() {
+    throw new UnsupportedOperationException("this effect cannot finish after a cancellation");
   }
 
   /**

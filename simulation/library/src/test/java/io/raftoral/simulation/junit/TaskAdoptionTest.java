@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -423,6 +424,10 @@ class TaskAdoptionTest {
   }
 
   private SimulatedRun<String> startSaga(String input, int waitSeconds) {
+    return startSaga(input, step -> step.withCancellationWait(Duration.ofSeconds(waitSeconds)));
+  }
+
+  private SimulatedRun<String> startSaga(String input, UnaryOperator<Effect<String>> options) {
     open(
         (context, _) ->
             context.saga(
@@ -436,7 +441,7 @@ class TaskAdoptionTest {
                       input.equals("local")
                           ? context.sideEffect("render", String.class, _ -> work(input, 60_000))
                           : context.task(RENDER, input);
-                  return step.withCancellationWait(Duration.ofSeconds(waitSeconds)).call();
+                  return options.apply(step).call();
                 }));
     startWorker(60_000);
     var run = start(input);
@@ -477,6 +482,21 @@ class TaskAdoptionTest {
     runForMs(11_000);
 
     assertThat(events).containsExactly("begin task", "undo");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"local", "task", "failover"})
+  void aStepThatFinishesOnCancelPrecedesItsCompensation(String kind) {
+    var run = startSaga(kind, step -> step.withTimeout(Duration.ofMinutes(2)).withFinishOnCancel());
+    // A task can be adopted once it has run for a second.
+    runForMs(1_500);
+    if (kind.equals("failover")) {
+      failOver(kind);
+    }
+    runForMs(70_000);
+
+    assertThat(events).containsExactly("begin " + kind, "end " + kind, "undo");
+    assertThatThrownBy(run::result).hasMessageContaining("not needed");
   }
 
   @Test

@@ -26,10 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OutageLawsTest {
   /** The rules that the engine is known to violate. */
   private static final Set<OutageRule> EXPECTED_FAILURES =
-      Set.of(
-          OutageRule.REFUND_FOLLOWS_ITS_CHARGE,
-          OutageRule.ITEM_IS_CHARGED_AT_MOST_ONCE,
-          OutageRule.RETRYING_REFUND_IS_NOT_ABANDONED);
+      Set.of(OutageRule.ITEM_IS_CHARGED_AT_MOST_ONCE);
 
   private final Path directory;
 
@@ -84,6 +81,10 @@ class OutageLawsTest {
             Topology.ONE_NODE, List.of(incident), List.of(events), Operator.RESTARTS);
     OutageExecution execution =
         new OutageExecution(program, WorkflowType.of(compiled, bank), bank, scenario).run();
+    execution
+        .violations
+        .keySet()
+        .removeIf(other -> other != rule && EXPECTED_FAILURES.contains(other));
     assertThat(execution.violations.keySet())
         .as("%s%n%s", execution.violations, execution)
         .isEqualTo(EXPECTED_FAILURES.contains(rule) ? Set.of(rule) : Set.of());

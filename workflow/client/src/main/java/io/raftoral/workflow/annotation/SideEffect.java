@@ -74,6 +74,14 @@ public @interface SideEffect {
   String cancellationWait() default "";
 
   /**
+   * Whether a cancellation lets a running attempt finish instead of interrupting it, so that a
+   * compensation runs after it. Requires a {@link #timeout}.
+   *
+   * @see io.raftoral.workflow.Effect#withFinishOnCancel
+   */
+  boolean finishOnCancel() default false;
+
+  /**
    * Whether the method runs on a platform thread instead of a virtual thread. Set this for
    * CPU-bound work and blocking native calls.
    *

@@ -77,6 +77,10 @@ final class EffectChecks {
         problem(owner, method, effectLabel + ", " + element + ": " + error.getMessage());
       }
     }
+    if (Annotated.isTrue(annotation, "finishOnCancel")
+        && Annotated.string(annotation, "timeout", "").isEmpty()) {
+      problem(owner, method, effectLabel + EffectSite.FINISH_WITHOUT_TIMEOUT);
+    }
     checkLimit(owner, method, annotation, effectLabel);
     String verify = Annotated.string(annotation, "verify", "");
     if (!verify.isEmpty()) {

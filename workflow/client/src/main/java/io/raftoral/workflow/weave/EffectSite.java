@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs a {@code @SideEffect} method through the plain API, as its annotation specifies. */
 final class EffectSite {
+  static final String FINISH_WITHOUT_TIMEOUT =
+      ": finishOnCancel requires a timeout, which limits how long a cancellation waits";
+
   private final Method method;
   private final boolean mayWrite;
   private final String name;
@@ -61,6 +64,7 @@ final class EffectSite {
   private final @Nullable Duration totalTimeout;
   private final @Nullable Duration heartbeatTimeout;
   private final @Nullable Duration cancellationWait;
+  private final boolean finishOnCancel;
   private final boolean platformThread;
 
   /** The queue entry without its key; null if the side effect has no queue. */
@@ -122,6 +126,10 @@ final class EffectSite {
     }
     heartbeatTimeout = duration("heartbeatTimeout", annotation.heartbeatTimeout());
     cancellationWait = duration("cancellationWait", annotation.cancellationWait());
+    finishOnCancel = annotation.finishOnCancel();
+    if (finishOnCancel && timeout == null) {
+      throw new ConfigurationException(effectLabel + FINISH_WITHOUT_TIMEOUT);
+    }
     platformThread = annotation.platformThread();
     limit =
         entry(effectLabel, annotation.limit(), annotation.limitKey(), annotation.limitPriority());
@@ -487,6 +495,9 @@ final class EffectSite {
     }
     if (cancellationWait != null) {
       effect = effect.withCancellationWait(cancellationWait);
+    }
+    if (finishOnCancel) {
+      effect = effect.withFinishOnCancel();
     }
     if (thenWait) {
       effect = effect.thenWait();

@@ -171,7 +171,13 @@ public enum FormatFeature {
   STEP_RETRIES(Format.SEVENTH),
 
   /** An operator may discard pending messages of a held run. */
-  DISCARDED_MESSAGES(Format.SEVENTH);
+  DISCARDED_MESSAGES(Format.SEVENTH),
+
+  /** An attempt notes that it was allowed to finish after a cancellation. */
+  FINISH_ON_CANCEL(Format.SEVENTH),
+
+  /** The applier warns when it ends a run that may have compensations left. */
+  SKIPPED_COMPENSATION_WARNINGS(Format.SEVENTH);
 
   private final int since;
 

@@ -131,11 +131,13 @@ final class RacingCluster {
   }
 
   List<String> warningKinds() {
+    return warnings("w").stream().map(RunWarning::kind).toList();
+  }
+
+  List<RunWarning> warnings(String id) {
     nodes.engine(1).makeDurable();
     nodes.settle();
     StateReader reader = new StateReader(new KeyLayout(TestCluster.GROUP), nodes.node(1).store);
-    return reader.warnings(Objects.requireNonNull(reader.info("w"))).stream()
-        .map(RunWarning::kind)
-        .toList();
+    return reader.warnings(Objects.requireNonNull(reader.info(id)));
   }
 }

@@ -104,6 +104,12 @@ public final class Runs {
   /** The node ID of the last known leader. */
   private volatile long leader;
 
+  private enum StartReason {
+    CREATED,
+    WOKEN,
+    RECOVERED
+  }
+
   /**
    * Creates an instance without replicas.
    *
@@ -183,10 +189,10 @@ public final class Runs {
   }
 
   private void startReplica(RunInfo info, RunHead head) {
-    startReplica(info, head, false);
+    startReplica(info, head, StartReason.RECOVERED);
   }
 
-  private void startReplica(RunInfo info, RunHead head, boolean isNewRun) {
+  private void startReplica(RunInfo info, RunHead head, StartReason reason) {
     if (hold.covers(info.workflowId()) || services.capabilities().isStandby()) {
       return;
     }
@@ -199,12 +205,12 @@ public final class Runs {
             services.ownership().epoch(info.ownerSlot()),
             sleeping,
             watchdog);
-    if (isNewRun) {
+    if (reason == StartReason.CREATED) {
       host.markNoStoredProgress();
     }
     hosts.put(info.run(), host);
     hostCache[(int) info.run() & HOST_CACHE_SIZE - 1] = host;
-    host.start(memory);
+    host.start(memory, reason != StartReason.RECOVERED, hosts::get);
   }
 
   /**
@@ -313,7 +319,7 @@ public final class Runs {
     switch (event) {
       case Applied.Started started -> {
         if (started.created() && !started.queued()) {
-          startReplica(started.info(), RunHead.NEW, true);
+          startReplica(started.info(), RunHead.NEW, StartReason.CREATED);
         }
       }
       case Applied.Advanced advanced -> {
@@ -346,7 +352,7 @@ public final class Runs {
       case Applied.Woken woken -> {
         // The replica still exists if it could not be dropped when the run went to sleep.
         if (!hosts.containsKey(woken.info().run())) {
-          startReplica(woken.info(), woken.head());
+          startReplica(woken.info(), woken.head(), StartReason.WOKEN);
         }
       }
       case Applied.RequestsChanged changed -> {

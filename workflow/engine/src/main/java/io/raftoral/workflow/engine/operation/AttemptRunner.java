@@ -1,7 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
-import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.Current;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectBody;
@@ -72,8 +71,14 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private boolean bodyStarted;
 
-  /** Whether a cancellation arrived while the attempt waited for its intent, lease or thread. */
+  /**
+   * Whether the attempt was cancelled, or its total timeout passed, while it waited for its intent,
+   * lease or thread.
+   */
   private volatile boolean bodySkipped;
+
+  /** The end of the total timeout on the group's clock, extended by the wait for a permit. */
+  private volatile long finalDeadlineMs = RunHead.NEVER;
 
   /**
    * Whether the body's latency is being measured. The first thread that sees the attempt end
@@ -213,21 +218,31 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private Outcome runWhenThreadIsFree(
       EffectPermits.@Nullable PermitRequest request, long waitedMs) {
+    extendDeadline(waitedMs);
     if (options.task() != null) {
-      return runWhenWorkerIsFree(options.task(), request, waitedMs);
+      return runWhenWorkerIsFree(options.task(), request);
     }
     if (!options.platformThread()) {
-      return run(request, waitedMs);
+      return run(request);
     }
     long requestedMs = context.services().clock().nowMs();
     try (EngineRuntime.PlatformPermit permit =
         context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
       attempt.handleSignalsUntil(
           () -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
-      return branch.scope().pendingCancel() == null
-          ? run(request, waitedMs + context.services().clock().nowMs() - requestedMs)
-          : cancelBeforeStart();
+      extendDeadline(waitedMs + context.services().clock().nowMs() - requestedMs);
+      return branch.scope().pendingCancel() == null ? run(request) : cancelBeforeStart();
     }
+  }
+
+  private void extendDeadline(long waitedMs) {
+    finalDeadlineMs =
+        attempt.deadlineMs == EffectCall.NO_LIMIT ? RunHead.NEVER : attempt.deadlineMs + waitedMs;
+  }
+
+  private boolean isPastFinalDeadline() {
+    return finalDeadlineMs != RunHead.NEVER
+        && context.services().clock().nowMs() >= finalDeadlineMs;
   }
 
   /**
@@ -235,7 +250,7 @@ final class AttemptRunner<T extends @Nullable Object> {
    * wait.
    */
   private Outcome runWhenWorkerIsFree(
-      RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request, long waitedMs) {
+      RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request) {
     if (options.delivery() == Delivery.AT_MOST_ONCE && branch.journal().hasIntent()) {
       // An earlier owner has started the task, so its outcome can only be verified.
       return cancelBeforeStart();
@@ -252,20 +267,18 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
     // The queue has already ordered the attempts that hold its permits.
     long waitingSinceMs = request == null ? attempt.sinceMs : context.services().clock().nowMs();
-    long deadlineMs =
-        attempt.deadlineMs == EffectCall.NO_LIMIT ? RunHead.NEVER : attempt.deadlineMs + waitedMs;
-    TaskTimeout timeout = new TaskTimeout(context.services(), options.timeoutMs(), deadlineMs);
+    TaskTimeout timeout = new TaskTimeout(context.services(), options.timeoutMs(), finalDeadlineMs);
     ExecutionRecorder recorder =
         new ExecutionRecorder(context, options.name(), attempt.position, request);
     try (RemoteBody<T> remoteBody =
         new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs, timeout, recorder)) {
       remote = remoteBody;
       // An evicted run would lose its permit.
-      awaitWorker(remoteBody, deadlineMs, request == null);
+      awaitWorker(remoteBody, finalDeadlineMs, request == null);
       if (branch.scope().pendingCancel() != null) {
         return cancelBeforeStart();
       }
-      return timeout.isPastFinalDeadline() ? timeOutBeforeStart() : run(request, waitedMs);
+      return run(request);
     }
   }
 
@@ -277,16 +290,18 @@ final class AttemptRunner<T extends @Nullable Object> {
   }
 
   /**
-   * Fails a task that timed out before a worker started it. The task has not run, so even an
-   * at-most-once task needs no verification.
+   * Fails an attempt that timed out before it started. Even an at-most-once effect then needs no
+   * verification.
    */
   private Outcome timeOutBeforeStart() {
     return toOutcome(
-        logFailure(
+        logTimeout(
             new TimeoutException(
-                "the timeout expired while the task waited for a worker. Since release 0.5.0 a total"
-                    + " timeout includes that wait: to allow for it, raise withTotalTimeout, and limit each"
-                    + " attempt with withTimeout")));
+                options.task() == null
+                    ? "the total timeout expired before attempt " + attempt.number + " could start"
+                    : "the timeout expired while the task waited for a worker. Since release 0.5.0 a total"
+                        + " timeout includes that wait: to allow for it, raise withTotalTimeout, and limit each"
+                        + " attempt with withTimeout")));
   }
 
   /**
@@ -305,14 +320,16 @@ final class AttemptRunner<T extends @Nullable Object> {
    * Runs the attempt on this node.
    *
    * @param permitRequest the permit to release when the body returns; null if none is needed
-   * @param waitedMs the time spent waiting to start, which does not count towards timeouts
    */
-  private Outcome run(EffectPermits.@Nullable PermitRequest permitRequest, long waitedMs) {
+  private Outcome run(EffectPermits.@Nullable PermitRequest permitRequest) {
     branch.journal().awaitOutputCommit();
     if (branch.turn() != null && branch.scope().pendingCancel() != null) {
       // A branch that took its turn in the meantime may have decided the join, which cancels this
       // branch.
       return cancelBeforeStart();
+    }
+    if (isPastFinalDeadline() && !branch.journal().hasIntent()) {
+      return timeOutBeforeStart();
     }
     if (options.delivery() == Delivery.AT_MOST_ONCE
         && !branch.effects().acquireExecutionRight(options.name())) {
@@ -327,7 +344,7 @@ final class AttemptRunner<T extends @Nullable Object> {
               + unreadable;
       return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
     }
-    return conclude(executeBody(effectiveTimeoutMs(waitedMs), permitRequest));
+    return conclude(executeBody(effectiveTimeoutMs(), permitRequest));
   }
 
   private Execution<T> executeBody(long limitMs, EffectPermits.@Nullable PermitRequest permit) {
@@ -362,11 +379,15 @@ final class AttemptRunner<T extends @Nullable Object> {
         && execution.thrown() != null
         && (bodySkipped || options.delivery() == Delivery.AT_LEAST_ONCE)) {
       recordLatency(LatencyRecorder.EffectEnd.CANCELLED);
-      if (context.info().rules().hasCorrections()) {
+      if (!bodySkipped && (task == null || !task.withdrawUnstarted())) {
         // The journal would otherwise not show that the body ran, which a restart must know.
-        branch.journal().annotateNext(EntryNotes.newBuilder().setEffectInFlight(true).build());
+        branch.journal().noteEffectInFlight();
       }
       return new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+    }
+    if (bodySkipped) {
+      recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
+      return timeOutBeforeStart();
     }
     Result result = toResult(execution);
     recordLatency(classifyEnd(result, execution.timedOut()));
@@ -377,7 +398,7 @@ final class AttemptRunner<T extends @Nullable Object> {
     Throwable thrown = execution.thrown();
     if (thrown != null) {
       return rules.classifyFailure(
-          logFailure(thrown),
+          execution.timedOut() ? logTimeout(thrown) : logFailure(thrown),
           execution.timedOut() || execution.cancelled(),
           RetryRules.isInterruptOrTimeout(thrown));
     }
@@ -408,6 +429,20 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
   }
 
+  /** Like {@link #logFailure}. Under a total timeout, the last other error becomes the cause. */
+  private Result.Failure logTimeout(Throwable thrown) {
+    Result.Failure timeout = logFailure(thrown);
+    Result.Failure previous = attempt.previousFailure;
+    if (previous == null || attempt.deadlineMs == EffectCall.NO_LIMIT) {
+      return timeout;
+    }
+    Result.Failure cause =
+        previous.type().equals(timeout.type()) ? previous.origin().cause() : previous;
+    Result.Origin origin = new Result.Origin(timeout.origin().lines(), cause, List.of());
+    return new Result.Failure(timeout.type(), timeout.message(), timeout.supertypes(), origin)
+        .keptIn(context.info().format());
+  }
+
   private void startTimer() {
     startNanos = context.services().runtime().nanoTime();
     timerRunning.set(true);
@@ -429,7 +464,7 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private Outcome recordTimeout(Throwable timeoutException) {
     recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
-    return toOutcome(logFailure(timeoutException));
+    return toOutcome(logTimeout(timeoutException));
   }
 
   private String description() {
@@ -518,6 +553,9 @@ final class AttemptRunner<T extends @Nullable Object> {
     Supplier<TimeoutException> timeoutException =
         () -> new TimeoutException(timeoutReason(progress, limitMs));
     boolean repeatable = options.delivery() == Delivery.AT_LEAST_ONCE;
+    if (what instanceof RemoteBody<?> task && options.finishOnCancel()) {
+      task.finishOnCancel(running);
+    }
     branch
         .effects()
         .begin(running, repeatable ? () -> recordTimeout(timeoutException.get()) : null);
@@ -565,9 +603,8 @@ final class AttemptRunner<T extends @Nullable Object> {
               () -> {
                 try (WorkflowLog.MdcScope _ =
                     WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
-                  if (remote == null && running.cancelled()) {
-                    bodySkipped = true;
-                    throw new InterruptedException("it was cancelled while it waited to start");
+                  if (cancellable && remote == null) {
+                    admitBody(running);
                   }
                   value.set(
                       ScopedValue.where(Current.EFFECT, effect)
@@ -613,6 +650,17 @@ final class AttemptRunner<T extends @Nullable Object> {
         : new Execution<>(value.get(), thrown.get(), false, running.cancelled());
   }
 
+  /** Throws if a local body may no longer start. */
+  private void admitBody(BranchEffects.RunningEffect running) throws InterruptedException {
+    if (options.finishOnCancel()) {
+      branch.effects().setFinishing(running, true);
+    }
+    if (running.cancelled() || isPastFinalDeadline()) {
+      bodySkipped = true;
+      throw new InterruptedException("it was stopped while it waited to start");
+    }
+  }
+
   private EngineRuntime.@Nullable Cancellable startTimeout(
       EffectBody<?> body, long limitMs, Runnable onTimeout) {
     if (body instanceof RemoteBody<?> task) {
@@ -656,11 +704,11 @@ final class AttemptRunner<T extends @Nullable Object> {
   }
 
   /** Returns the timeout of an attempt that starts now. */
-  private long effectiveTimeoutMs(long waitedMs) {
+  private long effectiveTimeoutMs() {
     long remainingMs =
         attempt.deadlineMs == EffectCall.NO_LIMIT
             ? EffectCall.NO_LIMIT
-            : Math.max(1, attempt.deadlineMs + waitedMs - context.services().clock().nowMs());
+            : Math.max(1, finalDeadlineMs - context.services().clock().nowMs());
     return Math.min(options.timeoutMs(), remainingMs);
   }
 

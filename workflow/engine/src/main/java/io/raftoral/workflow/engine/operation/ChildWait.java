@@ -44,15 +44,6 @@ final class ChildWait implements Branch.AwaitedEvent {
     scope = context.branch().scope();
   }
 
-  /**
-   * Whether {@code run} counts as a child of {@code parent}. A run that was restarted from a
-   * position of another run takes over that run's children.
-   */
-  static boolean isChildOf(RunInfo parent, RunInfo run) {
-    return parent.origin().restartOf() != RunInfo.Origin.NO_RUN
-        || run.origin().parent() == parent.family();
-  }
-
   @Override
   public String awaitedChildId() {
     return id;
@@ -66,7 +57,7 @@ final class ChildWait implements Branch.AwaitedEvent {
   @Override
   public boolean defersCancel() {
     RunInfo child = reader.info(id);
-    if (child == null || !isChildOf(parent, child) || hasFinished(reader.head(child))) {
+    if (child == null || !parent.isParentOf(child) || hasFinished(reader.head(child))) {
       return false;
     }
     long cancelledMs = cancelledWithParentMs(child);
@@ -102,7 +93,7 @@ final class ChildWait implements Branch.AwaitedEvent {
   @Override
   public @Nullable Outcome poll() {
     RunInfo child = reader.info(id);
-    if (child == null || !isChildOf(parent, child)) {
+    if (child == null || !parent.isParentOf(child)) {
       return new Outcome.ChildEnded(
           id,
           new Result.Failure(

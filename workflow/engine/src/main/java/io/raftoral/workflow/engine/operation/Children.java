@@ -12,6 +12,7 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.replica.Operation;
+import io.raftoral.workflow.engine.replica.UnsettledSteps;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -123,6 +124,10 @@ final class Children {
         && started.start().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END) {
       openOf(context.branch().path()).add(id);
     }
+    UnsettledSteps saga = context.branch().scope().sagaSteps();
+    if (saga != null && onClose.isCancelledWithParent()) {
+      saga.addChild(id);
+    }
     return handleFor(id, type.resultType());
   }
 
@@ -151,7 +156,7 @@ final class Children {
   }
 
   private MessageSender senderTo(String id) {
-    return new MessageSender(context, id, run -> ChildWait.isChildOf(context.info(), run));
+    return new MessageSender(context, id, context.info()::isParentOf);
   }
 
   private Outcome.ChildEnded awaitEnd(String id) {
@@ -395,6 +400,10 @@ final class Children {
               "child \""
                   + id
                   + "\" was cancelled with this run; to let it finish, start it with ParentClosePolicy.TERMINATE");
+        }
+        UnsettledSteps saga = context.branch().scope().sagaSteps();
+        if (saga != null) {
+          saga.removeChild(id);
         }
         cachedOutcome = known;
       }

@@ -144,6 +144,7 @@ final class CooperativeFork<T extends @Nullable Object> {
       context.children().passOpenTo(parent.path());
     } else {
       context.children().cancelOpen();
+      ForkJoin.warnIfRetryAbandoned(branch, join);
     }
     ForkJoin.recordEnd(branch, thrown == null ? ForkJoin.DONE : context.toFailure(thrown));
     open.remove(index);

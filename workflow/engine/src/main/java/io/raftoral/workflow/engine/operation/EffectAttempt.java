@@ -57,11 +57,8 @@ final class EffectAttempt<T extends @Nullable Object> {
   private final EffectOptions<T> options;
   private final Branch branch;
 
-  /**
-   * The failure to repeat because the body already returned in an earlier attempt; null if the body
-   * is to run.
-   */
-  private final Result.@Nullable Failure failureToRepeat;
+  /** The failure of the preceding attempt; null for the first. */
+  final Result.@Nullable Failure previousFailure;
 
   /** The variables as the body sees them, if other branches may assign them before it starts. */
   private final @Nullable InheritedVariables variables;
@@ -81,14 +78,14 @@ final class EffectAttempt<T extends @Nullable Object> {
   EffectAttempt(
       EffectAttempt<T> previous,
       Operation.FailedAttempts failing,
-      Result.@Nullable Failure failureToRepeat) {
+      Result.@Nullable Failure previousFailure) {
     this(
         previous.context,
         previous.options,
         previous.deadlineMs,
         previous,
         failing,
-        failureToRepeat);
+        previousFailure);
   }
 
   private EffectAttempt(
@@ -97,12 +94,12 @@ final class EffectAttempt<T extends @Nullable Object> {
       long deadlineMs,
       @Nullable EffectAttempt<T> previous,
       Operation.@Nullable FailedAttempts failing,
-      Result.@Nullable Failure failureToRepeat) {
+      Result.@Nullable Failure previousFailure) {
     this.context = context;
     this.options = options;
     this.deadlineMs = deadlineMs;
     this.failing = failing;
-    this.failureToRepeat = failureToRepeat;
+    this.previousFailure = previousFailure;
     branch = context.branch();
     number = previous == null ? 1 : previous.number + 1;
     position = branch.journal().position() + 1;
@@ -146,6 +143,12 @@ final class EffectAttempt<T extends @Nullable Object> {
     return !inheritsKey() && branch.journal().followsOwnOutcome(position);
   }
 
+  /** Whether the journal ends this attempt with a cancellation that may have interrupted it. */
+  boolean wasInterrupted() {
+    return branch.journal().position() >= position
+        && branch.journal().lastNotes().getEffectInFlight();
+  }
+
   /** Whether this incarnation produced the outcome. */
   boolean ranHere() {
     return ranHere;
@@ -171,7 +174,9 @@ final class EffectAttempt<T extends @Nullable Object> {
             signals,
             span,
             failing,
-            number == 1 ? options.argumentFingerprints() : null);
+            number == 1 ? options.argumentFingerprints() : null,
+            options.delivery() == Delivery.AT_MOST_ONCE,
+            options.finishOnCancel());
     Outcome.EffectDone done;
     try {
       done = (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);
@@ -179,6 +184,9 @@ final class EffectAttempt<T extends @Nullable Object> {
       // A cancellation takes precedence over the exception of a handler.
       var _ = branch.scope().takeHandlerFailure(false);
       throw thrown;
+    }
+    if (branch.journal().lastNotes().getOutlastedCancel()) {
+      branch.scope().unsettledSteps().markOutlastedCancel();
     }
     context.counts().add(done.counts());
     handling = done.handling();
@@ -233,7 +241,12 @@ final class EffectAttempt<T extends @Nullable Object> {
       // Older formats do not record the delivery, so the request to retry could not be refused.
       return runner.toOutcome(Result.UNKNOWN);
     }
-    Outcome outcome = failureToRepeat == null ? runner.run() : runner.toOutcome(failureToRepeat);
+    // A body that has returned is never run again.
+    Outcome outcome =
+        previousFailure != null && previousFailure.isA(RetryRules.RETURNED)
+            ? runner.toOutcome(previousFailure)
+            : runner.run();
+
     if (inheritsKey()) {
       branch
           .journal()

@@ -47,6 +47,8 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
   /** How long a cancellation waits for a running attempt; 0 for the default. */
   private long cancellationWaitMs;
 
+  private boolean finishOnCancel;
+
   /** The queue from which each attempt needs a permit; null if it needs none. */
   private @Nullable QueueEntry queueEntry;
 
@@ -95,6 +97,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
     changed.totalTimeoutMs = totalTimeoutMs;
     changed.heartbeatTimeoutMs = heartbeatTimeoutMs;
     changed.cancellationWaitMs = cancellationWaitMs;
+    changed.finishOnCancel = finishOnCancel;
     changed.queueEntry = queueEntry;
     changed.verifier = verifier;
     changed.noOp = noOp;
@@ -147,6 +150,11 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
   @Override
   public Effect<T> withCancellationWait(Duration limit) {
     return with(call -> call.cancellationWaitMs = positiveMs("cancellation wait", limit));
+  }
+
+  @Override
+  public Effect<T> withFinishOnCancel() {
+    return with(call -> call.finishOnCancel = true);
   }
 
   @Override
@@ -207,6 +215,12 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
               + " has no retry policy, and would fail whenever its worker is lost: call withRetry on its"
               + " TaskType or on this call; RetryPolicy.NONE accepts such failures");
     }
+    if (finishOnCancel && timeoutMs == NO_LIMIT) {
+      throw new IllegalStateException(
+          "effect "
+              + name
+              + " could delay a cancellation forever: withFinishOnCancel requires withTimeout");
+    }
     ArgumentFingerprints fingerprints =
         arguments != null
                 && FormatFeature.EFFECT_INPUTS.isIn(context.services().capabilities().format())
@@ -226,6 +240,7 @@ final class EffectCall<T extends @Nullable Object> implements ArgumentFingerprin
                 totalTimeoutMs,
                 heartbeatTimeoutMs,
                 cancellationWaitMs,
+                finishOnCancel,
                 queueEntry,
                 verifier,
                 noOp,

@@ -28,6 +28,7 @@ record EffectOptions<T extends @Nullable Object>(
     long totalTimeoutMs,
     long heartbeatTimeoutMs,
     long cancellationWaitMs,
+    boolean finishOnCancel,
     @Nullable QueueEntry queueEntry,
     @Nullable EffectVerifier<T> verifier,
     Consumer<T> noOp,

@@ -3,8 +3,10 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.replica.BranchJournal;
+import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
@@ -27,6 +29,12 @@ final class EffectRetries<T extends @Nullable Object> {
   private final EffectOptions<T> options;
   private final RetryRules rules;
 
+  /** Whether an attempt has failed, and none has succeeded since. */
+  private boolean isFailing;
+
+  /** Whether the request of a failed attempt may still take effect. */
+  private boolean isInDoubt;
+
   EffectRetries(RunContext context, EffectOptions<T> options) {
     this.context = context;
     this.options = options;
@@ -34,7 +42,45 @@ final class EffectRetries<T extends @Nullable Object> {
   }
 
   T call() {
-    return context.scheduler().<T>callEffect(options.delivery(), this::runAttempts);
+    return context.scheduler().<T>callEffect(options.delivery(), this::runAndReportFailure);
+  }
+
+  private T runAndReportFailure() {
+    try {
+      return runAttempts();
+    } catch (RuntimeException ended) {
+      if (isFailing) {
+        BranchScope scope = context.branch().scope();
+        scope.setFailedStep(
+            new BranchScope.FailedStep(
+                options.name(), ended instanceof WorkflowCancelledException));
+        if (isInDoubt) {
+          scope.unsettledSteps().addFailed(options.name());
+        }
+      }
+      throw ended;
+    }
+  }
+
+  private Result perform(EffectAttempt<T> attempt) {
+    Result result;
+    try {
+      result = attempt.perform();
+    } catch (WorkflowCancelledException cancelled) {
+      if (attempt.wasInterrupted()) {
+        // One warning per step is enough.
+        isInDoubt = false;
+        context
+            .branch()
+            .scope()
+            .unsettledSteps()
+            .addInterrupted(options.name(), options.finishOnCancel());
+      }
+      throw cancelled;
+    }
+    isFailing = !(result instanceof Result.Value);
+    isInDoubt |= rules.mayTakeEffectLater(result);
+    return result;
   }
 
   private T runAttempts() {
@@ -46,7 +92,7 @@ final class EffectRetries<T extends @Nullable Object> {
                 ? EffectCall.NO_LIMIT
                 : nowMs() + options.totalTimeoutMs());
     while (true) {
-      Result result = attempt.perform();
+      Result result = perform(attempt);
       EffectAttempt<T> next =
           result instanceof Result.Failure failure ? awaitNextAttempt(attempt, failure) : null;
       if (next == null) {
@@ -90,7 +136,7 @@ final class EffectRetries<T extends @Nullable Object> {
             options.name(), failing, handling.awaitsOperator() ? BranchWaits.NO_TIMER : dueMs)) {
       return null;
     }
-    return new EffectAttempt<>(failed, failing, failure.isA(RetryRules.RETURNED) ? failure : null);
+    return new EffectAttempt<>(failed, failing, failure);
   }
 
   /**

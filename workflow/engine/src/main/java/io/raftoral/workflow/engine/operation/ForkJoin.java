@@ -1,8 +1,10 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.BranchFailedException;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.ThreadFork;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -74,5 +76,23 @@ record ForkJoin(BranchScheduler scheduler) {
       case null -> new IllegalStateException("a branch that did not fail");
       case Throwable checked -> new BranchFailedException("a branch failed: " + checked, checked);
     };
+  }
+
+  /** Warns if the failure of another branch has ended the retries of this branch's step. */
+  static void warnIfRetryAbandoned(Branch branch, Outcome.Join join) {
+    BranchScope.FailedStep step = branch.scope().failedStep();
+    if (join == Outcome.Join.ALL
+        && step != null
+        && step.cancelled()
+        && branch.scope().hasObservedCancel(LOST_RACE_REASON)) {
+      branch
+          .incarnation()
+          .warn(
+              RunWarning.CODE,
+              "step "
+                  + step.name()
+                  + " was not retried, because a parallel branch failed; if it is cleanup,"
+                  + " as in a finally block, complete it by hand and wrap it in Workflow.shielded");
+    }
   }
 }

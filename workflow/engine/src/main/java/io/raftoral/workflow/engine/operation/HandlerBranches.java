@@ -31,8 +31,6 @@ final class HandlerBranches {
 
   private final RunContext context;
 
-  private volatile boolean hasMainReturned;
-
   /** Whether the run's result is final, so that exceptions of handlers are only reported. */
   private volatile boolean isDraining;
 
@@ -78,7 +76,7 @@ final class HandlerBranches {
     BranchJournal journal = handler.journal();
     if (!context.hasCorrections()
         || journal.isPastHandlerEnd()
-        || !hasMainReturned && handler.requireTurn().tryNoteHandlerEnd()) {
+        || !context.incarnation.hasMainReturned() && handler.requireTurn().tryNoteHandlerEnd()) {
       return;
     }
     Outcome next = journal.peekNext();
@@ -135,7 +133,7 @@ final class HandlerBranches {
 
   /** Reports a message that the main code can no longer react to. */
   void warnIfLate(InboxEntry message) {
-    if (hasMainReturned) {
+    if (context.incarnation.hasMainReturned()) {
       context.warn(
           RunWarning.LATE_MESSAGE,
           (message.update() ? "update " : "signal ")
@@ -166,7 +164,7 @@ final class HandlerBranches {
     }
     boolean isMain = branch.path().equals(BranchPath.MAIN);
     if (isMain) {
-      hasMainReturned = true;
+      branch.incarnation().markMainReturned();
     }
     finishHandlers(branch, isMain);
     throwHandlerFailure(branch, true);

@@ -7,6 +7,7 @@ import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.Tasks;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchEffects;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.state.model.Epoch;
@@ -82,6 +83,8 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
   /** Whether a worker already has the input, from an earlier owner or incarnation. */
   private final boolean adopted;
 
+  private volatile boolean finishesOnCancel;
+
   /**
    * Why the worker's result will never come; null unless the attempt has timed out for that reason.
    */
@@ -141,6 +144,18 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     recorder = new ExecutionRecorder(context, record);
     transfers = new TaskTransfers(context, input);
     adopted = true;
+  }
+
+  /** Exempts the attempt from cancellation whenever a worker has it. Called before it begins. */
+  void finishOnCancel(BranchEffects.RunningEffect running) {
+    finishesOnCancel = true;
+    setFinishing(running, adopted);
+  }
+
+  private void setFinishing(BranchEffects.RunningEffect running, boolean hasWorker) {
+    if (finishesOnCancel) {
+      branch.effects().setFinishing(running, hasWorker);
+    }
   }
 
   boolean isAdopted() {
@@ -259,6 +274,10 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       timeOut(progress);
       throw interrupted();
     }
+    setFinishing(progress.running(), true);
+    if (progress.running().cancelled()) {
+      throw interrupted();
+    }
     offer.start(
         execution,
         context.info().ownerSlot(),
@@ -301,6 +320,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       if (news.declined() != declined) {
         declined = news.declined();
         timeout.setPaused(declined);
+        setFinishing(progress.running(), !declined);
         progress.setHeartbeatPaused(declined);
       }
       if (news.toRecord() != null) {

@@ -12,6 +12,7 @@ import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TaskProtocol;
+import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.nio.charset.StandardCharsets;
@@ -142,6 +143,28 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     }
     return options.retry().nonRetryable().stream().noneMatch(failure::isA)
         && (options.delivery() == Delivery.AT_LEAST_ONCE || provesNotExecuted(failure));
+  }
+
+  /**
+   * Whether the called service may still be processing an attempt. That is assumed after an I/O
+   * error or timeout, and after any failure that the retry policy treats as temporary.
+   */
+  boolean mayTakeEffectLater(Result result) {
+    if (!(result instanceof Result.Failure failure)) {
+      return result instanceof Result.Unknown;
+    }
+    return !failure.isA(RETURNED)
+        && !provesNotExecuted(failure)
+        && (lacksResponse(failure)
+            || (options.retry().maxAttempts() > 1 || options.thenWait())
+                && options.retry().nonRetryable().stream().noneMatch(failure::isA));
+  }
+
+  private static boolean lacksResponse(Result.@Nullable Failure failure) {
+    return failure != null
+        && (failure.isA(IOException.class.getName())
+            || failure.type().endsWith("TimeoutException")
+            || lacksResponse(failure.origin().cause()));
   }
 
   private boolean provesNotExecuted(Result.Failure failure) {

@@ -188,8 +188,19 @@ public final class RunCode implements RunProgram {
       }
       boolean continues =
           end.status() == RunStatus.CONTINUED_AS_NEW && end.result() instanceof Result.Value;
+      boolean completes =
+          end.status() == RunStatus.COMPLETED
+              && !context.wasCancelled()
+              && !branch.incarnation().wasCutShort();
+      if (!continues && !completes && info.origin().onParentClose().isCancelledWithParent()) {
+        // The parent may be about to compensate this run's steps.
+        branch.scope().unsettledSteps().warnAboutEffects(branch.incarnation());
+      }
       Outcome.Ended storedEnd =
-          logAndConvertEnd(!continues && timedOut.getAsBoolean() ? timedOutEnd(end.result()) : end);
+          logAndConvertEnd(
+              !continues && !completes && timedOut.getAsBoolean()
+                  ? timedOutEnd(end.result())
+                  : end);
       int next = continues ? nextVersion((Result.Value) end.result()) : Outcome.Ended.SAME_VERSION;
       while (continues
           && EditionRollout.isPending(

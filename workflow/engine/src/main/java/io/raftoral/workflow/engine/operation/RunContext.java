@@ -350,6 +350,11 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
         .<T, E>runSaga(
             saga -> {
               T result = steps.run(saga);
+              if (branch.scope().unsettledSteps().hasOutlastedCancel()
+                  && !branch.scope().hasObservedCancel()) {
+                // Receives the cancellation that the saga's last step has deferred.
+                sleep(Duration.ZERO);
+              }
               branch.scope().rethrowSwallowedCancel();
               if (hasCorrections()) {
                 HandlerBranches.throwHandlerFailure(branch, true);

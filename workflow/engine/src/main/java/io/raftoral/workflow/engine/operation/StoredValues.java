@@ -87,7 +87,7 @@ record StoredValues(RunEnvironment context) {
   void checkChildResult(String id, Type type) {
     StateReader reader = context.services().reader();
     RunInfo child = isCheck() ? reader.info(id) : null;
-    if (child == null || !ChildWait.isChildOf(context.info(), child)) {
+    if (child == null || !context.info().isParentOf(child)) {
       return;
     }
     RunHead head = reader.headOrNull(child.slot(), child.run());

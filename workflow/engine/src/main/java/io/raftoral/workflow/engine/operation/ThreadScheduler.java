@@ -137,7 +137,7 @@ final class ThreadScheduler implements BranchScheduler {
     long emptyBase = forkedHere[0] ? -1 : 0;
     callables.forEach(code -> tasks.add(new Task<>(code)));
     ThreadFork fork = new ThreadFork(parent, maxConcurrency);
-    fork.start(count, emptyBase, index -> runBranch(tasks.get(index)));
+    fork.start(count, emptyBase, index -> runBranch(tasks.get(index), join));
     int decidedBy;
     try {
       decidedBy = awaitDecision(() -> fork.decide(join));
@@ -170,7 +170,7 @@ final class ThreadScheduler implements BranchScheduler {
     return ((Outcome.Joined) context.waits().await(Operation.AwaitJoin::new, decision)).decidedBy();
   }
 
-  private <T extends @Nullable Object> boolean runBranch(Task<T> task) {
+  private <T extends @Nullable Object> boolean runBranch(Task<T> task, Outcome.Join join) {
     Branch branch = context.branch();
     Result result = ForkJoin.DONE;
     try {
@@ -182,7 +182,12 @@ final class ThreadScheduler implements BranchScheduler {
       task.thrown = thrown;
       result = context.toFailure(thrown);
     }
+    ForkJoin.warnIfRetryAbandoned(branch, join);
     ForkJoin.recordEnd(branch, result);
+    if (branch.journal().lastNotes().getWarningsCount() > 0) {
+      // The end of the run is in another journal, and could overtake this entry.
+      branch.journal().awaitOutputCommit();
+    }
     task.scope = branch.scope();
     return !task.failed();
   }

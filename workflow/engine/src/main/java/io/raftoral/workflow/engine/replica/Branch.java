@@ -415,6 +415,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
       }
     }
     if (outcome == null) {
+      var _ = host.awaitOverdueAncestors(this, operation, () -> false);
       var _ = host.awaitIfOverdue(this, operation, () -> mayRepeatSagaStep(operation, keyPosition));
       // An effect with a recorded intent may already have run. Record that before the cancellation.
       String cancel =
@@ -427,6 +428,9 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
               : scope.execute(operation, action);
       if (yielding != null) {
         yielding.acquire();
+      }
+      if (operation instanceof Operation.Effect effect) {
+        outcome = effects.noteCancellation(effect, keyPosition, outcome);
       }
       journal.produce(outcome, yielding == null ? 0 : keyPosition);
     }
@@ -856,6 +860,27 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   /** Whether the thread has finished, or is parked with nothing left to read. */
   boolean isCaughtUp() {
     return finished || parked && !wakeupDeferred;
+  }
+
+  /**
+   * Until when a compensation or a shielded step of this branch has been retrying or queued, on the
+   * group's clock; 0 if it is in no such step. An attempt that hangs counts only until its start.
+   */
+  long cleanupDelayedUntilMs(long nowMs) {
+    Operation operation = currentOperation;
+    if (finished || !scope.isShielded()) {
+      return 0;
+    }
+    if (effects.awaitedPermit() != null || effects.awaitedWorker() != null) {
+      return nowMs;
+    }
+    Operation.Span attempt = effects.span();
+    return switch (operation) {
+      case Operation.Wait wait when wait.purpose() == Operation.Purpose.RETRY -> nowMs;
+      case Operation.Effect effect when effect.attempt() > 1 ->
+          attempt == null ? nowMs : attempt.sinceMs();
+      case null, default -> 0;
+    };
   }
 
   /** Whether the thread is running or has been woken. */

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -10,6 +11,7 @@ import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.task.TaskBoard;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -280,6 +282,39 @@ public final class BranchEffects {
     branch.parkUntil(() -> tryBegin(effect));
   }
 
+  /**
+   * Notes in the next entry how a cancellation has met an attempt, and returns the outcome to
+   * record.
+   *
+   * @param position the journal's next position when the attempt started
+   */
+  Outcome noteCancellation(Operation.Effect effect, long position, Outcome outcome) {
+    BranchJournal journal = branch.journal();
+    if (outcome instanceof Outcome.Cancelled && mayHaveBegunEarlier(effect, position)) {
+      journal.noteEffectInFlight();
+    }
+    String cancel = effect.finishesOnCancel() ? branch.scope().pendingCancel() : null;
+    if (cancel == null || !(outcome instanceof Outcome.EffectDone)) {
+      return outcome;
+    }
+    // The enclosing saga has to compensate, even if this attempt is its last step.
+    if (FormatFeature.FINISH_ON_CANCEL.isIn(services.capabilities().format())) {
+      journal.annotateNext(EntryNotes.newBuilder().setOutlastedCancel(true).build());
+    } else if (!effect.recordsIntent()) {
+      // Older members would ignore that note, so the cancellation replaces the outcome.
+      journal.noteEffectInFlight();
+      return new Outcome.Cancelled(cancel);
+    }
+    return outcome;
+  }
+
+  /** Whether an earlier owner or incarnation may have started an attempt without recording it. */
+  private boolean mayHaveBegunEarlier(Operation.Effect effect, long position) {
+    return !effect.recordsIntent()
+        && !branch.journal().followsOwnOutcome(position)
+        && host.mayHaveLostEffects();
+  }
+
   /** See {@link TaskBoard#adopt}. */
   public TaskBoard.@Nullable Offer adopt(ExecutionRecord record) {
     try (ShortLock _ = host.hold()) {
@@ -320,6 +355,19 @@ public final class BranchEffects {
   public boolean isStopping() {
     try (ShortLock _ = host.hold()) {
       return running != null && running.state == StopState.CANCELLING;
+    }
+  }
+
+  /**
+   * Sets whether a cancellation lets an attempt finish, unless that is interrupted already. Any
+   * thread.
+   */
+  public void setFinishing(RunningEffect effect, boolean finishing) {
+    try (ShortLock _ = host.hold()) {
+      effect.state = effect.state.withFinishing(finishing);
+      if (running == effect && !finishing) {
+        interruptIfCancelled();
+      }
     }
   }
 
@@ -368,7 +416,7 @@ public final class BranchEffects {
           platform
               ? services.runtime().spawnPlatform(name, task)
               : services.runtime().spawn(name, task);
-      if (effect.state != StopState.RUNNING) {
+      if (effect.state.isInterrupted()) {
         effect.thread.interrupt();
         clearInterrupt();
       }
@@ -394,7 +442,7 @@ public final class BranchEffects {
   public void onBodyReturned(RunningEffect effect, boolean failed) {
     boolean failedAfterInterrupt;
     try (ShortLock _ = host.hold()) {
-      failedAfterInterrupt = failed && (effect.state != StopState.RUNNING || effect.abandoned);
+      failedAfterInterrupt = failed && (effect.state.isInterrupted() || effect.abandoned);
       effect.returned = true;
       if (effect.stopTimer != null) {
         effect.stopTimer.cancel();
@@ -483,6 +531,11 @@ public final class BranchEffects {
    */
   EngineRuntime.@Nullable EngineThread effectThread() {
     return running == null ? null : running.thread;
+  }
+
+  /** Whether an attempt is running that only its own timeout interrupts. */
+  boolean isFinishing() {
+    return running != null && running.state == StopState.FINISHING;
   }
 
   /** Whether an effect runs on the branch's thread. */
@@ -649,7 +702,8 @@ public final class BranchEffects {
 
   private void recordTimeoutOutcome(Outcome outcome) {
     try {
-      branch.journal().writer().addToBatch(OutcomeCodec.encode(services.seal(outcome)));
+      Outcome.EntryTag tag = Outcome.EntryTag.NONE.withNotes(branch.journal().takeNotes());
+      branch.journal().writer().addToBatch(OutcomeCodec.encode(services.seal(outcome), tag));
       branch.journal().writer().flush();
     } catch (PayloadException withoutKey) {
       LOG.warn(

@@ -242,8 +242,10 @@ public final class BranchJournal {
   @Nullable Outcome poll(
       Operation operation, Branch.AwaitedEvent event, BooleanSupplier interrupted) {
     branch.incarnation().guard().beforeNewStep(branch, operation);
-    if (!host.awaitIfOverdue(
-        branch, operation, () -> !canProduce() || interrupted.getAsBoolean())) {
+    if (!host.awaitOverdueAncestors(
+            branch, operation, () -> !canProduce() || interrupted.getAsBoolean())
+        || !host.awaitIfOverdue(
+            branch, operation, () -> !canProduce() || interrupted.getAsBoolean())) {
       return null;
     }
     Outcome eventOutcome = branch.scope().pendingCancel() == null ? event.pollBeforeCommit() : null;
@@ -551,8 +553,7 @@ public final class BranchJournal {
 
   private void produce(
       Outcome outcome, long keyPosition, @Nullable Supplier<@Nullable EndGuard> endGuard) {
-    lastNotes = branch.incarnation().warnings().moveTo(branch.scope().withCompensation(nextNotes));
-    nextNotes = EntryNotes.getDefaultInstance();
+    lastNotes = takeNotes();
     long next = position() + 1;
     BranchTurn turn = branch.turn();
     Outcome.EntryTag tag =
@@ -602,6 +603,22 @@ public final class BranchJournal {
   /** Adds notes to the outcome that this branch is about to produce. */
   public void annotateNext(EntryNotes notes) {
     nextNotes = nextNotes.toBuilder().mergeFrom(notes).build();
+  }
+
+  /**
+   * Notes that the cancellation that is about to be recorded may have interrupted a side effect.
+   */
+  public void noteEffectInFlight() {
+    if (host.info().rules().hasCorrections()) {
+      annotateNext(EntryNotes.newBuilder().setEffectInFlight(true).build());
+    }
+  }
+
+  /** Returns all notes for the next entry, and clears them. */
+  EntryNotes takeNotes() {
+    EntryNotes notes = branch.scope().withCompensation(nextNotes);
+    nextNotes = EntryNotes.getDefaultInstance();
+    return branch.incarnation().warnings().moveTo(notes);
   }
 
   public EntryNotes lastNotes() {

@@ -159,8 +159,20 @@ public final class BranchScope {
   /** The outermost compensation that this branch is executing or was forked by, or null. */
   private @Nullable Compensation compensation;
 
+  /** The steps of the innermost saga or compensation of this branch; null outside them. */
+  private @Nullable UnsettledSteps sagaSteps;
+
+  private @Nullable FailedStep failedStep;
+
   /** Why this branch was cancelled, or null. Written by the parent's thread. */
   private volatile @Nullable String ownCancelReason;
+
+  /**
+   * A side effect call that ended after a failed attempt.
+   *
+   * @param cancelled whether a cancellation ended its retries
+   */
+  public record FailedStep(String name, boolean cancelled) {}
 
   /**
    * The handler for the signals or updates of one name.
@@ -198,6 +210,7 @@ public final class BranchScope {
     }
     forkedByCompensation = parent != null && parent.isCompensating();
     compensation = parent == null || kind == Kind.HANDLER ? null : parent.compensation;
+    sagaSteps = parent == null || kind == Kind.HANDLER ? null : parent.sagaSteps;
     // In edition 2, a handler is not part of the cleanup during which its message arrives.
     BranchScope enclosing =
         kind == Kind.HANDLER && host.info().rules().isEdition2() ? null : parent;
@@ -367,6 +380,11 @@ public final class BranchScope {
       }
       case Outcome.Cancelled cancelled -> {
         observedCancel = cancelled.reason();
+        BranchTurn turn = branch.turn();
+        if (cancelled.reason().equals(host.cancelReason())
+            && (turn == null || !turn.belongsToHandler())) {
+          branch.incarnation().markCutShort();
+        }
         markCancelDelivered();
         throw new WorkflowCancelledException(cancelled.reason());
       }
@@ -517,6 +535,9 @@ public final class BranchScope {
       throws E {
     ArrayDeque<Saga.Compensation> compensations = new ArrayDeque<>();
     branch.incarnation().openSaga(branch);
+    UnsettledSteps outer = sagaSteps;
+    UnsettledSteps own = new UnsettledSteps();
+    sagaSteps = own;
     try {
       String saga = location();
       return steps.run(code -> compensations.push(marked(code, saga, compensations.size())));
@@ -524,6 +545,7 @@ public final class BranchScope {
       throw engine;
     } catch (Throwable failed) {
       suspendIfListed(failed);
+      warnAboutUnsettled(own, !compensations.isEmpty());
       // Cancellation is deferred until compensation has finished.
       compensationDepth++;
       shieldDepth++;
@@ -533,10 +555,49 @@ public final class BranchScope {
         compensationDepth--;
         shieldDepth--;
       }
+      if (branch.journal().operationStartMs() >= host.info().origin().deadlineMs()) {
+        branch.incarnation().markCutShort();
+      }
       throw failed;
     } finally {
+      sagaSteps = outer;
+      own.moveTo(unsettledSteps());
       branch.incarnation().closeSaga();
     }
+  }
+
+  private void warnAboutUnsettled(UnsettledSteps steps, boolean hasCompensations) {
+    steps.warnAboutEffects(branch.incarnation());
+    String child = hasCompensations ? steps.takeOpenChild(branch.services().reader()) : null;
+    if (child != null) {
+      branch
+          .incarnation()
+          .warn(
+              RunWarning.OUTCOME_UNKNOWN,
+              "the saga compensated while its child \""
+                  + child
+                  + "\" was still open, so the child's steps may take effect afterwards; check their outcome."
+                  + " To wait for several children, await their results in Workflow.all");
+    }
+  }
+
+  /** The steps of the innermost saga, or else those that the run's parent may compensate. */
+  public UnsettledSteps unsettledSteps() {
+    return sagaSteps == null ? branch.incarnation().unsettledSteps() : sagaSteps;
+  }
+
+  /** The steps of the innermost saga or compensation; null outside them. */
+  public @Nullable UnsettledSteps sagaSteps() {
+    return sagaSteps;
+  }
+
+  public void setFailedStep(FailedStep step) {
+    failedStep = step;
+  }
+
+  /** The latest side effect call of this branch that ended after a failed attempt, or null. */
+  public @Nullable FailedStep failedStep() {
+    return failedStep;
   }
 
   /** Has a compensation mark its entries, so that a restart can tell which steps were undone. */
@@ -569,12 +630,28 @@ public final class BranchScope {
   @SuppressWarnings("ReferenceEquality") // an exception cannot suppress itself
   private void compensate(ArrayDeque<Saga.Compensation> compensations, Throwable originalFailure) {
     while (!compensations.isEmpty()) {
+      UnsettledSteps steps = new UnsettledSteps();
+      sagaSteps = steps;
+      failedStep = null;
       try {
         compensations.pop().run();
+        String child = steps.takeOpenChild(branch.services().reader());
+        if (child != null) {
+          warnIncomplete(
+              "did not wait for its child \""
+                  + child
+                  + "\", which the end of the run terminates; await the child's result");
+        }
       } catch (Incarnation.ThreadDiscarded | ContinueAsNew engine) {
         throw engine;
       } catch (Throwable failed) {
         suspendIfListed(failed);
+        FailedStep step = failedStep();
+        warnIncomplete(
+            (step == null
+                    ? "failed with " + failed.getClass().getName()
+                    : "failed in step " + step.name())
+                + ", and was skipped; undo its work by hand. To keep such a step waiting for an operator, set thenWait in its retry policy");
         // Continue with the remaining compensations, and report the original failure.
         if (failed != originalFailure) {
           originalFailure.addSuppressed(failed);
@@ -590,6 +667,10 @@ public final class BranchScope {
     }
   }
 
+  private void warnIncomplete(String problem) {
+    branch.incarnation().warn(RunWarning.COMPENSATION_INCOMPLETE, "a compensation " + problem);
+  }
+
   private void suspendIfListed(Throwable thrown) {
     host.code().suspension().check(branch, thrown);
   }
@@ -603,6 +684,11 @@ public final class BranchScope {
     return running != null && running.update();
   }
 
+  /** Whether this is a compensation or shielded code. Other threads may ask during an operation. */
+  boolean isShielded() {
+    return shieldDepth > 0 || forkedInShield;
+  }
+
   boolean isCompensating() {
     return compensationDepth > 0 || forkedByCompensation;
   }
@@ -612,9 +698,7 @@ public final class BranchScope {
    * received it. Not deterministic.
    */
   public boolean isCleaningUp() {
-    return shieldDepth > 0
-        || forkedInShield
-        || host.cancelReason() != null && pendingCancel() == null;
+    return isShielded() || host.cancelReason() != null && pendingCancel() == null;
   }
 
   public boolean wasCancelled() {

@@ -10,7 +10,7 @@ package io.raftoral.workflow.engine.replica;
  * @param mayNeedCompensation whether the run has come far enough to have something to compensate
  * @param timeoutRecorded whether the timeout has been applied as a cancellation
  * @param blocked whether the replica cannot replay the run
- * @param reportedAsBlocked like {@code blocked}, but includes a wait for a key or a stored payload
+ * @param delayedUntilMs until when the run has been unable to compensate; 0 if it never has
  * @param queued whether the run waits for memory
  */
 record DeadlineFacts(
@@ -21,16 +21,10 @@ record DeadlineFacts(
     boolean mayNeedCompensation,
     boolean timeoutRecorded,
     boolean blocked,
-    boolean reportedAsBlocked,
+    long delayedUntilMs,
     boolean queued) {
   /** How long a run may compensate after its timeout: one hour. */
   static final long COMPENSATION_TIMEOUT_MS = 3_600_000;
-
-  /**
-   * How often a blocked replica is checked. A check that is later than this was delayed by an
-   * outage.
-   */
-  static final long BLOCKED_CHECK_MS = 60_000;
 
   /** The phases, in their order of precedence. */
   enum Phase {
@@ -45,25 +39,18 @@ record DeadlineFacts(
     DUE
   }
 
-  /** Returns when the replica was last unable to compensate, given the previous answer or 0. */
-  long delayedUntilMs(long previousMs) {
-    long lateMs = nowMs - compensationStartMs - (timeoutRecorded ? COMPENSATION_TIMEOUT_MS : 0);
-    boolean delayed = reportedAsBlocked || previousMs == 0 && lateMs > BLOCKED_CHECK_MS;
-    return nowMs >= deadlineMs && mayNeedCompensation && delayed ? nowMs : previousMs;
-  }
-
-  long compensationEndMs(long delayedUntilMs) {
+  long compensationEndMs() {
     return Math.max(compensationStartMs, delayedUntilMs) + COMPENSATION_TIMEOUT_MS;
   }
 
-  Phase phase(long delayedUntilMs) {
+  Phase phase() {
     if (nowMs < deadlineMs) {
       return Phase.NOT_DUE;
     }
     if (formatCompensates && blocked && mayNeedCompensation) {
       return Phase.BLOCKED;
     }
-    if (!formatCompensates || nowMs >= compensationEndMs(delayedUntilMs)) {
+    if (!formatCompensates || nowMs >= compensationEndMs()) {
       return Phase.EXPIRED;
     }
     return timeoutRecorded ? Phase.COMPENSATING : queued ? Phase.QUEUED : Phase.DUE;

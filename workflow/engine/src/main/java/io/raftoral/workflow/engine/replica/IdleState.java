@@ -73,7 +73,7 @@ public record IdleState(
           }
         }
       }
-      IdleWait waiting = IdleWait.of(incarnation, RunHead.NEVER, services.runtime().nanoTime());
+      IdleWait waiting = IdleWait.of(incarnation, RunHead.NEVER, services);
       return idleState(host, services, minSleepMs, waiting, awaitedPermits);
     }
   }
@@ -84,7 +84,11 @@ public record IdleState(
       long minSleepMs,
       IdleWait waiting,
       List<Long> awaitedPermits) {
-    long untilMs = Math.min(waiting.untilMs(), host.info().origin().deadlineMs());
+    // A timeout does not limit a compensation that is retrying.
+    long untilMs =
+        host.isTimedOut() && waiting.retriesCleanup()
+            ? waiting.untilMs()
+            : Math.min(waiting.untilMs(), host.info().origin().deadlineMs());
     long idleNanos = services.runtime().nanoTime() - waiting.sinceNanos();
     return untilMs - services.clock().nowMs() < minSleepMs
         ? null

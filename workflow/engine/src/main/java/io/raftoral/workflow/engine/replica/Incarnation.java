@@ -120,6 +120,17 @@ public final class Incarnation {
   /** Whether the code has run to its end. */
   private volatile boolean mainEnded;
 
+  /** Whether the entry method has returned a result. Handlers may still be open. */
+  private volatile boolean mainReturned;
+
+  /**
+   * Whether the main code has received the run's cancellation, or compensated past its deadline.
+   */
+  private volatile boolean cutShort;
+
+  /** Created on first use. */
+  @GuardedByRun private @Nullable UnsettledSteps unsettledSteps;
+
   Incarnation(RunHost host, RunServices services, long number) {
     this.host = host;
     this.services = services;
@@ -153,6 +164,33 @@ public final class Incarnation {
     } else {
       services.capabilities().types().warnOnce(host.info(), kind, "has a problem: " + message);
     }
+  }
+
+  /** The steps outside any saga that may still take effect. */
+  UnsettledSteps unsettledSteps() {
+    try (ShortLock _ = host.hold()) {
+      if (unsettledSteps == null) {
+        unsettledSteps = new UnsettledSteps();
+      }
+      return unsettledSteps;
+    }
+  }
+
+  public void markMainReturned() {
+    mainReturned = true;
+  }
+
+  public boolean hasMainReturned() {
+    return mainReturned;
+  }
+
+  void markCutShort() {
+    cutShort = true;
+  }
+
+  /** Whether a timeout may have changed what the main code did. */
+  public boolean wasCutShort() {
+    return cutShort;
   }
 
   public RunHost host() {
@@ -680,6 +718,19 @@ public final class Incarnation {
   /** Unregisters a started effect once its branch no longer waits for it. */
   void endEffect() {
     runningEffects--;
+  }
+
+  /** The latest {@link Branch#cleanupDelayedUntilMs} of all branches. */
+  long cleanupDelayedUntilMs(long nowMs) {
+    return branches().stream()
+        .mapToLong(branch -> branch.cleanupDelayedUntilMs(nowMs))
+        .max()
+        .orElse(0);
+  }
+
+  /** Whether an attempt with {@code finishOnCancel} is running. */
+  boolean hasFinishingAttempt() {
+    return branches().stream().anyMatch(branch -> branch.effects().isFinishing());
   }
 
   /** The number of open sagas in all branches. */

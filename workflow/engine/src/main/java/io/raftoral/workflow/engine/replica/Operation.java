@@ -485,6 +485,7 @@ public sealed interface Operation {
    * @param signals the names of the signals and updates that may be handled while it runs
    * @param failing the earlier attempts, or null if this is the first
    * @param arguments the fingerprints of its arguments, or null if they are not compared
+   * @param recordsIntent whether the journal shows that the attempt has started
    */
   record Effect(
       String name,
@@ -492,7 +493,9 @@ public sealed interface Operation {
       Set<String> signals,
       Span span,
       @Nullable FailedAttempts failing,
-      @Nullable ArgumentFingerprints arguments)
+      @Nullable ArgumentFingerprints arguments,
+      boolean recordsIntent,
+      boolean finishesOnCancel)
       implements Operation {
     static String describe(String name, int attempt) {
       return "effect " + name + ", attempt " + attempt;

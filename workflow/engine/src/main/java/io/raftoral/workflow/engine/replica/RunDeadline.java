@@ -1,7 +1,5 @@
 package io.raftoral.workflow.engine.replica;
 
-import static io.raftoral.workflow.engine.replica.DeadlineFacts.BLOCKED_CHECK_MS;
-
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -18,11 +16,18 @@ import org.jspecify.annotations.Nullable;
  * open saga: then it is cancelled and gets {@link DeadlineFacts#COMPENSATION_TIMEOUT_MS} to
  * compensate.
  *
+ * <p>That time only limits code that hangs. It restarts whenever something else delays the run: a
+ * change of owner, a blocked replica, a wait for memory, or a compensation that is retrying. A run
+ * whose code has returned is cancelled too, which ends its handlers and keeps its result.
+ *
  * <p>Only the run's threads know whether a saga is open, and only after they have replayed the
  * journal. Once this class has decided that none is open, no saga can be opened. Guarded by the
  * run's lock.
  */
 final class RunDeadline {
+
+  /** How often a run is checked that is blocked or compensating after its deadline. */
+  private static final long OVERDUE_CHECK_MS = 60_000;
 
   /** The delay before the expiry is proposed again. */
   private static final long RETRY_MS = 1_000;
@@ -59,6 +64,9 @@ final class RunDeadline {
 
   @GuardedByRun private EngineRuntime.@Nullable Cancellable nextCheck;
 
+  /** Whether {@link #nextCheck} is scheduled for the deadline itself. */
+  @GuardedByRun private boolean awaitsDeadline;
+
   RunDeadline(RunHost host, RunServices services, RunInfo info) {
     this.host = host;
     this.services = services;
@@ -70,11 +78,23 @@ final class RunDeadline {
     if (host.isActive() && !host.isClosed()) {
       replayChecks = 0;
       computingChecks = 0;
-      if (delayedUntilMs != 0) {
-        // Another owner may have been blocked ever since.
+      if (mayNeedCompensation()) {
+        // The run may have been retrying or blocked until now, asleep or on another node.
         delayedUntilMs = services.clock().nowMs();
       }
-      scheduleCheckAt(info.origin().deadlineMs());
+      awaitDeadline();
+    }
+  }
+
+  private void awaitDeadline() {
+    scheduleCheckAt(info.origin().deadlineMs());
+    awaitsDeadline = true;
+  }
+
+  /** Checks a run that is overdue, but whose timer has not fired, as after a jump of the clock. */
+  void checkNow() {
+    if (awaitsDeadline && host.isActive() && !host.isClosed()) {
+      scheduleCheckIn(1);
     }
   }
 
@@ -102,6 +122,7 @@ final class RunDeadline {
 
   /** Cancels the scheduled check, whose task would otherwise keep the replica in memory. */
   void cancel() {
+    awaitsDeadline = false;
     if (nextCheck != null) {
       nextCheck.cancel();
       nextCheck = null;
@@ -127,6 +148,7 @@ final class RunDeadline {
     if (!isExternal(operation) || services.clock().nowMs() < info.origin().deadlineMs()) {
       return true;
     }
+    host.checkDeadlineNow();
     boolean[] timedOut = {false};
     branch.parkUntil(
         () -> {
@@ -137,7 +159,7 @@ final class RunDeadline {
   }
 
   /** Whether an operation acts on something outside the run, or consumes an event. */
-  private static boolean isExternal(Operation operation) {
+  static boolean isExternal(Operation operation) {
     return switch (operation) {
       case Operation.Effect _,
           Operation.Wait _,
@@ -159,20 +181,34 @@ final class RunDeadline {
 
   private void check() {
     long nowMs = services.clock().nowMs();
+    delayedUntilMs = Math.max(delayedUntilMs, latestDelayMs(nowMs));
     DeadlineFacts facts = collectFacts(nowMs);
-    delayedUntilMs = facts.delayedUntilMs(delayedUntilMs);
-    switch (facts.phase(delayedUntilMs)) {
-      case NOT_DUE -> scheduleCheckAt(facts.deadlineMs());
+    switch (facts.phase()) {
+      case NOT_DUE -> awaitDeadline();
       case BLOCKED -> awaitWorkingCode(nowMs);
       case EXPIRED -> endRun(nowMs);
       case COMPENSATING ->
-          scheduleCheckAt(
-              facts.reportedAsBlocked()
-                  ? nowMs + BLOCKED_CHECK_MS
-                  : facts.compensationEndMs(delayedUntilMs));
+          scheduleCheckAt(Math.min(nowMs + OVERDUE_CHECK_MS, facts.compensationEndMs()));
       case QUEUED -> scheduleCheckIn(RETRY_MS);
       case DUE -> timeOutAfterReplay(nowMs);
     }
+  }
+
+  /** Until when the run's present state has kept it from compensating; 0 if it has not. */
+  private long latestDelayMs(long nowMs) {
+    // A wait for a key or for the payload store is reported as blocked too.
+    if (mayNeedCompensation()
+        && (!host.isTimedOut()
+            || host.blockage().isReportedAsBlocked()
+            || host.residency().isQueued())) {
+      return nowMs;
+    }
+    Incarnation incarnation = host.incarnation();
+    if (incarnation == null) {
+      IdleWait evicted = host.residency().idleWait();
+      return (evicted == null ? mayNeedCompensation() : evicted.retriesCleanup()) ? nowMs : 0;
+    }
+    return incarnation.hasFinishingAttempt() ? nowMs : incarnation.cleanupDelayedUntilMs(nowMs);
   }
 
   private DeadlineFacts collectFacts(long nowMs) {
@@ -185,7 +221,7 @@ final class RunDeadline {
         mayNeedCompensation(),
         host.isTimedOut(),
         host.blockage().isBlocked(),
-        host.blockage().isReportedAsBlocked(),
+        delayedUntilMs,
         host.residency().isQueued());
   }
 
@@ -193,8 +229,10 @@ final class RunDeadline {
     Incarnation incarnation = host.incarnation();
     if (incarnation == null || !isReplayComplete(incarnation)) {
       scheduleCheckIn(services.backoffMs(replayChecks++));
-    } else if (incarnation.openSagas() > 0) {
+    } else if (incarnation.openSagas() > 0 || incarnation.hasMainReturned()) {
       proposeExpiry(nowMs, true);
+    } else if (incarnation.hasFinishingAttempt()) {
+      scheduleCheckIn(RETRY_MS);
     } else {
       endRun(nowMs);
     }
@@ -203,6 +241,15 @@ final class RunDeadline {
   private void endRun(long nowMs) {
     Incarnation incarnation = host.incarnation();
     expiringEpoch = host.activeEpoch();
+    if (host.isTimedOut()
+        && !FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format())) {
+      services
+          .capabilities()
+          .types()
+          .warnOnce(
+              info,
+              "has used up the hour after its timeout, and skips its remaining compensations");
+    }
     if (incarnation != null) {
       // Otherwise the journal could lack the outcomes that have finished a saga.
       incarnation.branches().forEach(branch -> branch.journal().writer().flushBeforeEnd());
@@ -241,7 +288,7 @@ final class RunDeadline {
               "stays open past its timeout, because it is blocked and may have to compensate."
                   + " Deploy code that can replay it, or end it with raftoral workflow terminate");
     }
-    scheduleCheckIn(BLOCKED_CHECK_MS);
+    scheduleCheckIn(OVERDUE_CHECK_MS);
   }
 
   private void proposeExpiry(long nowMs, boolean compensate) {

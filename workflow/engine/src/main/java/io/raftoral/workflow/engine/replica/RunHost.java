@@ -21,6 +21,7 @@ import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -52,6 +53,14 @@ public final class RunHost implements GuardedRun {
 
   /** Null if the run has no timeout. */
   private final @Nullable RunDeadline deadline;
+
+  /**
+   * Null unless the run is a child that is cancelled with its parent. Set before it has threads.
+   */
+  private @Nullable AncestorDeadlines ancestorDeadlines;
+
+  /** False if no other owner or incarnation can have started an effect that the journal lacks. */
+  private volatile boolean mayHaveLostEffects = true;
 
   /**
    * The main branch's head as of the last notification. Other branches' heads are read when their
@@ -199,9 +208,18 @@ public final class RunHost implements GuardedRun {
 
   // The following methods run on the apply thread.
 
-  /** Starts the replica. It gets a thread unless its code is missing or {@code memory} is full. */
-  public void start(RunMemory memory) {
+  /**
+   * Starts the replica. It gets a thread unless its code is missing or {@code memory} is full.
+   *
+   * @param wasIdle whether the run has just been created or woken, and so has no effect in flight
+   * @param replicas finds this node's replica of another run
+   */
+  public void start(RunMemory memory, boolean wasIdle, LongFunction<@Nullable RunHost> replicas) {
     try (ShortLock _ = lock.hold()) {
+      mayHaveLostEffects = !wasIdle || !isActive();
+      if (info.origin().onParentClose().isCancelledWithParent()) {
+        ancestorDeadlines = new AncestorDeadlines(this, services, replicas);
+      }
       residency.open(memory);
       String missing = code.missingCodeMessage();
       updateNoOwnerProblem();
@@ -345,6 +363,7 @@ public final class RunHost implements GuardedRun {
    * replays the journal.
    */
   private void deactivate() {
+    mayHaveLostEffects = true;
     releaseMessages();
     activeEpoch = Epoch.NONE;
     residency.ownerChanged();
@@ -681,6 +700,26 @@ public final class RunHost implements GuardedRun {
     return deadline == null || deadline.awaitIfOverdue(branch, operation, interrupted);
   }
 
+  /** See {@link AncestorDeadlines#awaitIfOverdue}. */
+  boolean awaitOverdueAncestors(Branch branch, Operation operation, BooleanSupplier interrupted) {
+    return ancestorDeadlines == null
+        || !RunDeadline.isExternal(operation)
+        || ancestorDeadlines.awaitIfOverdue(branch, interrupted);
+  }
+
+  /** See {@link RunDeadline#checkNow}. Takes the lock. */
+  void checkDeadlineNow() {
+    try (ShortLock _ = lock.hold()) {
+      if (deadline != null) {
+        deadline.checkNow();
+      }
+    }
+  }
+
+  boolean mayHaveLostEffects() {
+    return mayHaveLostEffects;
+  }
+
   /** Whether a saga may be opened. */
   boolean allowsSaga() {
     return deadline == null || deadline.allowsSaga();
@@ -695,6 +734,7 @@ public final class RunHost implements GuardedRun {
     if (discardedIncarnation == null) {
       return;
     }
+    mayHaveLostEffects = true;
     discardedIncarnation.discard(reason);
     current = null;
     if (closed) {
@@ -755,6 +795,7 @@ public final class RunHost implements GuardedRun {
    */
   @Override
   public void block(RunProblem problem) {
+    mayHaveLostEffects = true;
     discardIncarnation("this replica is blocked");
     blockage.block(problem);
   }

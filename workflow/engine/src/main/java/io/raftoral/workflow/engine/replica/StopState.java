@@ -7,6 +7,9 @@ package io.raftoral.workflow.engine.replica;
 enum StopState {
   RUNNING,
 
+  /** Running, and exempt from cancellation because of {@code finishOnCancel}. */
+  FINISHING,
+
   /** Interrupted by a cancellation. The cancellation wait replaces the attempt's timeout. */
   CANCELLING,
 
@@ -16,7 +19,7 @@ enum StopState {
 
   StopState onTimeout() {
     return switch (this) {
-      case RUNNING -> TIMED_OUT;
+      case RUNNING, FINISHING -> TIMED_OUT;
       case CANCELLED -> CANCELLED_AND_TIMED_OUT;
       case CANCELLING, TIMED_OUT, CANCELLED_AND_TIMED_OUT -> this;
     };
@@ -26,12 +29,20 @@ enum StopState {
     return switch (this) {
       case RUNNING -> hasCancellationWait ? CANCELLING : CANCELLED;
       case TIMED_OUT -> CANCELLED_AND_TIMED_OUT;
-      case CANCELLING, CANCELLED, CANCELLED_AND_TIMED_OUT -> this;
+      case FINISHING, CANCELLING, CANCELLED, CANCELLED_AND_TIMED_OUT -> this;
     };
   }
 
   StopState onCancellationWaitEnded() {
     return this == CANCELLING ? CANCELLED : this;
+  }
+
+  StopState withFinishing(boolean finishing) {
+    return isInterrupted() ? this : finishing ? FINISHING : RUNNING;
+  }
+
+  boolean isInterrupted() {
+    return this != RUNNING && this != FINISHING;
   }
 
   boolean isTimedOut() {
@@ -44,6 +55,6 @@ enum StopState {
 
   /** Whether the workflow still waits for the body's result. */
   boolean isAwaited() {
-    return this == RUNNING || this == CANCELLING;
+    return this == RUNNING || this == FINISHING || this == CANCELLING;
   }
 }

@@ -12,28 +12,24 @@ class DeadlineFactsTest {
   @CsvSource(
       textBlock =
           """
-          # now, delayed until, facts, new delay, phase
-          999,     0,    blocked,          0,       NOT_DUE
-          1000,    0,    -,                0,       DUE
-          1000,    0,    queued,           0,       QUEUED
-          1000,    0,    recorded queued,  0,       COMPENSATING
-          1000,    0,    format1,          0,       EXPIRED
-          1000,    0,    format1 blocked,  1000,    EXPIRED
-          1000,    0,    blocked,          1000,    BLOCKED
-          1000,    0,    blocked empty,    0,       DUE
-          61000,   0,    -,                0,       DUE
-          61001,   0,    -,                61001,   DUE
-          3600999, 0,    recorded,         0,       COMPENSATING
-          3601000, 0,    recorded,         0,       EXPIRED
-          3601000, 0,    blocked empty,    0,       EXPIRED
-          3601000, 0,    recorded keyless, 3601000, COMPENSATING
-          3661000, 0,    recorded,         0,       EXPIRED
-          3661001, 0,    recorded,         3661001, COMPENSATING
-          3604999, 5000, recorded,         5000,    COMPENSATING
-          3605000, 5000, recorded,         5000,    EXPIRED
+          # now, delayed until, facts, phase
+          999,     0,    blocked,         NOT_DUE
+          1000,    0,    -,               DUE
+          1000,    0,    queued,          QUEUED
+          1000,    0,    recorded queued, COMPENSATING
+          1000,    0,    format1,         EXPIRED
+          1000,    0,    format1 blocked, EXPIRED
+          1000,    0,    blocked,         BLOCKED
+          1000,    0,    blocked empty,   DUE
+          3600999, 0,    recorded,        COMPENSATING
+          3601000, 0,    recorded,        EXPIRED
+          3601000, 0,    blocked,         BLOCKED
+          3601000, 0,    blocked empty,   EXPIRED
+          3604999, 5000, recorded,        COMPENSATING
+          3605000, 5000, recorded,        EXPIRED
           """)
   void theFactsDetermineThePhase(
-      long nowMs, long previousMs, String flags, long delayedUntilMs, DeadlineFacts.Phase phase) {
+      long nowMs, long delayedUntilMs, String flags, DeadlineFacts.Phase phase) {
     var facts =
         new DeadlineFacts(
             nowMs,
@@ -43,10 +39,9 @@ class DeadlineFactsTest {
             !flags.contains("empty"),
             flags.contains("recorded"),
             flags.contains("blocked"),
-            flags.contains("blocked") || flags.contains("keyless"),
+            delayedUntilMs,
             flags.contains("queued"));
 
-    assertThat(facts.delayedUntilMs(previousMs)).isEqualTo(delayedUntilMs);
-    assertThat(facts.phase(delayedUntilMs)).isEqualTo(phase);
+    assertThat(facts.phase()).isEqualTo(phase);
   }
 }

@@ -43,7 +43,8 @@ final class RunLockAnalysis {
           "poll",
           "awaitGrantOr",
           "awaitOutputCommitUnless",
-          "awaitIfOverdue");
+          "awaitIfOverdue",
+          "awaitOverdueAncestors");
 
   private final Set<String> guardedFields = new TreeSet<>();
   private final Set<String> usedMembers = new HashSet<>();

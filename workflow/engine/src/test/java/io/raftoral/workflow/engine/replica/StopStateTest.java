@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.replica;
 
 import static io.raftoral.workflow.engine.replica.StopState.CANCELLED;
 import static io.raftoral.workflow.engine.replica.StopState.CANCELLING;
+import static io.raftoral.workflow.engine.replica.StopState.FINISHING;
 import static io.raftoral.workflow.engine.replica.StopState.RUNNING;
 import static io.raftoral.workflow.engine.replica.StopState.TIMED_OUT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,6 +27,7 @@ class StopStateTest {
         .isEqualTo(
             switch (state) {
               case RUNNING -> List.of(TIMED_OUT, CANCELLED, CANCELLING, RUNNING);
+              case FINISHING -> List.of(TIMED_OUT, FINISHING, FINISHING, FINISHING);
               case CANCELLING -> List.of(CANCELLING, CANCELLING, CANCELLING, CANCELLED);
               case CANCELLED -> List.of(BOTH, CANCELLED, CANCELLED, CANCELLED);
               case TIMED_OUT -> List.of(TIMED_OUT, BOTH, BOTH, TIMED_OUT);
@@ -41,6 +43,16 @@ class StopStateTest {
         .containsOnly(CANCELLING, CANCELLED, BOTH);
     assertThat(StopState.values())
         .filteredOn(StopState::isAwaited)
-        .containsOnly(RUNNING, CANCELLING);
+        .containsOnly(RUNNING, FINISHING, CANCELLING);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void onlyAnUninterruptedAttemptCanBeExemptedFromCancellation(StopState state) {
+    boolean interrupted = state.isCancelled() || state.isTimedOut();
+
+    assertThat(state.isInterrupted()).isEqualTo(interrupted);
+    assertThat(state.withFinishing(true)).isEqualTo(interrupted ? state : FINISHING);
+    assertThat(state.withFinishing(false)).isEqualTo(interrupted ? state : RUNNING);
   }
 }

@@ -402,11 +402,24 @@ public final class Signals {
       return;
     }
     if (!e.compensate()) {
+      if (run.asks().timedOut()) {
+        warnAboutSkippedCompensations(
+            run,
+            RunWarning.COMPENSATION_INCOMPLETE,
+            "the run used up the hour after its timeout, so its remaining compensations were skipped;"
+                + " find them in its history, and undo their work by hand");
+      }
       endAndCloseChildren(
           run, RunStatus.TIMED_OUT, Outcome.Ended.TIMEOUT_REASON, e.effectInFlight());
     } else if (!run.asks().timedOut()) {
       run.asks(run.asks().withTimedOut());
       requestCancel(run, Outcome.Ended.TIMEOUT_REASON);
+    }
+  }
+
+  private void warnAboutSkippedCompensations(OpenRun run, String kind, String message) {
+    if (FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(writer.meta.format())) {
+      writer.warnings.add(run.info, kind, message);
     }
   }
 
@@ -476,6 +489,16 @@ public final class Signals {
         if (!mayBeCompensating && parent.hasFailedOrTimedOut()) {
           requestCancel(child, reason);
         } else if (parent.isTerminated() || !mayBeCompensating) {
+          if (!parent.isTerminated() && !writer.isQueued(child)) {
+            // Only the child's threads know whether it is in a saga.
+            warnAboutSkippedCompensations(
+                parent,
+                RunWarning.CODE,
+                "the end of this run terminated its open child \""
+                    + child.info.workflowId()
+                    + "\" without running any compensations; await the child's result, or start it with a"
+                    + " ParentClosePolicy: REQUEST_CANCEL lets it compensate, and ABANDON lets it finish");
+          }
           endAndCloseChildren(child, RunStatus.TERMINATED, reason);
         }
       }

@@ -510,6 +510,13 @@ public record RunInfo(
     return origin.family == Origin.NO_RUN ? run : origin.family;
   }
 
+  /**
+   * Whether a run counts as a child of this one. A restarted run takes over its source's children.
+   */
+  public boolean isParentOf(RunInfo child) {
+    return origin.restartOf != Origin.NO_RUN || child.origin.parent == family();
+  }
+
   /** Whether {@code child} was started by the run from which this one was restarted. */
   public boolean isRestartOfParentOf(RunInfo child) {
     long restartSource = origin.restartOf;

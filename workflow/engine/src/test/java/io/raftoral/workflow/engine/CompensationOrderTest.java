@@ -1,0 +1,396 @@
+package io.raftoral.workflow.engine;
+
+import static io.raftoral.workflow.engine.RacingCluster.SECOND;
+import static io.raftoral.workflow.engine.RacingCluster.call;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.ParentClosePolicy;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A compensation runs after the step that it undoes, or the run has a warning. */
+class CompensationOrderTest {
+  private static final long CALL_MS = 1_500;
+
+  private final List<String> ledger = new ArrayList<>();
+  private @Nullable RacingCluster cluster;
+  private boolean ignoresInterrupts;
+
+  enum Shape {
+    LAST_STEP,
+    FOLLOWED_BY_STEP,
+    REGISTERED_AFTERWARDS,
+    WITH_HANDLER,
+    IN_BRANCH,
+    IN_INNER_SAGA,
+    IN_CHILD
+  }
+
+  enum Trigger {
+    CANCELLATION,
+    RUN_TIMEOUT,
+    LOST_RACE
+  }
+
+  record Scenario(Rules rules, Shape shape, Trigger trigger, Delivery delivery, boolean finishes) {}
+
+  static List<Scenario> scenarios() {
+    List<Scenario> scenarios = new ArrayList<>();
+    for (Shape shape : Shape.values()) {
+      for (Trigger trigger : Trigger.values()) {
+        for (boolean finishes : List.of(false, true)) {
+          scenarios.add(
+              new Scenario(Rules.THREADS, shape, trigger, Delivery.AT_LEAST_ONCE, finishes));
+          for (Delivery delivery : Delivery.values()) {
+            scenarios.add(new Scenario(Rules.EDITION_2, shape, trigger, delivery, finishes));
+          }
+        }
+      }
+    }
+    return scenarios;
+  }
+
+  private RacingCluster start(int format, long timeoutMs, WorkflowType<?, ?>... types) {
+    RacingCluster started = new RacingCluster(format, types);
+    cluster = started;
+    started.deployed.execute(new Request.Start("w", 0, "w", DeployedCluster.json("''"), timeoutMs));
+    return started;
+  }
+
+  private RacingCluster start(WorkflowCode<String, String> code) {
+    return start(Format.NEWEST, Request.Start.NO_TIMEOUT, Rules.EDITION_2.type(code));
+  }
+
+  /** A slow call that the bank books even if its caller is interrupted. */
+  private Effect<String> charge(WorkflowContext context) {
+    return context
+        .sideEffect(
+            "charge",
+            String.class,
+            _ -> {
+              SteppedRuntime runtime = Objects.requireNonNull(cluster).nodes.runtime;
+              var caller = runtime.current();
+              runtime.schedule(
+                  CALL_MS,
+                  () -> {
+                    ledger.add("charge");
+                    caller.wake();
+                  });
+              while (!ledger.contains("charge")) {
+                if (ignoresInterrupts) {
+                  runtime.park();
+                } else {
+                  runtime.block();
+                }
+              }
+              return "receipt";
+            })
+        .withTimeout(Duration.ofSeconds(5));
+  }
+
+  private String charge(WorkflowContext context, Scenario scenario) {
+    Effect<String> charge = charge(context).withDelivery(scenario.delivery());
+    return (scenario.finishes() ? charge.withFinishOnCancel() : charge).call();
+  }
+
+  private String refundable(WorkflowContext context, Callable<String> steps) throws Exception {
+    return context.saga(
+        saga -> {
+          saga.compensateWith(() -> call(context, ledger, "refund"));
+          return steps.call();
+        });
+  }
+
+  private String order(
+      WorkflowContext context, Scenario scenario, WorkflowType<String, String> child)
+      throws Exception {
+    Callable<String> charge = () -> charge(context, scenario);
+    return switch (scenario.shape()) {
+      case LAST_STEP -> refundable(context, charge);
+      case FOLLOWED_BY_STEP ->
+          refundable(context, () -> charge.call() + call(context, ledger, "ship"));
+      case REGISTERED_AFTERWARDS ->
+          context.saga(
+              saga -> {
+                String receipt = charge.call();
+                saga.compensateWith(() -> call(context, ledger, "refund"));
+                return receipt;
+              });
+      case WITH_HANDLER -> {
+        context.onSignal("note", String.class, _ -> {});
+        yield refundable(context, charge);
+      }
+      case IN_BRANCH -> refundable(context, () -> context.all(List.of(charge)).getFirst());
+      case IN_INNER_SAGA -> refundable(context, () -> context.saga(_ -> charge.call()));
+      case IN_CHILD -> refundable(context, () -> context.startChild(child, "c", "").result());
+    };
+  }
+
+  @ParameterizedTest
+  @MethodSource("scenarios")
+  void aRefundFollowsItsChargeOrIsReported(Scenario scenario) {
+    var child = scenario.rules().type("child", (context, _) -> charge(context, scenario));
+    var type =
+        scenario
+            .rules()
+            .type(
+                (context, _) -> {
+                  Callable<String> order = () -> order(context, scenario, child);
+                  Callable<String> timer =
+                      () -> {
+                        context.sleep(SECOND);
+                        return "late";
+                      };
+                  return scenario.trigger() == Trigger.LOST_RACE
+                      ? context.race(List.of(order, timer))
+                      : order.call();
+                });
+    RacingCluster run =
+        start(
+            Format.NEWEST, scenario.trigger() == Trigger.RUN_TIMEOUT ? 1_000 : 60_000, type, child);
+    if (scenario.trigger() == Trigger.CANCELLATION) {
+      run.cancel();
+    }
+    RunStatus status = run.finish().summary().status();
+
+    // The loser of a race does not wait for its children.
+    boolean leavesChild =
+        scenario.shape() == Shape.IN_CHILD && scenario.trigger() == Trigger.LOST_RACE;
+    if (leavesChild) {
+      assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "child \"c\"");
+    } else if (!scenario.finishes()) {
+      assertThat(ledger).endsWith("charge");
+      assertOneWarning(
+          run,
+          scenario.shape() == Shape.IN_CHILD ? "c" : "w",
+          RunWarning.OUTCOME_UNKNOWN,
+          "step charge");
+    } else {
+      assertThat(ledger).containsExactly("charge", "refund");
+      assertThat(run.warningKinds()).isEmpty();
+      assertThat(status)
+          .isEqualTo(
+              switch (scenario.trigger()) {
+                case CANCELLATION -> RunStatus.CANCELLED;
+                case RUN_TIMEOUT -> RunStatus.TIMED_OUT;
+                case LOST_RACE -> RunStatus.COMPLETED;
+              });
+    }
+  }
+
+  private static void assertOneWarning(RacingCluster run, String id, String kind, String text) {
+    assertThat(run.warnings(id))
+        .singleElement()
+        .satisfies(
+            warning -> {
+              assertThat(warning.kind()).isEqualTo(kind);
+              assertThat(warning.message()).contains(text);
+              assertThat(warning.count()).isEqualTo(1);
+            });
+  }
+
+  @Test
+  void theOrderHoldsDuringAnUpgrade() {
+    var type =
+        Rules.EDITION_2.type(
+            (context, _) -> refundable(context, charge(context).withFinishOnCancel()::call));
+    RacingCluster run = start(Format.SIXTH, 60_000, type);
+    run.cancel();
+
+    assertThat(run.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(ledger).containsExactly("charge", "refund");
+  }
+
+  @Test
+  void aRunTimeoutOutsideASagaLetsTheAttemptFinish() {
+    var type = Rules.EDITION_2.type((context, _) -> charge(context).withFinishOnCancel().call());
+
+    start(Format.NEWEST, 1_000, type).assertResult("receipt");
+  }
+
+  @Test
+  void aFinishingAttemptStillTimesOutAndIsNotRetried() {
+    RacingCluster run =
+        start(
+            (context, _) ->
+                refundable(
+                    context,
+                    charge(context)
+                            .withFinishOnCancel()
+                            .withTimeout(SECOND)
+                            .withRetry(RetryPolicy.exponential(5, SECOND))
+                        ::call));
+    run.cancel();
+
+    assertThat(run.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(ledger).containsExactly("refund", "charge");
+    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "step charge failed");
+  }
+
+  @Test
+  void aNewOwnerReportsTheAttemptThatItsPredecessorBegan() {
+    RacingCluster run =
+        start((context, _) -> refundable(context, charge(context).withFinishOnCancel()::call));
+    run.cancel();
+    run.nodes.elect(run.nodes.leader() % 3 + 1);
+    var _ = run.finish();
+
+    assertThat(ledger).containsExactly("refund", "charge");
+    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "step charge");
+  }
+
+  @Test
+  void aBodyThatIgnoresItsInterruptIsReported() {
+    ignoresInterrupts = true;
+    RacingCluster run = start((context, _) -> refundable(context, charge(context)::call));
+    run.cancel();
+    var _ = run.finish();
+
+    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "finishOnCancel");
+  }
+
+  @Test
+  void aWarningSurvivesACompensationThatIgnoresItsTimeout() {
+    ignoresInterrupts = true;
+    RacingCluster run =
+        start(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(charge(context).withTimeout(SECOND)::call);
+                      saga.compensateWith(() -> call(context, ledger, "failRecall"));
+                      return call(context, ledger, "failShip");
+                    }));
+    var _ = run.finish();
+
+    assertThat(run.warningKinds())
+        .containsExactly(RunWarning.COMPENSATION_INCOMPLETE, RunWarning.COMPENSATION_INCOMPLETE);
+    assertThat(run.warnings("w").toString()).contains("step failRecall", "step charge");
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {0, 120_000})
+  void aStepThatStillWaitsForItsPermitIsCancelledWithoutAWarning(long waitMs) {
+    RacingCluster run =
+        start(
+            (context, _) -> {
+              String queue = context.receive("go", String.class);
+              return refundable(
+                  context, charge(context).withFinishOnCancel().withLimit(queue)::call);
+            });
+    run.deployed.execute(new Request.PutQueue("bank", QueueLimits.NONE, false, "put"));
+    run.deployed.execute(new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.PAUSE, "pause"));
+    run.signal("go", "bank");
+    run.nodes.advance(waitMs);
+    run.cancel();
+
+    assertThat(run.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
+    assertThat(ledger).containsExactly("refund");
+    assertThat(run.warningKinds()).isEmpty();
+  }
+
+  @Test
+  void aStepThatIsRejectedNeedsNoWarning() {
+    RacingCluster run =
+        start((context, _) -> refundable(context, () -> call(context, ledger, "fail")));
+
+    assertThat(ledger).containsExactly("fail", "refund");
+    assertThat(run.warningKinds()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aParentThatTerminatesItsChildByDefaultIsWarned(boolean cancels) {
+    var child =
+        Rules.EDITION_2.type(
+            "child",
+            (context, _) -> refundable(context, () -> context.receive("never", String.class)));
+    var parent =
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              var _ =
+                  cancels
+                      ? context.startChild(child, "c", "", ParentClosePolicy.REQUEST_CANCEL)
+                      : context.startChild(child, "c", "");
+              context.sleep(SECOND);
+              return "done";
+            });
+    RacingCluster run = start(Format.NEWEST, 60_000, parent, child);
+    run.assertResult("done");
+
+    if (cancels) {
+      assertThat(ledger).containsExactly("refund");
+      assertThat(run.warningKinds()).isEmpty();
+    } else {
+      assertThat(ledger).isEmpty();
+      assertOneWarning(run, "w", RunWarning.CODE, "REQUEST_CANCEL");
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"THREADS, false", "EDITION_2, false", "EDITION_2, true"})
+  void cleanupThatASiblingsFailureAbandonsIsReported(Rules rules, boolean shielded) {
+    var type =
+        rules.type(
+            (context, _) -> {
+              Effect<String> release =
+                  context
+                      .sideEffect(
+                          "release",
+                          String.class,
+                          effect -> {
+                            if (effect.attempt() == 1) {
+                              throw new IllegalStateException("down");
+                            }
+                            ledger.add("release");
+                            return "";
+                          })
+                      .withRetry(RetryPolicy.exponential(2, Duration.ofSeconds(5)));
+              Callable<String> cleanup =
+                  () ->
+                      shielded
+                          ? context.shielded(
+                              () -> {
+                                return release.call();
+                              })
+                          : release.call();
+              Callable<String> sibling =
+                  () -> {
+                    context.sleep(SECOND);
+                    return call(context, ledger, "fail");
+                  };
+              return context.all(List.of(cleanup, sibling)).toString();
+            });
+    RacingCluster run = start(Format.NEWEST, 60_000, type);
+    var _ = run.finish();
+
+    if (shielded) {
+      assertThat(ledger).containsExactly("fail", "release");
+      assertThat(run.warningKinds()).isEmpty();
+    } else {
+      assertThat(ledger).containsExactly("fail");
+      assertOneWarning(run, "w", RunWarning.CODE, "step release was not retried");
+    }
+  }
+}

@@ -1,0 +1,277 @@
+package io.raftoral.workflow.engine;
+
+import static io.raftoral.workflow.engine.RacingCluster.SECOND;
+import static io.raftoral.workflow.engine.RacingCluster.call;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.Effect;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * A timeout during an outage loses neither a compensation nor a result, and starts no late work.
+ */
+class TimeoutsDuringOutagesTest {
+  private static final long MINUTE_MS = 60_000;
+  private static final RetryPolicy PATIENT =
+      RetryPolicy.exponential(100, Duration.ofMinutes(10)).withMaxBackoff(Duration.ofMinutes(90));
+
+  private final List<String> ledger = new ArrayList<>();
+  private boolean serviceIsUp;
+
+  private static RacingCluster start(int format, WorkflowType<?, ?>... types) {
+    RacingCluster cluster = new RacingCluster(format, types);
+    cluster.deployed.execute(new Request.Start("w", 0, "w", DeployedCluster.json("''"), MINUTE_MS));
+    return cluster;
+  }
+
+  private static RacingCluster start(WorkflowCode<String, String> code) {
+    return start(Format.NEWEST, Rules.EDITION_2.type(code));
+  }
+
+  private static void stopAllNodesFor(RacingCluster cluster, long ms) {
+    IntStream.rangeClosed(1, 3).forEach(cluster.nodes::crash);
+    cluster.nodes.runtime.pass(ms);
+    IntStream.rangeClosed(1, 3).forEach(cluster.nodes::restart);
+    cluster.nodes.elect(1);
+    cluster.nodes.settle();
+    cluster.nodes.announceAll();
+  }
+
+  private Effect<String> service(WorkflowContext context, String name) {
+    return context
+        .sideEffect(
+            name,
+            String.class,
+            _ -> {
+              if (!serviceIsUp) {
+                throw new IllegalStateException("HTTP 503");
+              }
+              ledger.add(name);
+              return name;
+            })
+        .withRetry(PATIENT);
+  }
+
+  private static String undoAtTimeout(WorkflowContext context, Callable<?> compensation) {
+    return context.saga(
+        saga -> {
+          saga.compensateWith(compensation::call);
+          return context.receive("never", String.class);
+        });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "EDITION_2, 7, nothing",
+    "EDITION_2, 7, failover",
+    "EDITION_2, 7, restart",
+    "EDITION_2, 7, fork",
+    "EDITION_2, 7, short",
+    "EDITION_2, 6, nothing",
+    "EDITION_1, 5, failover",
+    "THREADS, 7, fork"
+  })
+  void aCompensationKeepsRetryingBeyondTheHour(Rules rules, int format, String variant) {
+    RetryPolicy retry = variant.equals("short") ? RetryPolicy.exponential(1_000, SECOND) : PATIENT;
+    RacingCluster cluster =
+        start(
+            format,
+            rules.type(
+                (context, _) -> {
+                  Callable<String> refund =
+                      () -> service(context, "refund").withRetry(retry).call();
+                  return undoAtTimeout(
+                      context,
+                      variant.equals("fork") ? () -> context.all(List.of(refund)) : refund);
+                }));
+    cluster.nodes.advance(80 * MINUTE_MS);
+    assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.RUNNING);
+    switch (variant) {
+      case "failover" -> cluster.nodes.elect(cluster.nodes.leader() % 3 + 1);
+      case "restart" -> stopAllNodesFor(cluster, 120 * MINUTE_MS);
+      case "nothing" -> assertThat(cluster.nodes.engine(1).status().asleepRuns()).isEqualTo(1);
+      default -> {}
+    }
+    serviceIsUp = true;
+    cluster.nodes.advance(100 * MINUTE_MS);
+
+    assertThat(ledger).containsExactly("refund");
+    assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(cluster.warningKinds()).isEmpty();
+  }
+
+  @Test
+  void aCompensationKeepsWaitingForItsPausedQueue() {
+    serviceIsUp = true;
+    RacingCluster cluster =
+        start(
+            (context, _) ->
+                undoAtTimeout(context, service(context, "refund").withLimit("bank")::call));
+    cluster.deployed.execute(new Request.PutQueue("bank", QueueLimits.NONE, false, "put"));
+    cluster.deployed.execute(
+        new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.PAUSE, "pause"));
+    cluster.nodes.advance(80 * MINUTE_MS);
+    assertThat(ledger).isEmpty();
+    cluster.deployed.execute(
+        new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.RESUME, "resume"));
+
+    assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(ledger).containsExactly("refund");
+  }
+
+  @Test
+  void anyOtherWaitEndsAfterTheHourWithAWarning() {
+    RacingCluster cluster =
+        start(
+            (context, _) ->
+                undoAtTimeout(context, () -> context.receive("approval", String.class)));
+    cluster.nodes.advance(61 * MINUTE_MS - 1_000);
+    assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.RUNNING);
+
+    assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(cluster.warningKinds()).containsExactly(RunWarning.COMPENSATION_INCOMPLETE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHandlerThatIsStillRetryingDoesNotCostTheResult(boolean holdsUpTheSaga) {
+    RacingCluster cluster =
+        start(
+            (context, _) -> {
+              context.onSignal(
+                  "mail",
+                  String.class,
+                  _ -> {
+                    if (!holdsUpTheSaga) {
+                      context.sleep(Duration.ofSeconds(5));
+                    }
+                    service(context, "mail").call();
+                  });
+              return context.saga(
+                  saga -> {
+                    saga.compensateWith(() -> call(context, ledger, "refund"));
+                    String parcel = call(context, ledger, "ship");
+                    context.sleep(SECOND);
+                    return parcel;
+                  });
+            });
+    cluster.signal("mail", "");
+    cluster.nodes.advance(MINUTE_MS);
+
+    cluster.assertResult("ship");
+    assertThat(ledger).containsExactly("ship");
+    assertThat(cluster.warningKinds()).containsExactly(RunWarning.UNHANDLED_MESSAGE);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aResultThatTheTimeoutHasChangedIsNotKept(Rules rules) {
+    RacingCluster cluster =
+        start(
+            Format.NEWEST,
+            rules.type(
+                (context, _) -> {
+                  Callable<String> swallowing =
+                      () -> {
+                        try {
+                          return context.receive("never", String.class);
+                        } catch (WorkflowCancelledException _) {
+                          return "partial";
+                        }
+                      };
+                  return context.saga(_ -> context.all(List.of(swallowing)).getFirst());
+                }));
+    cluster.nodes.advance(MINUTE_MS);
+
+    assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void noAttemptStartsAfterTheTotalTimeout(Delivery delivery) {
+    RetryPolicy retry =
+        RetryPolicy.exponential(5, Duration.ofSeconds(5))
+            .notExecutedOn(List.of(IllegalStateException.class));
+    RacingCluster cluster =
+        start(
+            (context, _) ->
+                service(context, "charge")
+                    .withDelivery(delivery)
+                    .withRetry(retry)
+                    .withTotalTimeout(Duration.ofSeconds(10))
+                    .call());
+    serviceIsUp = true;
+    stopAllNodesFor(cluster, 20_000);
+
+    assertThat(cluster.finish().toString()).contains("TimeoutException", "HTTP 503");
+    assertThat(ledger).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "EDITION_2, 1, false",
+    "EDITION_2, 3, false",
+    "EDITION_2, 1, true",
+    "THREADS, 2, false",
+    "EDITION_1, 2, true"
+  })
+  void aDescendantWaitsForItsOverdueAncestor(Rules rules, int depth, boolean clockJumps) {
+    List<WorkflowType<String, String>> types = new ArrayList<>();
+    types.add(
+        rules.type(
+            "shipment",
+            (context, _) -> {
+              context.sleep(Duration.ofSeconds(5));
+              return call(context, ledger, "ship");
+            }));
+    for (int level = 1; level < depth; level++) {
+      var child = types.getLast();
+      types.add(
+          rules.type(
+              "level" + level,
+              (context, _) -> context.startChild(child, child.name(), "").result()));
+    }
+    var child = types.getLast();
+    var refund = rules.type("refund", (context, _) -> call(context, ledger, "refund"));
+    types.add(refund);
+    types.add(
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(() -> context.startChild(refund, "refund", "").result());
+                      return context.startChild(child, child.name(), "").result();
+                    })));
+    RacingCluster cluster = start(Format.NEWEST, types.toArray(WorkflowType<?, ?>[]::new));
+    if (clockJumps) {
+      cluster.nodes.runtime.jump(2 * MINUTE_MS);
+    } else {
+      stopAllNodesFor(cluster, 2 * MINUTE_MS);
+    }
+
+    assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(ledger).containsExactly("refund");
+    assertThat(cluster.warningKinds()).isEmpty();
+  }
+}
