@@ -30,6 +30,18 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <configuration>
+          <archive>
+            <manifestEntries>
+              <Premain-Class>io.raftoral.workflow.weave.WeavingAgent</Premain-Class>
+              <Can-Retransform-Classes>true</Can-Retransform-Classes>
+            </manifestEntries>
+          </archive>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <executions>
           <execution>
@@ -63,6 +75,7 @@
                 <exclude>io/raftoral/workflow/weave/FieldChecks.java</exclude>
                 <exclude>io/raftoral/workflow/weave/FinallyInserter.java</exclude>
                 <exclude>io/raftoral/workflow/weave/HandlerReader.java</exclude>
+                <exclude>io/raftoral/workflow/weave/LoadTimeWeaver.java</exclude>
                 <exclude>io/raftoral/workflow/weave/LocalsShift.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Nests.java</exclude>
                 <exclude>io/raftoral/workflow/weave/Problems.java</exclude>

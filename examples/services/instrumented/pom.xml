@@ -15,6 +15,7 @@
     <version.raftoral>0.7.0-SNAPSHOT</version.raftoral>
     <version.opentelemetry>2.34.0</version.opentelemetry>
     <argLine/>
+    <raftoral.agent/>
     <java.executable>java</java.executable>
   </properties>
 
@@ -33,11 +34,14 @@
       <properties><java.executable>${java.home}/bin/java</java.executable></properties>
     </profile>
     <profile>
-      <id>coverage</id>
+      <id>agent</id>
+      <properties><raftoral.agent>"-javaagent:${settings.localRepository}/io/raftoral/raftoral-client/${version.raftoral}/raftoral-client-${version.raftoral}.jar"</raftoral.agent></properties>
+    </profile>
+    <profile>
+      <id>build-time-weaving</id>
       <build>
         <plugins>
           <plugin>
-            <!-- JaCoCo reports only on classes that ran exactly as they are in target/classes. -->
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>exec-maven-plugin</artifactId>
             <version>3.6.4</version>
@@ -58,6 +62,14 @@
               </execution>
             </executions>
           </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Needs one of the two profiles above: JaCoCo does not report on a woven copy. -->
+      <id>coverage</id>
+      <build>
+        <plugins>
           <plugin>
             <groupId>org.jacoco</groupId>
             <artifactId>jacoco-maven-plugin</artifactId>
@@ -111,7 +123,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.5.6</version>
         <configuration>
-          <argLine>@{argLine} -javaagent:target/dependency/opentelemetry-javaagent.jar -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
+          <argLine>${raftoral.agent} @{argLine} -javaagent:target/dependency/opentelemetry-javaagent.jar -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
           <!-- Spans go to standard error, and the agent uses no network. -->
           <environmentVariables>
             <OTEL_TRACES_EXPORTER>console</OTEL_TRACES_EXPORTER>

@@ -17,6 +17,9 @@
   <properties>
     <java.version>25</java.version>
     <version.raftoral>0.7.0-SNAPSHOT</version.raftoral>
+    <!-- For breakpoints and coverage. Production does not need it. -->
+    <raftoral.agent>${settings.localRepository}/io/raftoral/raftoral-client/${version.raftoral}/raftoral-client-${version.raftoral}.jar</raftoral.agent>
+    <argLine/>
     <!-- The classifier of RocksDB's jar. Without one, it has the native libraries of all platforms. -->
     <rocksdb.platform></rocksdb.platform>
   </properties>
@@ -45,7 +48,16 @@
         <artifactId>maven-jar-plugin</artifactId>
         <configuration><archive><manifestEntries><Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access></manifestEntries></archive></configuration>
       </plugin>
-      <plugin><groupId>org.springframework.boot</groupId><artifactId>spring-boot-maven-plugin</artifactId></plugin>
+      <plugin>
+        <groupId>org.springframework.boot</groupId>
+        <artifactId>spring-boot-maven-plugin</artifactId>
+        <configuration><agents><agent>${raftoral.agent}</agent></agents></configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration><argLine>@{argLine} "-javaagent:${raftoral.agent}"</argLine></configuration>
+      </plugin>
       <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-failsafe-plugin</artifactId></plugin>
     </plugins>
   </build>

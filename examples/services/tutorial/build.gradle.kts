@@ -22,4 +22,15 @@ application {
     "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn")
 }
 
-tasks.test { useJUnitPlatform() }
+// For breakpoints and coverage. Production does not need it.
+val agent = configurations.runtimeClasspath.get().filter { it.name.startsWith("raftoral-client") }
+
+tasks.withType<JavaExec>().configureEach {
+  jvmArgs("-javaagent:${agent.asPath}")
+  standardInput = System.`in`
+}
+
+tasks.test {
+  jvmArgs("-javaagent:${agent.asPath}")
+  useJUnitPlatform()
+}

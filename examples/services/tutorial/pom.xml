@@ -8,6 +8,9 @@
     <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <version.raftoral>0.7.0-SNAPSHOT</version.raftoral>
+    <!-- For breakpoints and coverage. Production does not need it. -->
+    <raftoral.agent>"-javaagent:${settings.localRepository}/io/raftoral/raftoral-client/${version.raftoral}/raftoral-client-${version.raftoral}.jar"</raftoral.agent>
+    <argLine/>
   </properties>
 
   <dependencies>
@@ -25,7 +28,17 @@
           <proc>full</proc> <!-- runs the determinism lint -->
         </configuration>
       </plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId><version>3.5.6</version></plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId><version>3.5.6</version>
+        <configuration><argLine>@{argLine} ${raftoral.agent}</argLine></configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version>
+        <configuration>
+          <executable>java</executable>
+          <commandlineArgs>${raftoral.agent} -cp %classpath com.example.tutorial.Main solo 127.0.0.1:7100 solo=127.0.0.1:7100</commandlineArgs>
+        </configuration>
+      </plugin>
       <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version></plugin>
     </plugins>
   </build>

@@ -16,7 +16,6 @@ import io.raftoral.agents.ToolCalls;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.weave.Twin;
-import io.raftoral.workflow.weave.WovenClass;
 import java.util.List;
 
 /**
@@ -36,7 +35,7 @@ final class ServiceTool implements ToolExecutor {
     this.durable = durable;
     Class<?> type = object.getClass();
     // A workflow class is instrumented either in place ("woven") or as a generated copy ("twin").
-    isWorkflowCode = type.isAnnotationPresent(WovenClass.class) || Twin.original(type) != type;
+    isWorkflowCode = Twin.isWoven(type);
   }
 
   /** Marks a tool as adapted for workflows. The marker is not sent to the model. */

@@ -9,7 +9,6 @@ import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.weave.Twin;
-import io.raftoral.workflow.weave.WovenClass;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.HashSet;
@@ -90,9 +89,7 @@ final class WorkflowTool implements ToolCallback {
    */
   private static boolean isWoven(MethodToolCallback method) {
     Object object = field(method, "toolObject");
-    return object != null
-        && (object.getClass().isAnnotationPresent(WovenClass.class)
-            || Twin.original(object.getClass()) != object.getClass());
+    return object != null && Twin.isWoven(object.getClass());
   }
 
   private static @Nullable Object field(MethodToolCallback method, String name) {

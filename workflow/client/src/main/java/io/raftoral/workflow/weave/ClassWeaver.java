@@ -27,6 +27,7 @@ import java.lang.constant.MethodTypeDesc;
 import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +73,9 @@ final class ClassWeaver {
 
   private final ClassIndex index;
 
+  /** The classes that {@link LoadTimeWeaver} weaves instead of their twins; otherwise empty. */
+  private final Set<String> loadTimeGroup;
+
   private static DirectMethodHandleDesc ofField(String bootstrap) {
     return MethodHandleDesc.ofMethod(
         DirectMethodHandleDesc.Kind.STATIC,
@@ -87,7 +91,17 @@ final class ClassWeaver {
 
   /** A weaver that looks other classes up in {@code index}. */
   ClassWeaver(ClassIndex index) {
+    this(index, Set.of());
+  }
+
+  ClassWeaver(ClassIndex index, Set<String> loadTimeGroup) {
     this.index = index;
+    this.loadTimeGroup = loadTimeGroup;
+  }
+
+  /** Whether a class is woven as a member of a {@link WeavingGroup}, and not at build time. */
+  boolean isInGroup(String type) {
+    return ApplicationFrames.isTwin(type) || loadTimeGroup.contains(type);
   }
 
   /** Whether a class has annotations that require weaving. */
@@ -110,7 +124,7 @@ final class ClassWeaver {
 
   /** Returns the woven class file, or null if there is nothing to weave in it. */
   byte @Nullable [] weave(ClassModel original) {
-    byte[] withServices = new ServiceCalls(index, original).rewrite(classFile());
+    byte[] withServices = new ServiceCalls(index, original, this).rewrite(classFile());
     // A class that only calls services does not become a WovenClass: its LLM tools are not workflow
     // code.
     byte[] woven = weaveMembers(withServices == null ? original : classFile().parse(withServices));
@@ -183,8 +197,7 @@ final class ClassWeaver {
       for (CodeElement element : method.code().map(code -> code.elementList()).orElse(List.of())) {
         if (element instanceof FieldInstruction field
             && (replicated(model, method, field) != null
-                || ApplicationFrames.isTwin(ClassIndex.name(model))
-                    && assignsRunField(method, field))) {
+                || isInGroup(ClassIndex.name(model)) && assignsRunField(method, field))) {
           return true;
         }
       }
@@ -202,10 +215,10 @@ final class ClassWeaver {
   }
 
   /** Whether the objects of a class are workflow objects. */
-  static boolean belongsToRun(ClassIndex index, String type) {
+  boolean belongsToRun(String type) {
     ClassModel model = index.find(type);
     return model != null
-        && (ApplicationFrames.isTwin(type) && isPart(model)
+        && (isInGroup(type) && isPart(model)
             || index.lineage(model).stream().anyMatch(ClassWeaver::needsRunReference));
   }
 
@@ -217,7 +230,7 @@ final class ClassWeaver {
     return field != null
         && !field.flags().has(AccessFlag.TRANSIENT)
         && !method.methodName().equalsString(ConstantDescs.INIT_NAME)
-        && belongsToRun(index, owner);
+        && belongsToRun(owner);
   }
 
   private static boolean needsRunReference(ClassModel model) {
@@ -302,7 +315,7 @@ final class ClassWeaver {
     // Other classes may be beans, whose proxies look for the annotations on the visible method.
     boolean movesSpan =
         SpanAnnotations.isPresent(method)
-            && (ApplicationFrames.isTwin(ClassIndex.name(model))
+            && (isInGroup(ClassIndex.name(model))
                 || index.lineage(model).stream().anyMatch(ClassWeaver::needsRunReference));
     // The wrapper method has no line numbers, so that breakpoints stop only in the body.
     builder.withMethod(
@@ -351,7 +364,7 @@ final class ClassWeaver {
     return TypeKind.from(type).slotSize();
   }
 
-  private static void callEffect(
+  private void callEffect(
       CodeBuilder code,
       ClassModel model,
       MethodModel method,
@@ -368,6 +381,24 @@ final class ClassWeaver {
       TypeKind kind = TypeKind.from(parameter);
       code.loadLocal(kind, slot);
       slot += kind.slotSize();
+    }
+    if (!loadTimeGroup.isEmpty()) {
+      code.ldc(ClassIndex.name(model))
+          .invokestatic(
+              ClassDesc.of(LoadTimeWeaver.class.getName()),
+              "isForeignCall",
+              MethodTypeDesc.of(ConstantDescs.CD_boolean, ConstantDescs.CD_String))
+          .ifThen(
+              plain ->
+                  plain
+                      .aconst_null()
+                      .invoke(
+                          isStatic ? Opcode.INVOKESTATIC : Opcode.INVOKESPECIAL,
+                          model.thisClass().asSymbol(),
+                          method.methodName().stringValue(),
+                          type.insertParameterTypes(type.parameterCount(), EFFECT_METHOD),
+                          model.flags().has(AccessFlag.INTERFACE))
+                      .return_(TypeKind.from(type.returnType())));
     }
     code.invokedynamic(
         DynamicCallSiteDesc.of(

@@ -1,7 +1,6 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
@@ -56,15 +55,21 @@ public final class ServiceCalls {
 
   private final ClassIndex index;
   private final ClassModel caller;
-  private final boolean isTwin;
+  private final ClassWeaver weaver;
+  private final boolean isInGroup;
 
   /** The generated methods that method references point to, and the call in each. */
   private final Map<DirectMethodHandleDesc, InvokeInstruction> adapters = new LinkedHashMap<>();
 
   ServiceCalls(ClassIndex index, ClassModel caller) {
+    this(index, caller, new ClassWeaver(index));
+  }
+
+  ServiceCalls(ClassIndex index, ClassModel caller, ClassWeaver weaver) {
+    this.weaver = weaver;
     this.index = index;
     this.caller = caller;
-    isTwin = ApplicationFrames.isTwin(ClassIndex.name(caller));
+    isInGroup = weaver.isInGroup(ClassIndex.name(caller));
   }
 
   /**
@@ -138,10 +143,10 @@ public final class ServiceCalls {
     }
     String declaring = ClassIndex.name(callee.owner());
     boolean isWovenWithCaller =
-        isTwin
-            ? ApplicationFrames.isTwin(declaring)
+        isInGroup
+            ? weaver.isInGroup(declaring)
             : index.isSubtype(ClassIndex.name(caller), declaring)
-                || ClassWeaver.belongsToRun(index, call.owner().asInternalName());
+                || weaver.belongsToRun(call.owner().asInternalName());
     return isWovenWithCaller && callee.method().code().isPresent() ? null : callee;
   }
 
@@ -192,7 +197,7 @@ public final class ServiceCalls {
                           call.type().stringValue())),
               plain -> {
                 // A service that was woven at build time records its calls in either edition.
-                if (isTwin && !ClassWeaver.isWoven(effect.owner())) {
+                if (isInGroup && !ClassWeaver.isWoven(effect.owner())) {
                   plain
                       .ldc(SourceNames.call(owner, name))
                       .invokestatic(

@@ -2,6 +2,7 @@ package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.base.ApplicationFrames;
+import io.raftoral.workflow.base.Debugger;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import java.lang.classfile.ClassModel;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.slf4j.LoggerFactory;
 
 /**
  * Applies the bytecode changes of {@link ClassWeaver} to an already loaded class at registration. A
@@ -40,6 +42,9 @@ public final class Twin {
   /** A class's twin, once there is one. */
   private static final class TwinHolder {
     private volatile Class<?> twin = Void.class;
+
+    /** The result of {@link #of}. */
+    private volatile Class<?> registered = Void.class;
   }
 
   private final ClassSource files;
@@ -54,21 +59,31 @@ public final class Twin {
   }
 
   /**
-   * The woven form of a class: itself if it was woven at build time.
+   * The woven form of a class: itself if it was woven at build time or by the agent.
    *
    * @throws ConfigurationException if it cannot be woven now, with what to do
    */
   public static Class<?> of(Class<?> type) {
-    if (type.isAnnotationPresent(WovenClass.class)) {
+    if (type.isAnnotationPresent(WovenClass.class) && !LoadTimeWeaver.hasWoven(type)) {
       return type;
     }
     TwinHolder holder = TWINS.get(type);
     synchronized (Twin.class) {
-      if (holder.twin == Void.class) {
-        holder.twin = new Twin(type).define();
+      if (holder.registered == Void.class) {
+        holder.registered =
+            holder.twin == Void.class || LoadTimeWeaver.hasWoven(type)
+                ? new Twin(type).define()
+                : holder.twin;
       }
-      return holder.twin;
+      return holder.registered;
     }
+  }
+
+  /** Whether a class is workflow code: a twin, or a class that was woven under its own name. */
+  public static boolean isWoven(Class<?> type) {
+    return type.isAnnotationPresent(WovenClass.class)
+        || original(type) != type
+        || LoadTimeWeaver.hasWoven(type);
   }
 
   /** Returns a twin's original, or any other class unchanged. */
@@ -96,7 +111,20 @@ public final class Twin {
     try {
       WeavingGroup.of(index, type.getName().replace('.', '/'))
           .forEach(each -> names.put(each, each + suffix(each)));
+      // Also with the agent, so that it accepts no class that production would reject.
       Map<String, byte[]> built = build();
+      boolean hasAgent = LoadTimeWeaver.hasWoven(type);
+      String reason = hasAgent ? LoadTimeWeaver.reasonForTwins(type) : null;
+      if (hasAgent && reason == null) {
+        return type;
+      }
+      if (hasAgent || Debugger.canAttach()) {
+        LoggerFactory.getLogger(Twin.class)
+            .warn(
+                "Breakpoints, HotSwap and coverage do not work in {}, because a woven copy of it runs. {}",
+                type.getName(),
+                hasAgent ? reason : LoadTimeWeaver.advice());
+      }
       Class<?> result = type;
       for (String original : superclassesFirst()) {
         Class<?> loaded = Class.forName(ClassIndex.shown(original), false, type.getClassLoader());

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.node;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.base.Debugger;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -50,6 +51,10 @@ final class CrashFiles implements CrashStore {
       // A new file, because threads of an earlier node in this JVM may still have the old one
       // mapped.
       Files.deleteIfExists(table);
+      if (Debugger.isSession()) {
+        // Stopping a process at a breakpoint is not a crash of the run.
+        return LongBuffer.allocate(TABLE_BYTES / Long.BYTES);
+      }
       try (RandomAccessFile file = new RandomAccessFile(table.toFile(), "rw")) {
         // Allocates the blocks now. A write to a mapped hole would fail when the disk is full.
         file.write(new byte[TABLE_BYTES]);

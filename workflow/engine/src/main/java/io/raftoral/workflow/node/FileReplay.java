@@ -11,6 +11,7 @@ import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.ReplayReport;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.base.Debugger;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.deploy.DefinitionCheck;
@@ -27,7 +28,6 @@ import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.BackupFile;
 import io.raftoral.workflow.wire.Schedule;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,13 +75,8 @@ final class FileReplay {
     this.excluded = excluded;
     this.request = request;
     Duration timeout = request.timeout();
-    long defaultMs = hasDebugger() ? Long.MAX_VALUE : DEFAULT_TIMEOUT_MS;
+    long defaultMs = Debugger.canAttach() ? Long.MAX_VALUE : DEFAULT_TIMEOUT_MS;
     timeoutMs = timeout == null ? defaultMs : TimeUnit.MILLISECONDS.convert(timeout);
-  }
-
-  private static boolean hasDebugger() {
-    return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-        .anyMatch(flag -> flag.contains("jdwp"));
   }
 
   ReplayReport run() {
