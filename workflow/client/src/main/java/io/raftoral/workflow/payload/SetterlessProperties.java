@@ -232,12 +232,22 @@ final class SetterlessProperties extends DelegatingDeserializer {
         }
         continue;
       }
+      Object initial = field.getAnnotated().trySetAccessible() ? field.getValue(bean) : value;
+      boolean overrides = ComputedFields.overrides(value, initial, hasConstructorArguments());
       Runnable undo = store(bean, property, field, value, context);
       if (isCertain || returns(bean, property, json)) {
+        if (overrides) {
+          ComputedFields.warn(field);
+        }
         return;
       }
       undo.run();
     }
+  }
+
+  private boolean hasConstructorArguments() {
+    return !(_delegatee instanceof BeanDeserializer bean)
+        || bean.getValueInstantiator().canCreateFromObjectWith();
   }
 
   /** Reads a value as Jackson would for a setter, with the annotations of the property. */

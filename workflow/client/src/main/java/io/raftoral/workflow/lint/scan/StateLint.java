@@ -20,6 +20,7 @@ import io.raftoral.workflow.lint.Rule;
 import io.raftoral.workflow.lint.Severity;
 import io.raftoral.workflow.weave.ShapeReader;
 import java.lang.classfile.ClassModel;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -137,6 +138,7 @@ public final class StateLint {
     checkCollectionsOfSideEffects();
     checkEffectWrites();
     checkCatches();
+    checkRepeatedMessages();
     if (edition == 2) {
       checkQueries();
       checkEarlyDrain();
@@ -207,6 +209,61 @@ public final class StateLint {
                     + " or change a copy. Declare a field transient if it is only a cache");
           }
         });
+  }
+
+  /** Finds a handler that ends the run's last wait, and assumes that it runs only once. */
+  private void checkRepeatedMessages() {
+    List<StateEvent> main = rules.select(each -> each.context().role() == Role.MAIN).toList();
+    Set<Target> awaited =
+        main.reversed().stream()
+            .takeWhile(each -> each.kind() != Kind.WAIT)
+            .filter(each -> each.context().inCondition())
+            .map(StateEvent::target)
+            .collect(Collectors.toCollection(HashSet::new));
+    // A loop that resets the state expects further messages.
+    main.stream()
+        .dropWhile(each -> each.kind() != Kind.WAIT)
+        .filter(StateEvent::changes)
+        .forEach(each -> awaited.remove(each.target()));
+    report(
+        Rule.WAIT,
+        Enforcement.NEVER,
+        rules.select(
+            each ->
+                each.context().isHandler()
+                    && each.assigns()
+                    && awaited.contains(each.target())
+                    && actsUnconditionally(each)),
+        each ->
+            "a handler ends the last wait by assigning "
+                + each.target().name()
+                + ", without checking it first,",
+        "the handler also runs for messages that arrive at the same time; if only the first may succeed,"
+            + " check the value in a validator or at the start of the handler (docs/messages.md#letting-the-first-message-win)");
+  }
+
+  /**
+   * Whether an assignment's handler takes a step or responds, and tests nothing that it changes.
+   */
+  private boolean actsUnconditionally(StateEvent write) {
+    List<StateEvent> handler =
+        rules.select(each -> each.context().equals(write.context())).toList();
+    // A read on the line of a change, as in credits++, is not a test.
+    Predicate<StateEvent> isTest =
+        read ->
+            read.target().equals(write.target())
+                || handler.stream()
+                    .anyMatch(
+                        each ->
+                            each.changes()
+                                && each.target().equals(read.target())
+                                && each.line() != read.line());
+    return (write.context().role() == Role.UPDATE
+            || handler.stream().anyMatch(each -> each.kind() == Kind.EFFECT))
+        && handler.stream()
+            .takeWhile(each -> !each.equals(write))
+            .filter(each -> each.kind() == Kind.READ)
+            .noneMatch(isTest);
   }
 
   private void checkQueries() {
