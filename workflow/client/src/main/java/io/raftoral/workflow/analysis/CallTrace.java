@@ -254,6 +254,10 @@ record CallTrace(
         trace.registersCompensation |= name.equals("compensateWith");
         trace.steps.shielded(this::callLibrary);
       }
+      case "saga" -> {
+        trace.sagas++;
+        return null;
+      }
       case "continueAsNew" -> caller.emit(Kind.CONTINUE_AS_NEW, Target.NONE, shown());
       case "handlersFinished" -> caller.emit(Kind.HANDLERS_FINISHED, Target.NONE, shown());
       default -> {
@@ -364,10 +368,12 @@ record CallTrace(
    * Traces the functions among the arguments, which the callee may call, and returns their results.
    */
   private Aliases callFunctions(Context context, Aliases parameter) {
+    int start = trace.order.position();
     boolean beforeFirstStep = trace.firstStep.isPending();
     Aliases results = callFunctions(Aliases.union(arguments()), context, parameter);
     // A stream may map its elements to branches, and collect them in a list that is not tracked.
     callFunctions(results, context, Aliases.NONE);
+    trace.order.onRepeated(start);
     if (beforeFirstStep) {
       trace.firstStep.discard();
     }

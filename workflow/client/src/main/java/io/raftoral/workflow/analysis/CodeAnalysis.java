@@ -11,8 +11,10 @@ import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
 import io.raftoral.workflow.weave.ShapeReader;
 import java.lang.classfile.ClassModel;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -41,8 +43,13 @@ public final class CodeAnalysis {
   private final boolean complete;
   private final boolean mayCompensate;
   private final Set<Target> mutatedInPlace;
-  private final Set<String> replayedQueries;
   private final Set<String> mutatingQueries;
+  private final Set<CaughtWait> caughtWaits;
+  private final CodeOrder order;
+  private final Set<Target> assignedByCallbacks;
+
+  /** The state that each annotated query reads, and that only a replay restores. */
+  private final Map<String, Set<Target>> replayedState;
 
   private CodeAnalysis(StateTrace trace) {
     StateRules rules = new StateRules(trace);
@@ -61,7 +68,8 @@ public final class CodeAnalysis {
     mutatedInPlace =
         rules.unrecordedMutations().stream().map(StateEvent::target).collect(Collectors.toSet());
     Set<Target> unrecorded = new HashSet<>(mutatedInPlace);
-    unrecorded.addAll(trace.fieldsAssignedByCallbacks());
+    assignedByCallbacks = trace.fieldsAssignedByCallbacks();
+    unrecorded.addAll(assignedByCallbacks);
     for (StateEvent event : trace.events) {
       // Not every mutation can be seen, so any use of a mutable object in a plain field counts.
       if (event.target().storage() == Storage.PLAIN_FIELD
@@ -72,15 +80,19 @@ public final class CodeAnalysis {
         unrecorded.add(event.target());
       }
     }
-    replayedQueries = queries(trace, event -> unrecorded.contains(event.target()));
-    mutatingQueries = queries(trace, StateEvent::changes);
+    caughtWaits = trace.caughtWaits;
+    order = trace.order;
+    replayedState = queries(trace, event -> unrecorded.contains(event.target()));
+    mutatingQueries = queries(trace, StateEvent::changes).keySet();
   }
 
-  private static Set<String> queries(StateTrace trace, Predicate<StateEvent> test) {
+  private static Map<String, Set<Target>> queries(StateTrace trace, Predicate<StateEvent> test) {
     return trace.events.stream()
         .filter(event -> event.context().role() == Role.QUERY && test.test(event))
-        .map(event -> event.context().entry())
-        .collect(Collectors.toSet());
+        .collect(
+            Collectors.groupingBy(
+                event -> event.context().entry(),
+                Collectors.mapping(StateEvent::target, Collectors.toSet())));
   }
 
   /** Analyzes a registered type. Reads its class files on the first call. */
@@ -129,7 +141,23 @@ public final class CodeAnalysis {
 
   /** Whether a query handler may read state that the stored variables do not have. */
   public boolean queryNeedsReplay(String query) {
-    return annotated ? !complete || replayedQueries.contains(query) : !mutatedInPlace.isEmpty();
+    return annotated ? !complete || replayedState.containsKey(query) : !mutatedInPlace.isEmpty();
+  }
+
+  /** Whether main code with this stack can no longer change what a replayed query reads. */
+  public boolean isQueriedStateFinal(String query, List<StackTraceElement> stack) {
+    Set<Target> state = replayedState.getOrDefault(query, mutatedInPlace);
+    return complete
+        && Collections.disjoint(state, assignedByCallbacks)
+        && order.isPastChanges(state, stack);
+  }
+
+  /** Whether the main code catches an exception at a wait for a child, and at no other wait. */
+  public boolean catchesOnlyAtChildWaits(Throwable thrown) {
+    List<CaughtWait> matching = caughtWaits.stream().filter(each -> each.catches(thrown)).toList();
+    return complete
+        && !matching.isEmpty()
+        && matching.stream().allMatch(CaughtWait::guardsChildWait);
   }
 
   /** Whether a variable may differ from its last assigned value. */

@@ -70,6 +70,7 @@ final class MethodTrace {
   private final List<ExceptionCatch> catches = new ArrayList<>();
   private final Set<Label> labelsBeforeFirstStep = new HashSet<>();
   private final Map<Label, Map<Integer, Aliases>> localsAtLabels = new HashMap<>();
+  private final Map<Label, Progress> progressAtLabels = new HashMap<>();
   private final AliasFrame exit = new AliasFrame();
   private AliasFrame frame = new AliasFrame();
   private Aliases result = Aliases.NONE;
@@ -77,6 +78,9 @@ final class MethodTrace {
   private boolean followsDup;
   private int instruction;
   private int line;
+
+  /** The counters of the trace at a label. */
+  private record Progress(int events, int sagas, int order) {}
 
   MethodTrace(StateTrace trace, Declared method, Context context) {
     this.trace = trace;
@@ -115,10 +119,39 @@ final class MethodTrace {
     caller.hasAssigned |= exit.hasAssigned;
     caller.unrecorded.clear();
     caller.unrecorded.addAll(exit.unrecorded);
+    if (context.role() == Role.MAIN) {
+      catches.forEach(this::recordIfWaiting);
+    }
     return result;
   }
 
+  private void recordIfWaiting(ExceptionCatch caught) {
+    // The compiler splits a try block at each return, break and continue.
+    ExceptionCatch first =
+        catches.stream()
+            .filter(each -> each.handler().equals(caught.handler()))
+            .findFirst()
+            .orElseThrow();
+    Progress start = progressAtLabels.get(first.tryStart());
+    Progress end = progressAtLabels.get(caught.tryEnd());
+    if (caught.catchType().isEmpty() || start == null || end == null || start.events > end.events) {
+      return;
+    }
+    String exception = caught.catchType().get().asInternalName().replace('/', '.');
+    List<StateEvent> block = trace.events.subList(start.events, end.events);
+    if (start.sagas < end.sagas) {
+      trace.caughtWaits.add(new CaughtWait(exception, false));
+    } else if (block.stream().anyMatch(each -> each.kind() == Kind.WAIT)) {
+      trace.caughtWaits.add(CaughtWait.of(exception, block));
+    }
+  }
+
   private void step(CodeElement element) {
+    if (context.role() == Role.MAIN
+        && (element instanceof InvokeInstruction
+            || element instanceof FieldInstruction field && field.opcode() == Opcode.PUTFIELD)) {
+      trace.order.onInstruction(ClassIndex.name(method.owner()), line);
+    }
     switch (element) {
       case ExceptionCatch caught -> catches.add(caught);
       case LineNumber number -> line = number.line();
@@ -177,6 +210,8 @@ final class MethodTrace {
   }
 
   private void enterLabel(Label label) {
+    progressAtLabels.put(
+        label, new Progress(trace.events.size(), trace.sagas, trace.order.position()));
     if (trace.firstStep.isPending()) {
       labelsBeforeFirstStep.add(label);
     }
@@ -213,6 +248,10 @@ final class MethodTrace {
   }
 
   private void jump(Label target) {
+    Progress loopStart = progressAtLabels.get(target);
+    if (loopStart != null) {
+      trace.order.onRepeated(loopStart.order);
+    }
     // A loop is traced once, so an array that a variable carries into the next iteration is lost.
     localsAtLabels
         .getOrDefault(target, Map.of())
@@ -539,6 +578,7 @@ final class MethodTrace {
   void emit(Kind kind, Target target, String what) {
     StateEvent event = new StateEvent(kind, target, context, method, line, what);
     trace.events.add(event);
+    trace.order.onEvent(event, trace.mutableFields.contains(target));
     trace.firstStep.onEvent(event);
     if (isInExactBody() && (event.assigns() || kind == Kind.MUTATE && trace.isOwned(target))) {
       trace.effectWrites.put(event, trace.currentEffect == null ? method : trace.currentEffect);

@@ -69,6 +69,12 @@ public final class StateTrace {
    */
   public final Set<Target> objectsOfMainCode = new HashSet<>();
 
+  CodeOrder order = new CodeOrder();
+  final Set<CaughtWait> caughtWaits = new HashSet<>();
+
+  /** The number of sagas that were traced so far. */
+  int sagas;
+
   final FirstStep firstStep = new FirstStep();
   final ConstantArrays arrays = new ConstantArrays();
 
@@ -113,6 +119,7 @@ public final class StateTrace {
   private final Map<String, Boolean> applicationClasses = new HashMap<>();
   private final Map<Call, Aliases> callsWithoutEvents = new HashMap<>();
   private final Set<Call> activeCalls = new HashSet<>();
+  private final Set<Call> recursiveCalls = new HashSet<>();
   final Set<String> entryClasses = new HashSet<>();
   private final Set<String> tracedMethods = new HashSet<>();
   private int visits;
@@ -190,6 +197,8 @@ public final class StateTrace {
     try {
       for (int i = 0; i < PASSES; i++) {
         events.clear();
+        order = new CodeOrder();
+        caughtWaits.clear();
         forks.clear();
         effectWrites.clear();
         endOfLastFork = 0;
@@ -272,6 +281,7 @@ public final class StateTrace {
         || activeCalls.contains(recursion)) {
       if (cachedResult == null) {
         arguments.forEach(arrays::escape);
+        recursiveCalls.add(recursion);
       }
       return cachedResult == null ? Aliases.NONE : cachedResult;
     }
@@ -282,10 +292,14 @@ public final class StateTrace {
     int eventsBefore = events.size();
     int locksBefore = caller.locks;
     int stepsBefore = steps.count();
+    int start = order.position();
     activeCalls.add(recursion);
     tracedMethods.add(call.method);
     Aliases result = new MethodTrace(this, method, context).run(arguments, caller);
     activeCalls.remove(recursion);
+    if (recursiveCalls.remove(recursion)) {
+      order.onRepeated(start);
+    }
     if (events.size() == eventsBefore
         && caller.locks == locksBefore
         && (!isExact || steps.count() == stepsBefore)) {
