@@ -22,6 +22,7 @@
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-examples</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-console</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transactions</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-simulation-command</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-benchmarks</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
@@ -31,7 +32,12 @@
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId></dependency>
     <!-- Generates certificates for development. -->
     <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId></dependency>
-    <dependency><groupId>org.postgresql</groupId><artifactId>postgresql</artifactId><scope>test</scope></dependency>
+    <!-- For recovery reconcile. The licenses of other drivers differ, so operators supply those. -->
+    <dependency>
+      <groupId>org.postgresql</groupId>
+      <artifactId>postgresql</artifactId>
+      <scope>runtime</scope>
+    </dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>tools.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId><scope>test</scope></dependency>
@@ -126,12 +132,6 @@
         <!-- The database of the programs that were compiled against releases. -->
         <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><scope>test</scope></dependency>
         <!-- Included so that the module dependency test covers it. -->
-        <dependency>
-          <groupId>io.raftoral</groupId>
-          <artifactId>raftoral-transactions</artifactId>
-          <scope>test</scope>
-          <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
-        </dependency>
         <dependency>
           <groupId>io.raftoral</groupId>
           <artifactId>raftoral-agents</artifactId>

@@ -161,6 +161,7 @@ class ModuleDirectionTest {
             "server",
             "workflow",
             "console",
+            "transactions",
             "simulation",
             "benchmarks",
             "examples")
@@ -174,7 +175,7 @@ class ModuleDirectionTest {
         resideInAnyPackage("io.raftoral.cli", "io.raftoral.cli.command", "io.raftoral.cli.text");
     var libraries =
         resideInAnyPackage(
-            "io.raftoral.(raft|proto|transport|storage|server|workflow|console)..",
+            "io.raftoral.(raft|proto|transport|storage|server|workflow|console|transactions)..",
             "java..",
             "javax..",
             "com.google.protobuf..",

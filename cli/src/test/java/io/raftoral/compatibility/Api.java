@@ -44,6 +44,7 @@ final class Api {
       List.of(
           "io/raftoral/server/ServerInspection",
           "io/raftoral/server/ServerReplica",
+          "io/raftoral/transactions/RestoreReconciler",
           "io/raftoral/workflow/AnnotatedClasses",
           "io/raftoral/workflow/ClientProvider",
           "io/raftoral/workflow/ConsoleProvider",

@@ -104,6 +104,11 @@ final class ConnectionOptions {
   }
 
   RaftoralClient connect(@Nullable ValueCodec codec) {
+    return connectLeniently(codec).strict();
+  }
+
+  /** Connects like an application, whose values may have properties that a workflow ignores. */
+  RaftoralClient connectLeniently(@Nullable ValueCodec codec) {
     Logging.quiet();
     RaftoralClient client =
         RaftoralClient.connect(
@@ -112,7 +117,7 @@ final class ConnectionOptions {
                 .withTls(certificates())
                 .withInsecure(insecure)
                 .withValueCodec(codec));
-    return ((ProtocolClient) client).withRelayedValues().strict();
+    return ((ProtocolClient) client).withRelayedValues();
   }
 
   /** Returns the codec for the configured keys, or null if there are none. */

@@ -4,12 +4,14 @@ import io.raftoral.cli.text.Screen;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.ScheduleDescription;
-import java.io.IOException;
-import java.nio.file.Files;
+import io.raftoral.workflow.client.ProtocolRecovery;
+import io.raftoral.workflow.payload.Envelopes;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,9 +48,32 @@ public final class RecoveryCommands extends ClientCommands.Group {
   public CommandLine tree() {
     return new CommandLine(this)
         .addSubcommand(new Status())
+        .addSubcommand(new ReconcileCommand(screen, environment))
         .addSubcommand(new Held())
+        .addSubcommand(new Messages())
         .addSubcommand(new Resume())
+        .addSubcommand(new ResolveCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new Confirm());
+  }
+
+  /** Whether a held run would time out as soon as it is resumed. */
+  static boolean isOverdue(RunSummary run) {
+    return run.activity() != null
+        && run.activity().kind().equals("held")
+        && run.activity().until() != null
+        && run.activity().until().isBefore(Instant.now());
+  }
+
+  /** Describes the newest run of a workflow ID; null if it has none. */
+  static @Nullable RunDescription findRun(RaftoralClient client, String id) {
+    try {
+      return client.describe(id);
+    } catch (RefusedException refused) {
+      if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
+        throw refused;
+      }
+      return null;
+    }
   }
 
   /** Describes the work that resuming the selected workflows would drop. */
@@ -61,19 +86,13 @@ public final class RecoveryCommands extends ClientCommands.Group {
             ? client.stream(
                 RunFilter.ALL.withStatus(RunStatus.RUNNING).withPageSize(RunFilter.MAX_PAGE_SIZE))
             : Stream.empty();
-    runs.filter(
-            run ->
-                selected.test(run.workflowId())
-                    && run.activity() != null
-                    && run.activity().kind().equals("held")
-                    && run.activity().until() != null
-                    && run.activity().until().isBefore(now))
+    runs.filter(run -> selected.test(run.workflowId()) && isOverdue(run))
         .forEach(
             run ->
                 warnings.add(
                     "Workflow \""
                         + run.workflowId()
-                        + "\" times out when resumed, even with pending messages. A restart renews its timeout, but gives lost steps new keys."));
+                        + "\" times out when resumed, even with pending messages. To renew its timeout, keep it held and use recovery resolve --redo."));
     if (status.allHeld()) {
       for (ScheduleDescription schedule : client.schedules().list()) {
         if (schedule.next() != null && schedule.next().isBefore(now)) {
@@ -141,7 +160,35 @@ public final class RecoveryCommands extends ClientCommands.Group {
     }
   }
 
-  @Command(name = "resume", description = "Resume held workflows. This cannot be undone.")
+  @Command(
+      name = "messages",
+      description = "List a workflow's pending messages and their request IDs.")
+  private final class Messages extends Status {
+    @Parameters(paramLabel = "ID", description = "The workflow ID.")
+    private String id = "";
+
+    @Override
+    void check(RaftoralClient client) {}
+
+    @Override
+    void run(ClusterRecovery recovery) {
+      Envelopes envelopes = Envelopes.of(options.codec());
+      for (var message : ((ProtocolRecovery) recovery).pendingMessages(id)) {
+        screen.line(
+            options.json()
+                ? Json.text(
+                    Json.object()
+                        .put("requestId", message.getRequestId())
+                        .put("name", message.getName())
+                        .put("value", envelopes.showText(message.getValue())))
+                : ReviewReport.line(message, envelopes));
+      }
+    }
+  }
+
+  @Command(
+      name = "resume",
+      description = "Resume held workflows that lost no steps. This cannot be undone.")
   private final class Resume extends Status {
     @Parameters(paramLabel = "ID", description = "Workflows that --except has left held.")
     private @Nullable List<String> ids;
@@ -160,6 +207,9 @@ public final class RecoveryCommands extends ClientCommands.Group {
         description = "Let overdue runs time out, and schedules skip times.")
     private boolean allowOverdue;
 
+    @Option(names = "--dry-run", description = "Only show IDs without a run, and overdue work.")
+    private boolean dryRun;
+
     private List<String> exceptions = List.of();
 
     @Override
@@ -169,7 +219,19 @@ public final class RecoveryCommands extends ClientCommands.Group {
       } else if (ids != null && client.recovery().status().allHeld()) {
         return; // The cluster refuses this.
       }
-      exceptions = except == null ? List.of() : readIds(except);
+      exceptions =
+          except == null
+              ? List.of()
+              : WorkflowIdFile.read(
+                  except,
+                  id -> findRun(client, id) != null,
+                  id ->
+                      screen
+                          .err()
+                          .println(
+                              "No run has the ID \""
+                                  + id
+                                  + "\". It stays held, in case it is started later."));
       Set<String> named = Set.copyOf(ids == null ? List.of() : ids);
       Set<String> held = new HashSet<>(exceptions);
       client.recovery().heldIds().forEach(held::add);
@@ -188,7 +250,9 @@ public final class RecoveryCommands extends ClientCommands.Group {
 
     @Override
     void run(ClusterRecovery recovery) {
-      if (ids != null) {
+      if (dryRun) {
+        screen.err().println("Dry run: nothing was resumed.");
+      } else if (ids != null) {
         recovery.resume(ids);
       } else if (except != null) {
         recovery.resumeExcept(exceptions);
@@ -197,19 +261,6 @@ public final class RecoveryCommands extends ClientCommands.Group {
         recovery.resume(recovery.heldIds().toList());
       }
       super.run(recovery);
-    }
-
-    private static List<String> readIds(Path file) {
-      try {
-        // With a byte order mark, the first ID would name another workflow.
-        return Files.readString(file)
-            .replaceFirst("^\uFEFF", "")
-            .lines()
-            .filter(id -> !id.isEmpty())
-            .toList();
-      } catch (IOException e) {
-        throw new ConfigurationException("nothing was resumed: cannot read " + file + ": " + e, e);
-      }
     }
   }
 

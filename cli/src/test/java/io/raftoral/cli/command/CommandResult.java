@@ -7,9 +7,8 @@ import java.io.StringWriter;
 import java.util.Map;
 
 /** The exit code and output of a command that ran in this process. */
-record CommandResult(int exitCode, String out, String err) {
-
-  static CommandResult of(String... args) {
+public record CommandResult(int exitCode, String out, String err) {
+  public static CommandResult of(String... args) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int exitCode =

@@ -1,7 +1,6 @@
 package io.raftoral.cli.process;
 
 import static io.raftoral.cli.process.DrillService.STANDBY;
-import static io.raftoral.cli.process.DrillService.update;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
 import io.raftoral.cli.Main;
+import io.raftoral.cli.command.CommandResult;
 import io.raftoral.transactions.Transactions;
 import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.transport.testing.FreePorts;
@@ -22,8 +22,6 @@ import java.lang.classfile.ClassTransform;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.ResultSet;
-import java.sql.Statement;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -58,11 +56,19 @@ class RecoveryDrillIT {
   /** A message in a broker, which survives the disaster. */
   private record Message(String workflowId, String text, Instant acknowledged) {}
 
+  /** The rows of the runbook's review table. */
+  private enum Row {
+    BUSINESS_KEYS,
+    UNDO,
+    SKIP,
+    TERMINATE
+  }
+
   @TempDir Path directory;
 
   private final DatabaseServer database = DatabaseServer.postgres();
   private final String url = database.url() + "?user=" + database.user();
-  private final DrillService service = new DrillService(url, "");
+  private final DrillService service = new DrillService(DrillService.postgres(url), "");
   private final Map<String, String> addresses = new HashMap<>();
   private final Map<String, ChildProcess> processes = new HashMap<>();
   private final List<Message> broker = new ArrayList<>();
@@ -116,13 +122,23 @@ class RecoveryDrillIT {
     for (String node : nodes) {
       startNode(node, peers(nodes));
     }
+    service.exportProvider(directory.resolve("provider.csv"));
+    String reconcile =
+        "recovery reconcile --database %s --operations provider.csv --timeout 2m --peers %s"
+            .formatted(url, peers(nodes));
     awaitSuccess(
-        launch("reconcile", service(reconcilerClassPath, "reconcile", address("r1"), ".")));
+        launch(
+            "reconcile",
+            ChildJvm.command(
+                ChildJvm.quickStartFlags(256),
+                reconcilerClassPath,
+                Main.class.getName(),
+                List.of(reconcile.split(" ")))));
     Set<String> reported = Set.copyOf(Files.readAllLines(directory.resolve("held.txt")));
 
     try (RaftoralClient client = connect(nodes)) {
       Instant stateTime = Objects.requireNonNull(client.recovery().status().stateTime());
-      Map<String, List<String>> ledgerDuringHold = ledger();
+      Map<String, List<String>> ledgerDuringHold = service.ledger();
       List<Message> rewound =
           broker.stream()
               .filter(each -> each.acknowledged().isAfter(stateTime.minusSeconds(1)))
@@ -132,7 +148,7 @@ class RecoveryDrillIT {
         deposit(client, account, "new");
       }
       rewound.forEach(each -> send(client, each.workflowId(), each.text()));
-      assertThat(ledger()).isEqualTo(ledgerDuringHold);
+      assertThat(service.ledger()).isEqualTo(ledgerDuringHold);
       raftoral("recovery resume --except held.txt --peers " + peers(nodes));
       client.start(service.filler, "first", "").result();
       System.out.printf(
@@ -151,25 +167,24 @@ class RecoveryDrillIT {
       assertThat(reported.size())
           .isBetween(fromStandby ? 0 : 1, expectedLedger.size() - ORDERS_PER_PHASE);
 
-      undoLostSteps();
-      if (!reported.isEmpty()) {
-        raftoral("recovery resume " + String.join(" ", reported) + " --peers " + peers(nodes));
+      Map<String, Row> rows = review(reported, ledgerDuringHold);
+      if (!fromStandby) {
+        assertThat(rows.values()).contains(Row.values());
       }
-      expectedLedger.keySet().forEach(id -> client.handle(id, String.class).result());
+      expectedLedger.keySet().stream()
+          .filter(id -> rows.get(id) != Row.TERMINATE)
+          .forEach(id -> client.handle(id, String.class).result());
+      assertThat(service.query("SELECT node FROM ledger UNION SELECT node FROM provider"))
+          .doesNotContain(STANDBY);
       expectedLedger.values().forEach(items -> items.sort(null));
-      assertThat(ledger()).isEqualTo(expectedLedger);
+      assertThat(service.ledger()).isEqualTo(expectedLedger);
       raftoral("recovery confirm-original-gone --peers " + peers(nodes));
     }
   }
 
   /** Returns when the three voters were killed. */
   private Instant runUntilDisaster(boolean takeBackup) throws Exception {
-    service.transactions.createTables();
-    service.transactions.inTransaction(
-        connection ->
-            update(
-                connection,
-                "CREATE TABLE ledger (workflow text, item text, operation_key text, node text)"));
+    service.createTables();
     List<String> nodes = List.of("n1", "n2", "n3");
     for (String node : nodes) {
       startNode(node, peers(nodes));
@@ -260,7 +275,7 @@ class RecoveryDrillIT {
                         && !reported.contains(id.replace("pay-", "")))
             .toList();
     unaffected.forEach(id -> client.handle(id, String.class).result());
-    Map<String, List<String>> ledger = ledger();
+    Map<String, List<String>> ledger = service.ledger();
     for (String id : unaffected.reversed()) {
       assertThat(ledger.get(id))
           .as("the ledger of " + id)
@@ -272,15 +287,51 @@ class RecoveryDrillIT {
   /**
    * The operator's review. It ends with an exact ledger only if the report lists the exact keys.
    */
-  private void undoLostSteps() throws IOException {
-    service.transactions.inTransaction(
-        connection -> {
-          for (String key : Files.readAllLines(directory.resolve("steps.txt"))) {
-            update(connection, "DELETE FROM ledger WHERE operation_key = ?", key);
-            update(connection, "DELETE FROM raftoral_steps WHERE operation_key = ?", key);
-          }
-          return "";
-        });
+  private Map<String, Row> review(Set<String> reported, Map<String, List<String>> ledger)
+      throws IOException {
+    String report = Files.readString(directory.resolve("report.txt"));
+    Map<String, Row> rows = new TreeMap<>();
+    for (String id : reported) {
+      List<String> done = ledger.getOrDefault(id, List.of());
+      if (DrillService.usesBusinessKeys(id)) {
+        rows.put(id, Row.BUSINESS_KEYS);
+      } else if (id.matches(".*[123]")
+          && ledger.getOrDefault(id.replace("pay-", ""), List.of()).contains("ship")) {
+        rows.put(id, Row.TERMINATE);
+      } else if (id.matches("account.*[123]")
+          && done.size() % 2 == 0
+          && report.contains("--skip REQUEST-ID " + id + "\n")) {
+        rows.put(id, Row.SKIP);
+        String pending = recovery("messages " + id);
+        recovery(
+            "resolve "
+                + id
+                + done.stream()
+                    .filter(item -> pending.contains("request ID " + item + "\n"))
+                    .map(item -> " --skip " + item)
+                    .collect(Collectors.joining()));
+      } else {
+        rows.put(id, Row.UNDO);
+        service.undo(id, directory.resolve("steps.jsonl"));
+      }
+    }
+    recovery("resolve --terminate --ids " + idFile(rows, Set.of(Row.TERMINATE)));
+    recovery("resolve --redo --ids " + idFile(rows, Set.of(Row.BUSINESS_KEYS, Row.UNDO)));
+    return rows;
+  }
+
+  private Path idFile(Map<String, Row> rows, Set<Row> wanted) throws IOException {
+    return Files.write(
+        directory.resolve("ids.txt"),
+        rows.keySet().stream().filter(id -> wanted.contains(rows.get(id))).toList());
+  }
+
+  private String recovery(String line) {
+    CommandResult result =
+        CommandResult.of(
+            ("recovery " + line + " --timeout 2m --peers " + address("r1")).split(" "));
+    assertThat(result.exitCode()).as("%s", result).isZero();
+    return result.out();
   }
 
   private void deposit(RaftoralClient client, int account, String text) {
@@ -289,7 +340,9 @@ class RecoveryDrillIT {
   }
 
   private void expect(String id, String item) {
-    expectedLedger.computeIfAbsent(id, _ -> new ArrayList<>()).add(item);
+    expectedLedger
+        .computeIfAbsent(id, _ -> new ArrayList<>())
+        .addAll(List.of(item, "paid " + item));
   }
 
   /** Retries, because the workflow's start may still be in the outbox. */
@@ -300,24 +353,6 @@ class RecoveryDrillIT {
         .ignoreExceptionsInstanceOf(RaftoralException.class)
         .untilAsserted(() -> client.handle(id, String.class).signal("message", text, text));
     broker.add(new Message(id, text, Instant.now()));
-  }
-
-  private Map<String, List<String>> ledger() {
-    return service.transactions.inTransaction(
-        connection -> {
-          Map<String, List<String>> ledger = new TreeMap<>();
-          try (Statement query = connection.createStatement();
-              ResultSet row = query.executeQuery("SELECT workflow, item, node FROM ledger")) {
-            while (row.next()) {
-              assertThat(row.getString(3)).as("the executing node").isNotEqualTo(STANDBY);
-              ledger
-                  .computeIfAbsent(row.getString(1), _ -> new ArrayList<>())
-                  .add(row.getString(2));
-            }
-          }
-          ledger.values().forEach(items -> items.sort(null));
-          return ledger;
-        });
   }
 
   /** Returns a class path entry in which no step counts as that of a lost run. */
@@ -354,18 +389,18 @@ class RecoveryDrillIT {
   }
 
   private void startNode(String node, String peers) throws IOException {
-    launch(node, service(ChildJvm.CLASS_PATH, node, address(node), node, peers));
+    launch(node, service(node, address(node), node, peers));
   }
 
   private void kill(String node) {
     Objects.requireNonNull(processes.get(node)).kill();
   }
 
-  private List<String> service(String classPath, String... arguments) {
+  private List<String> service(String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addFirst(url);
     return ChildJvm.command(
-        ChildJvm.quickStartFlags(512), classPath, DrillService.class.getName(), all);
+        ChildJvm.quickStartFlags(512), ChildJvm.CLASS_PATH, DrillService.class.getName(), all);
   }
 
   private static List<String> cli(String line) {

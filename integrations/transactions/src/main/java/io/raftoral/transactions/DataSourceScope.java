@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.transactions.jdbc.ConnectionSource;
 import io.raftoral.transactions.jdbc.Dialects;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,7 +14,7 @@ final class DataSourceScope implements TransactionScope {
   /** Keeps the connection's own isolation level. */
   static final int AS_CONFIGURED = -1;
 
-  private final DataSource dataSource;
+  private final ConnectionSource dataSource;
   private final int isolation;
 
   @SuppressWarnings("ThreadLocalUsage") // a thread may be in a transaction of each database
@@ -24,6 +25,10 @@ final class DataSourceScope implements TransactionScope {
 
   /** Creates a scope with a {@link Connection} isolation level, or {@link #AS_CONFIGURED}. */
   DataSourceScope(DataSource dataSource, int isolation) {
+    this(dataSource::getConnection, isolation);
+  }
+
+  DataSourceScope(ConnectionSource dataSource, int isolation) {
     this.dataSource = dataSource;
     this.isolation = isolation;
   }

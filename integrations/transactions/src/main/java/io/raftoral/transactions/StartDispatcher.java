@@ -7,11 +7,16 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +56,9 @@ public final class StartDispatcher implements AutoCloseable {
   /** How long another cluster's start may be overdue before it is reported. */
   private static final Duration OVERDUE_WARNING_AGE = Duration.ofMinutes(10);
 
+  private static final String HELD =
+      "the restored cluster is held: the signal waits for raftoral recovery reconcile or resume";
+
   private final DataSourceScope scope;
   private final RaftoralClient client;
   private final StartOutbox outbox;
@@ -64,6 +72,7 @@ public final class StartDispatcher implements AutoCloseable {
 
   // Confined to the dispatcher's thread.
   private boolean warnedOfMigration;
+  private long lastSentMs;
   private List<ClusterIdentity> reportedOverdueClusters = List.of();
 
   /** The outcome of sending a start. {@code problem} is null if the cluster accepted it. */
@@ -158,13 +167,8 @@ public final class StartDispatcher implements AutoCloseable {
   private boolean dispatch(Connection connection) throws SQLException {
     List<StartTable.Row> rows =
         StartTable.due(connection, outbox.dispatchable(connection, lookup.cluster()), BATCH_SIZE);
-    List<Future<SendResult>> sent = new ArrayList<>();
-    for (StartTable.Row each : rows) {
-      sent.add(senders.submit(() -> send(each)));
-    }
     List<SendResult> started = new ArrayList<>();
-    for (Future<SendResult> each : sent) {
-      SendResult result = awaitResult(each);
+    for (SendResult result : sendAll(connection, rows)) {
       if (result.problem() == null) {
         started.add(result);
       } else if (result.permanent()) {
@@ -174,7 +178,11 @@ public final class StartDispatcher implements AutoCloseable {
             result.problem());
         StartTable.fail(connection, result.row(), result.problem());
       } else {
-        StartTable.postpone(connection, result.row(), result.problem(), retryDelay(result.row()));
+        Duration delay =
+            result.problem().equals(HELD)
+                ? Duration.ofMillis(LONGEST_PAUSE_MS)
+                : retryDelay(result.row());
+        StartTable.postpone(connection, result.row(), result.problem(), delay);
       }
     }
     if (!started.isEmpty()) {
@@ -184,21 +192,76 @@ public final class StartDispatcher implements AutoCloseable {
     return rows.size() == BATCH_SIZE;
   }
 
+  /** Sends the rows of each workflow in order, and those of different workflows in parallel. */
+  private List<SendResult> sendAll(Connection connection, List<StartTable.Row> rows)
+      throws SQLException {
+    boolean reconcilable =
+        rows.stream().anyMatch(row -> row.storedOptions() != null)
+            && SentStartTable.exists(connection);
+    // Runs at most once, and only for a batch with a signal.
+    FutureTask<Boolean> held = new FutureTask<>(() -> reconcilable && isAllHeld());
+    List<Future<List<SendResult>>> sent =
+        rows.stream()
+            .sorted(Comparator.comparingLong(StartTable.Row::createdMs))
+            .collect(Collectors.groupingBy(StartTable.Row::workflowId))
+            .values()
+            .stream()
+            .map(ofWorkflow -> senders.submit(() -> sendInOrder(ofWorkflow, held)))
+            .toList();
+    return sent.stream().flatMap(each -> awaitResult(each).stream()).toList();
+  }
+
+  private List<SendResult> sendInOrder(List<StartTable.Row> rows, FutureTask<Boolean> held) {
+    List<SendResult> results = new ArrayList<>();
+    String delay = null;
+    for (StartTable.Row row : rows) {
+      SendResult result = delay == null ? send(row, held) : new SendResult(row, 0, delay, false);
+      delay = result.permanent() ? null : result.problem();
+      results.add(result);
+    }
+    return results;
+  }
+
+  private boolean isAllHeld() {
+    try {
+      return client.recovery().status().allHeld();
+    } catch (RefusedException refused) {
+      // A node of release 0.6.0 requires the reader role.
+      if (Caller.isDenial(String.valueOf(refused.getMessage()))) {
+        return false;
+      }
+      throw refused;
+    } catch (UnsupportedOperationException customClient) {
+      return false;
+    }
+  }
+
   private void keepForRecovery(Connection connection, List<SendResult> started)
       throws SQLException {
     if (SentStartTable.exists(connection)) {
       String clusterId = lookup.lookUpId();
-      long nowMs = System.currentTimeMillis();
-      SentStartTable.insert(
-          connection,
-          started.stream()
-              .map(each -> new SentStartTable.Sent(nowMs, clusterId, each.run(), each.row()))
-              .toList());
+      List<SentStartTable.Sent> rows = new ArrayList<>();
+      // A workflow's rows are resent in the order of these times, so they must differ.
+      long firstMs = Math.max(System.currentTimeMillis(), lastSentMs + 1);
+      Map<String, Long> timesMs = new HashMap<>();
+      for (SendResult each : started) {
+        long sentMs = timesMs.merge(each.row().workflowId(), firstMs, (last, first) -> last + 1);
+        lastSentMs = Math.max(lastSentMs, sentMs);
+        rows.add(new SentStartTable.Sent(sentMs, clusterId, each.run(), each.row()));
+      }
+      SentStartTable.insert(connection, rows);
     }
   }
 
-  private SendResult send(StartTable.Row row) {
+  private SendResult send(StartTable.Row row, FutureTask<Boolean> held) {
     try {
+      if (row.options().signal() != null) {
+        // It must not overtake the signals that the restore has lost.
+        held.run();
+        if (awaitResult(held)) {
+          return new SendResult(row, 0, HELD, false);
+        }
+      }
       long run =
           client.start(row.type(), row.workflowId(), row.input(), row.options()).startedRun();
       return new SendResult(row, run, null, false);
@@ -217,11 +280,12 @@ public final class StartDispatcher implements AutoCloseable {
     }
   }
 
-  private static SendResult awaitResult(Future<SendResult> sent) {
+  private static <T> T awaitResult(Future<T> sent) {
     try {
       return sent.get();
     } catch (ExecutionException failed) {
-      throw new IllegalStateException("a start could not be sent", failed.getCause());
+      throw new IllegalStateException(
+          "a start could not be sent: " + failed.getCause(), failed.getCause());
     } catch (InterruptedException stopped) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException("closed while workflow starts were being sent", stopped);

@@ -165,6 +165,35 @@ final class StartTable {
     }
   }
 
+  /** Returns the IDs of the waiting starts that may have a signal, oldest first. */
+  static List<String> waitingWithOptions(Connection connection, StartOutbox.Filter filter)
+      throws SQLException {
+    try (PreparedStatement select =
+            connection.prepareStatement(
+                "SELECT id FROM raftoral_starts WHERE failed_ms IS NULL AND options IS NOT NULL AND "
+                    + filter.sql()
+                    + " ORDER BY created_ms");
+        ResultSet resultSet = query(select, filter)) {
+      List<String> ids = new ArrayList<>();
+      while (resultSet.next()) {
+        ids.add(resultSet.getString(1));
+      }
+      return ids;
+    }
+  }
+
+  /** Waits for the lock of a start. Returns null if the start has been sent. */
+  static @Nullable Row lock(Connection connection, String id) throws SQLException {
+    try (PreparedStatement select =
+        connection.prepareStatement(
+            "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE id = ? FOR UPDATE")) {
+      select.setString(1, id);
+      try (ResultSet resultSet = select.executeQuery()) {
+        return resultSet.next() ? row(resultSet) : null;
+      }
+    }
+  }
+
   /** Reads the first six columns. */
   static Row row(ResultSet columns) throws SQLException {
     return new Row(

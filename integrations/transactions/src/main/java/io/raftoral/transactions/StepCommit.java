@@ -12,6 +12,7 @@ import java.time.Duration;
 final class StepCommit implements AutoCloseable {
   private final CommitGuard guard;
   private final String name;
+  private final String effectName;
   private final Duration gracePeriod;
   private boolean begun;
   private boolean committed;
@@ -19,6 +20,7 @@ final class StepCommit implements AutoCloseable {
   StepCommit(EffectContext effect, String name, Duration gracePeriod) {
     guard = effect.progress() instanceof CommitGuard engineGuard ? engineGuard : CommitGuard.NONE;
     this.name = name;
+    effectName = effect.effect();
     this.gracePeriod = gracePeriod;
   }
 
@@ -54,5 +56,9 @@ final class StepCommit implements AutoCloseable {
     if (begun) {
       guard.endCommit(committed);
     }
+  }
+
+  String effectName() {
+    return effectName;
   }
 }

@@ -35,7 +35,7 @@ final class StepKey {
 
   private StepKey() {}
 
-  static String of(String operationKey) {
+  static String encode(String operationKey) {
     StringBuilder key = new StringBuilder(operationKey.length() + 16);
     for (byte each : operationKey.getBytes(StandardCharsets.UTF_8)) {
       if (each > ' ' && each < 0x7f && each != '%' && each != '+') {
@@ -46,6 +46,11 @@ final class StepKey {
             .append(Character.forDigit(each & 0xf, 16));
       }
     }
+    return key.toString();
+  }
+
+  static String of(String operationKey) {
+    String key = encode(operationKey);
     if (key.length() > MAX_LENGTH) {
       throw new ConfigurationException(
           "the operation key "
@@ -56,7 +61,7 @@ final class StepKey {
               + MAX_LENGTH
               + " can be stored");
     }
-    return key.toString();
+    return key;
   }
 
   /** Parses the run from a key; null if it is not an operation key. */
@@ -67,7 +72,7 @@ final class StepKey {
         : null;
   }
 
-  private static String decoded(String part) {
+  static String decoded(String part) {
     return URLDecoder.decode(part, StandardCharsets.UTF_8);
   }
 }

@@ -1,9 +1,11 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.base.Texts;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +25,25 @@ final class StepTable {
    */
   record Step(@Nullable String outcome) {}
 
-  private StepTable() {}
+  private static final int MAX_NAME_CHARS = 256;
+  private static final long MIGRATION_CHECK_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private volatile boolean migrated;
+  private volatile long nextCheckNanos = System.nanoTime();
+
+  /** Whether the optional column for names exists. Its absence is cached only briefly. */
+  private boolean storesNames(Connection connection) throws SQLException {
+    if (!migrated && System.nanoTime() - nextCheckNanos >= 0) {
+      migrated = Tables.hasStepNames(connection);
+      nextCheckNanos = System.nanoTime() + MIGRATION_CHECK_NANOS;
+    }
+    return migrated;
+  }
+
+  /** Encodes a name like a key, so that no database rejects it. */
+  private static String storedName(String name) {
+    return Texts.start(StepKey.encode(name), MAX_NAME_CHARS);
+  }
 
   /** Inserts a key in the current transaction. Returns false if it is already committed. */
   static boolean claim(Connection connection, String key) throws SQLException {
@@ -47,13 +67,20 @@ final class StepTable {
    *
    * @return false if the key is already committed; the transaction must then be rolled back
    */
-  static boolean commit(Connection connection, String key, String outcome) throws SQLException {
+  boolean commit(Connection connection, String key, String name, String outcome)
+      throws SQLException {
+    boolean named = storesNames(connection);
     try (PreparedStatement insert =
         connection.prepareStatement(
-            "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms) VALUES (?, ?, ?); COMMIT")) {
+            "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms"
+                + (named ? ", step_name) VALUES (?, ?, ?, ?)" : ") VALUES (?, ?, ?)")
+                + "; COMMIT")) {
       insert.setString(1, key);
       insert.setString(2, outcome);
       insert.setLong(3, System.currentTimeMillis());
+      if (named) {
+        insert.setString(4, storedName(name));
+      }
       insert.execute();
       return true;
     } catch (SQLException refused) {
@@ -68,12 +95,19 @@ final class StepTable {
    * Records the outcome for the claimed key. Returns false if the claim is gone, because its
    * transaction has ended.
    */
-  static boolean complete(Connection connection, String key, String outcome) throws SQLException {
+  boolean complete(Connection connection, String key, String name, String outcome)
+      throws SQLException {
+    boolean named = storesNames(connection);
     try (PreparedStatement update =
         connection.prepareStatement(
-            "UPDATE raftoral_steps SET outcome = ? WHERE operation_key = ?")) {
+            "UPDATE raftoral_steps SET outcome = ?"
+                + (named ? ", step_name = ?" : "")
+                + " WHERE operation_key = ?")) {
       update.setString(1, outcome);
-      update.setString(2, key);
+      if (named) {
+        update.setString(2, storedName(name));
+      }
+      update.setString(named ? 3 : 2, key);
       return update.executeUpdate() == 1;
     }
   }

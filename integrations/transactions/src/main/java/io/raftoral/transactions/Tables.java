@@ -32,6 +32,7 @@ final class Tables {
     }
     migrate(connection, 2, Tables::hasClusterColumns);
     migrate(connection, 3, SentStartTable::exists);
+    migrate(connection, 4, Tables::hasStepNames);
   }
 
   private static void migrate(
@@ -71,16 +72,24 @@ final class Tables {
     }
   }
 
-  /**
-   * Whether migration 2 was applied. Does not name the columns, because an error would abort a
-   * PostgreSQL transaction.
-   */
+  /** Whether migration 2 was applied. */
   static boolean hasClusterColumns(Connection connection) throws SQLException {
+    return hasColumn(connection, "raftoral_starts", "cluster_id");
+  }
+
+  /** Whether migration 4 was applied. */
+  static boolean hasStepNames(Connection connection) throws SQLException {
+    return hasColumn(connection, "raftoral_steps", "step_name");
+  }
+
+  /** Does not name the columns, because an error would abort a PostgreSQL transaction. */
+  private static boolean hasColumn(Connection connection, String table, String column)
+      throws SQLException {
     try (Statement query = connection.createStatement();
-        ResultSet emptyResult = query.executeQuery("SELECT * FROM raftoral_starts WHERE 1 = 0")) {
+        ResultSet emptyResult = query.executeQuery("SELECT * FROM " + table + " WHERE 1 = 0")) {
       ResultSetMetaData columns = emptyResult.getMetaData();
       for (int i = 1; i <= columns.getColumnCount(); i++) {
-        if (columns.getColumnName(i).equalsIgnoreCase("cluster_id")) {
+        if (columns.getColumnName(i).equalsIgnoreCase(column)) {
           return true;
         }
       }

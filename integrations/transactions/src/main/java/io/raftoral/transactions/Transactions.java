@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>Requires the tables {@code raftoral_steps} and {@code raftoral_starts}. This package contains
- * three migrations per database: {@code postgresql.sql}, {@code postgresql-2.sql} and {@code
- * postgresql-3.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
+ * four migrations per database: {@code postgresql.sql}, and {@code postgresql-2.sql} to {@code
+ * postgresql-4.sql}, and likewise for {@code mariadb} and {@code h2}. The database must make
  * commits durable before it acknowledges them.
  */
 public final class Transactions extends WorkflowStarts {
@@ -69,6 +69,7 @@ public final class Transactions extends WorkflowStarts {
   private final int maxPayloadBytes;
   private final Envelopes envelopes;
   private final StartOutbox outbox;
+  private final StepTable steps = new StepTable();
 
   private Transactions(
       DataSource database,
@@ -361,7 +362,7 @@ public final class Transactions extends WorkflowStarts {
     T outcome = body.run(BodyConnection.ofStep(connection));
     String sealed = envelopes.seal(json("the outcome of " + name, type, outcome));
     commit.begin();
-    if (!StepTable.commit(connection, key, sealed)) {
+    if (!steps.commit(connection, key, commit.effectName(), sealed)) {
       throw new KeyAlreadyCommitted();
     }
     return outcome;
@@ -388,7 +389,7 @@ public final class Transactions extends WorkflowStarts {
     }
     T outcome = body.run(BodyConnection.ofStep(connection));
     String json = json("the outcome of " + name, type, outcome);
-    if (!StepTable.complete(connection, key, envelopes.seal(json))) {
+    if (!steps.complete(connection, key, commit.effectName(), envelopes.seal(json))) {
       throw new IllegalStateException(
           "the transaction of "
               + name
@@ -618,7 +619,8 @@ public final class Transactions extends WorkflowStarts {
    * Compares a restored cluster with this database. Resends the outbox starts that the restore has
    * lost, and reports the workflows with committed steps that the cluster does not know. Pass
    * {@link RecoveryReport#workflowIds} to {@link
-   * io.raftoral.workflow.ClusterRecovery#resumeExcept}.
+   * io.raftoral.workflow.ClusterRecovery#resumeExcept}. The command {@code raftoral recovery
+   * reconcile} does the same, and writes a detailed report.
    *
    * <p>Stop the original cluster first. The call is safe to repeat until workflows are resumed. It
    * cannot detect side effects other than {@link #once}, or lost messages.
@@ -627,9 +629,11 @@ public final class Transactions extends WorkflowStarts {
    */
   public RecoveryReport reconcile(RaftoralClient client) {
     try {
-      return new RestoreReconciler(
-              new DataSourceScope(database, DataSourceScope.AS_CONFIGURED), client)
-          .run();
+      RestoreReconciler reconciler = new RestoreReconciler(client);
+      reconciler.reconcile(database::getConnection);
+      RecoveryReport report = reconciler.finish();
+      report.warnings().forEach(warning -> LOG.warn("{}", warning));
+      return report;
     } catch (SQLException failed) {
       throw transactionFailure("the reconciliation", failed);
     }

@@ -16,6 +16,7 @@ import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.client.ProtocolRecovery;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -41,7 +42,7 @@ abstract class RestoreContract {
   private final AtomicInteger failingBookings = new AtomicInteger();
 
   private final WorkflowType<Integer, Integer> payment =
-      WorkflowType.of("payment", 1, Integer.class, Integer.class, this::book);
+      WorkflowType.of("payment", 1, Integer.class, Integer.class, this::book).withEdition(2);
 
   /** Books positive amounts itself and negative ones in a child, until it receives 0. */
   private final WorkflowType<Integer, Integer> account =
@@ -67,7 +68,7 @@ abstract class RestoreContract {
               shown.set(balance);
             }
             return balance;
-          });
+          }).withEdition(2);
 
   private Path directory;
   private Database database;
@@ -228,6 +229,47 @@ abstract class RestoreContract {
     assertThatThrownBy(() -> client.describe("expired")).hasMessageContaining("expired");
     signal("signalled", 0);
     assertThat(client.handle("signalled", Integer.class).result()).isEqualTo(11);
+  }
+
+  @Test
+  void outboxSignalsKeepTheirOrderThroughARestore() {
+    open("w");
+    backUp();
+    enqueueDeposits(1, 6);
+    try (var _ = transactions.dispatch(client)) {
+      until(() -> database.number("SELECT count(*) FROM raftoral_starts") == 0 && booked() == 21);
+    }
+    restore();
+    enqueueDeposits(7, 30);
+    try (var _ = transactions.dispatch(client)) {
+      until(
+          () -> database.number("SELECT count(*) FROM raftoral_starts WHERE problem IS NULL") == 0);
+      reconcileAndResume("w");
+    }
+    assertThat(((ProtocolRecovery) client.recovery()).pendingMessages("w"))
+        .map(message -> Integer.valueOf(message.getValue()))
+        .hasSize(30)
+        .isSorted();
+    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE step_name = 'step'"))
+        .isEqualTo(6);
+  }
+
+  private void enqueueDeposits(int first, int last) {
+    for (int cents = first; cents <= last; cents++) {
+      enqueue(account, "w", StartOptions.DEFAULT.withSignal("book", cents));
+      long enqueuedMs = System.currentTimeMillis();
+      until(() -> System.currentTimeMillis() > enqueuedMs);
+    }
+  }
+
+  @Test
+  void stepsAreReportedWithoutMigration4() {
+    database.execute("ALTER TABLE raftoral_steps DROP COLUMN step_name");
+    open("w");
+    backUp();
+    deposit("w", 1, 1);
+    restore();
+    reconcileAndResume("w");
   }
 
   @Test

@@ -1,0 +1,162 @@
+package io.raftoral.cli.command;
+
+import io.raftoral.cli.text.Screen;
+import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.client.ProtocolRecovery;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The {@code recovery resolve} command. Each step can be repeated, and resuming comes last. */
+@Command(
+    name = "resolve",
+    description = "End the hold of reviewed workflows that lost steps. This cannot be undone.",
+    mixinStandardHelpOptions = true)
+final class ResolveCommand implements Callable<Integer> {
+  private final Screen screen;
+  @Mixin private final ConnectionOptions options;
+
+  @Parameters(paramLabel = "ID", description = "Held workflows.")
+  private List<String> ids = new ArrayList<>();
+
+  @Option(
+      names = "--ids",
+      paramLabel = "FILE",
+      description = "Workflow IDs, one per line. Those that are no longer held are ignored.")
+  private @Nullable Path file;
+
+  @Option(
+      names = "--redo",
+      description =
+          "Execute the lost steps again, with new operation keys. First undo those that no business key deduplicates.")
+  private boolean redo;
+
+  @Option(
+      names = "--skip",
+      paramLabel = "REQUEST-ID",
+      description =
+          "Discard a pending message that was processed before the disaster, and continue with new operation keys. Repeatable; 'recovery messages' lists them.")
+  private List<String> skipped = new ArrayList<>();
+
+  @Option(names = "--terminate", description = "End the run without executing any code.")
+  private boolean terminate;
+
+  ResolveCommand(Screen screen, ConnectionOptions options) {
+    this.screen = screen;
+    this.options = options;
+  }
+
+  @Override
+  public Integer call() {
+    if ((redo ? 1 : 0) + (skipped.isEmpty() ? 0 : 1) + (terminate ? 1 : 0) != 1) {
+      throw new UsageException("give one of --redo, --skip and --terminate");
+    }
+    if (ids.isEmpty() == (file == null) || !skipped.isEmpty() && ids.size() != 1) {
+      throw new UsageException("give either workflow IDs or --ids FILE; --skip applies to one ID");
+    }
+    try (RaftoralClient client = options.connect()) {
+      ProtocolRecovery recovery = (ProtocolRecovery) client.recovery();
+      var status = recovery.status();
+      if (status.allHeld()) {
+        throw new UsageException(
+            "all workflows are held: first run recovery resume --except held.txt");
+      }
+      List<String> selected = select(recovery.heldIds().collect(Collectors.toSet()));
+      if (!skipped.isEmpty()) {
+        skip(recovery, selected.getFirst());
+      }
+      int exitCode = ExitCode.OK;
+      for (String id : selected) {
+        String outcome;
+        try {
+          outcome = resolve(client, id, status.firstLostRun());
+        } catch (RefusedException | LimitExceededException refused) {
+          if (refused instanceof RefusedException outage && outage.retryable()) {
+            throw refused;
+          }
+          outcome = "still held: " + refused.getMessage();
+          exitCode = ExitCode.REFUSED;
+        }
+        screen.line(
+            options.json()
+                ? Json.text(Json.object().put("workflowId", id).put("outcome", outcome))
+                : id + ": " + outcome);
+      }
+      return exitCode;
+    }
+  }
+
+  private List<String> select(Set<String> held) {
+    if (file != null) {
+      return WorkflowIdFile.read(
+              file, held::contains, id -> screen.err().println(id + ": not held"))
+          .stream()
+          .filter(held::contains)
+          .toList();
+    }
+    List<String> unknown = ids.stream().filter(id -> !held.contains(id)).toList();
+    if (!unknown.isEmpty()) {
+      throw new UsageException("nothing was resolved: these IDs are not held: " + unknown);
+    }
+    return ids.stream().distinct().toList();
+  }
+
+  private void skip(ProtocolRecovery recovery, String id) {
+    Set<String> unknown = new LinkedHashSet<>(skipped);
+    recovery.pendingMessages(id).forEach(message -> unknown.remove(message.getRequestId()));
+    if (!unknown.isEmpty()) {
+      throw new UsageException(
+          "nothing was resolved: these messages are not pending: "
+              + unknown
+              + ". Resend them first, and check with recovery messages. If an interrupted command has discarded them, finish with --redo");
+    }
+    recovery.discardMessages(id, skipped);
+  }
+
+  private String resolve(RaftoralClient client, String id, long firstLostRun) {
+    RunDescription description = RecoveryCommands.findRun(client, id);
+    if (description == null && terminate) {
+      return "has no run, and stays held; use recovery resume once nothing can start it";
+    }
+    RunSummary run = description == null ? null : description.summary();
+    String outcome;
+    if (run == null || run.endedAt() != null) {
+      outcome = "has no open run, and is no longer held";
+    } else if (terminate) {
+      client.forRun(run.run()).terminate(id, "resolved after a restore");
+      outcome = "terminated";
+    } else {
+      // Other services remember the lost keys. A run that started since the restore has new ones.
+      if (run.run() < firstLostRun || RecoveryCommands.isOverdue(run)) {
+        client.forRun(run.run()).restart(id, lastPosition(client, run));
+      }
+      outcome = "resumed with new operation keys";
+    }
+    client.recovery().resume(List.of(id));
+    return outcome;
+  }
+
+  /** Branches share one sequence of positions, except under the THREADS scheduler. */
+  private static long lastPosition(RaftoralClient client, RunSummary run) {
+    return client
+        .history(run.workflowId(), run.run())
+        .filter(entry -> entry.branch().isEmpty() || entry.position() == run.checkpoints())
+        .mapToLong(HistoryEntry::position)
+        .max()
+        .orElse(0);
+  }
+}

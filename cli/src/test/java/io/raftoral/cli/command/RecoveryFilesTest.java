@@ -1,0 +1,90 @@
+package io.raftoral.cli.command;
+
+import static java.nio.charset.StandardCharsets.UTF_16;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The files that an operator supplies during a recovery. */
+class RecoveryFilesTest {
+  private static final List<String> FORMS =
+      List.of(
+          "%s",
+          " %s",
+          "%s\t\r",
+          "\ufeff%s\u00a0",
+          "\"%s\"",
+          "'%s',",
+          "7;%s;12/31/2026",
+          " 7 | %s | x",
+          "7,\"%s\"");
+  private final Random random = new Random(1);
+  @TempDir private Path directory;
+
+  private Path file(String text) throws IOException {
+    return Files.writeString(
+        directory.resolve("file"), text, random.nextBoolean() ? UTF_8 : UTF_16);
+  }
+
+  private String text(String alphabet) {
+    return random
+        .ints(random.nextInt(12), 0, alphabet.length())
+        .map(alphabet::charAt)
+        .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append)
+        .toString();
+  }
+
+  @Test
+  void idsAndKeysAreFoundHoweverTheyWereSaved() throws IOException {
+    for (int i = 0; i < 500; i++) {
+      String form = FORMS.get(i % FORMS.size());
+      String id = "c" + text(i % 2 == 0 ? "a1-/.%ü" : "a1 :") + "x";
+      List<String> unknown = new ArrayList<>();
+      assertThat(
+              WorkflowIdFile.read(
+                  file(" id\n" + form.replace("%s", id) + "\n \n"), id::equals, unknown::add))
+          .contains(id, " id", "id");
+      assertThat(unknown).containsExactly("id");
+      String key = "shop-1f/" + id + "/17/" + (i % 5 == 0 ? "3.0.4" : "4");
+      assertThat(
+              OperationRecords.read(
+                  file("key\n" + form.replace("%s", key + (i % 7 == 0 ? "-refund" : ""))),
+                  "shop",
+                  "1f"))
+          .containsOnlyKeys(key);
+    }
+  }
+
+  @Test
+  void anExistingIdIsAlwaysReadLiterally() throws IOException {
+    for (int i = 0; i < 500; i++) {
+      String id = " " + text("a\"',;|\t \\\0");
+      assertThat(WorkflowIdFile.read(file("first\n" + id), id::equals, _ -> {})).contains(id);
+    }
+  }
+
+  @Test
+  void recordsWithoutReadableKeysAreRejected() {
+    for (String key :
+        List.of(
+            "shop-1f/w/1",
+            "shop-1f%2Fw%2F1%2F2",
+            "shop-1f/\\u00fc/1/2",
+            "SHOP-1F/W/1/2",
+            "shop-1f/w,shop-1f/v/1/2")) {
+      assertThatThrownBy(() -> OperationRecords.read(file("shop-1f/w/1/2\n" + key), "shop", "1f"))
+          .hasMessageContaining("file:2");
+    }
+    assertThatThrownBy(() -> OperationRecords.read(file("order-7,100"), "shop", "1f"))
+        .hasMessageContaining("no operation key");
+  }
+}

@@ -1,0 +1,199 @@
+package io.raftoral.cli.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.cli.command.CommandResult;
+import io.raftoral.workflow.NodeBuilder;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.client.ProtocolRecovery;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The review of {@link RecoveryDrillIT} in one process, with a fixed lost interval. */
+@Timeout(180)
+class RecoveryReviewTest {
+  private final String url =
+      "jdbc:h2:mem:" + UUID.randomUUID() + ";DB_CLOSE_DELAY=-1;LOCK_TIMEOUT=60000";
+  @TempDir private Path directory;
+  private DrillService service;
+  private RaftoralNode node;
+  private RaftoralClient client;
+
+  @BeforeEach
+  void start() {
+    JdbcDataSource database = new JdbcDataSource();
+    database.setUrl(url);
+    service = new DrillService(database, "");
+    service.createTables();
+    node = builder("old").start();
+    client = node.client();
+  }
+
+  @AfterEach
+  void stop() {
+    node.close();
+  }
+
+  @Test
+  void everyRowOfTheReviewTableEndsWithAnExactLedger() throws IOException {
+    List<String> ids = List.of("undo", "keyed-0", "skip", "it's done");
+    try (var _ = service.transactions.dispatch(client)) {
+      deposit("untouched", "a");
+      ids.forEach(id -> deposit(id, "a"));
+      client.backup(directory.resolve("backup"), false);
+      ids.forEach(id -> deposit(id, "b"));
+    }
+    restore();
+    ids.subList(0, 3).forEach(id -> enqueue(id, "c"));
+    Files.writeString(directory.resolve("held.txt"), " added");
+    assertThat(reconcile())
+        .isEqualTo(reconcile())
+        .containsPattern("LOST +database: book = \"b\"  at 2.*/undo/")
+        .contains(
+            "provider.csv: b,shop-",
+            "pending  message(\"c\")",
+            "--skip REQUEST-ID skip",
+            "--terminate -- 'it'\\''s done'")
+        .doesNotContain("untouched", "provider.csv: a,");
+    assertThat(recovery("resolve", "--redo", "undo").err()).contains("all workflows are held");
+    String except = "--except=" + directory.resolve("held.txt");
+    assertThat(recovery("resume", except, "--dry-run").out()).contains("held workflows    all");
+    assertThat(recovery("resume", except).err()).contains("No run has the ID \"added\"");
+
+    service.undo("undo", directory.resolve("steps.jsonl"));
+    assertThat(recovery("resolve", "--redo", "undo", "keyed-0").err()).isEmpty();
+    String processed =
+        recovery("messages", "skip")
+            .out()
+            .lines()
+            .findFirst()
+            .orElseThrow()
+            .replaceFirst(".* ", "");
+    assertThat(recovery("resolve", "--skip=typo", "skip").err()).contains("not pending: [typo]");
+    assertThat(recovery("resolve", "--skip", processed, "skip").err()).isEmpty();
+    client.signal("skip", "message", processed, "\"b\"");
+    assertThat(recovery("resolve", "--terminate", "it's done", "added").out())
+        .contains("done: terminated", "stays held");
+    for (String id : ids.subList(0, 3)) {
+      close(id);
+      assertThat(service.ledger().get(id))
+          .as(id)
+          .containsExactly("a", "b", "c", "paid a", "paid b", "paid c");
+    }
+    assertThat(service.ledger().get("it's done")).containsExactly("a", "b", "paid a", "paid b");
+    assertThat(client.recovery().heldIds()).containsExactly(" added", "added");
+    assertThatThrownBy(
+            () -> ((ProtocolRecovery) client.recovery()).discardMessages("untouched", List.of("1")))
+        .hasMessageContaining("may already be running");
+  }
+
+  @Test
+  void aStepThatWasInFlightIsFoundByTheProvidersRecordsAndCannotBeSkipped() throws IOException {
+    // The charge succeeds only after the backup, and the booking never does.
+    service.execute("ALTER TABLE provider RENAME TO down");
+    service.execute("ALTER TABLE ledger ADD CONSTRAINT closed CHECK (item = '')");
+    client.start(service.account, "w", "").signal("message", "a");
+    until(() -> client.history("w").anyMatch(entry -> entry.name().equals("charge")));
+    client.backup(directory.resolve("backup"), false);
+    service.execute("ALTER TABLE down RENAME TO provider");
+    until(() -> !service.ledger().isEmpty());
+    restore();
+    service.execute("ALTER TABLE ledger DROP CONSTRAINT closed");
+
+    assertThat(reconcile()).contains("--redo w").doesNotContain("--skip");
+    client.recovery().resumeExcept(List.of());
+    List<String> many = IntStream.range(0, 120).mapToObj(i -> "m" + i).toList();
+    many.forEach(id -> client.signal("w", "other", id, "1"));
+    assertThat(recovery("messages", "w").out().lines())
+        .map(line -> line.replaceFirst(".* ", ""))
+        .isEqualTo(many);
+    service.undo("w", directory.resolve("steps.jsonl"));
+    assertThat(recovery("resolve", "--redo", "--ids=" + directory.resolve("held.txt")).err())
+        .isEmpty();
+    close("w");
+    assertThat(service.ledger().get("w")).containsExactly("a", "paid a");
+  }
+
+  private NodeBuilder builder(String data) {
+    return Raftoral.node("n1")
+        .cluster("shop")
+        .listen("127.0.0.1:0")
+        .peers("n1=127.0.0.1:0")
+        .dataDir(directory.resolve(data))
+        .register(service.account);
+  }
+
+  private void restore() {
+    node.close();
+    builder("new").restoreAndHold(directory.resolve("backup"));
+    node = builder("new").start();
+    client = node.client();
+  }
+
+  private String reconcile() throws IOException {
+    Path export = directory.resolve("provider.csv");
+    service.exportProvider(export);
+    CommandResult result =
+        recovery("reconcile", "--database=" + url, "--operations=" + export, "--out=" + directory);
+    assertThat(result.exitCode()).as("%s", result).isZero();
+    return Files.readString(directory.resolve("report.txt"));
+  }
+
+  private CommandResult recovery(String command, String... rest) {
+    return CommandResult.of(
+        Stream.concat(
+                Stream.of("recovery", command, "--timeout=1m", "--peers", node.address()),
+                Stream.of(rest))
+            .toArray(String[]::new));
+  }
+
+  private void enqueue(String id, String item) {
+    service.transactions.inTransaction(
+        _ -> {
+          service
+              .transactions
+              .with(StartOptions.DEFAULT.withSignal("message", item))
+              .start(service.account, id, "");
+          return id;
+        });
+  }
+
+  private void deposit(String id, String item) {
+    enqueue(id, item);
+    until(
+        () ->
+            service.query("SELECT id FROM raftoral_starts").isEmpty()
+                && client
+                    .history(id)
+                    .anyMatch(
+                        entry ->
+                            entry.name().equals("book") && entry.value().equals('"' + item + '"')));
+  }
+
+  private void close(String id) {
+    client.signal(id, "message", "close", "\"close\"");
+    client.handle(id, String.class).result();
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(10)).until(condition);
+  }
+}
