@@ -19,7 +19,6 @@ import io.raftoral.raft.driver.DriverThread.LentThread;
 import io.raftoral.transport.TransportStats.TlsFailure;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.transport.tls.CertificateProblemException;
-import io.raftoral.transport.tls.TlsContext;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -152,7 +151,7 @@ abstract class Connection extends ByteToMessageDecoder {
 
   private void open(@Nullable SslHandler tls) {
     try {
-      opened(tls == null ? null : TlsContext.peer(tls.engine()));
+      opened(tls == null ? null : channel.attr(Pipelines.TLS_CONTEXT).get().peer(tls.engine()));
     } catch (CertificateProblemException e) {
       end(CloseCode.CLOSE_CODE_CERTIFICATE, String.valueOf(e.getMessage()));
     } catch (ProtocolException e) {

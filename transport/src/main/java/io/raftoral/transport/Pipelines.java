@@ -10,7 +10,9 @@ import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.ssl.SslHandler;
+import io.netty.util.AttributeKey;
 import io.netty.util.ReferenceCountUtil;
+import io.raftoral.transport.tls.TlsContext;
 import java.util.concurrent.LinkedBlockingDeque;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -20,6 +22,9 @@ import javax.net.ssl.SSLEngine;
 final class Pipelines {
   /** The handshake record type, which is the first byte of every TLS connection (RFC 8446, 5.1). */
   static final byte TLS_HANDSHAKE = 0x16;
+
+  /** Identifies the remote certificate of a TLS channel. */
+  static final AttributeKey<TlsContext> TLS_CONTEXT = AttributeKey.valueOf(Pipelines.class, "tls");
 
   /**
    * The queue limit for TLS handshake tasks; further handshakes fail. Admission is limited
@@ -61,6 +66,7 @@ final class Pipelines {
   static void accepted(Channel channel, Security security, InboundConnection connection) {
     channel.pipeline().addLast(new Closing(true));
     if (security instanceof Security.Tls tls) {
+      channel.attr(TLS_CONTEXT).set(tls.context());
       channel
           .pipeline()
           .addLast(new TlsGuard(connection), sslHandler(tls.context().serverEngine()));
@@ -71,6 +77,7 @@ final class Pipelines {
   static void dialed(Channel channel, Security security, Connection connection) {
     channel.pipeline().addLast(new Closing(false));
     if (security instanceof Security.Tls tls) {
+      channel.attr(TLS_CONTEXT).set(tls.context());
       tls.context().refreshLater();
       channel.pipeline().addLast(sslHandler(tls.context().clientEngine()));
     }

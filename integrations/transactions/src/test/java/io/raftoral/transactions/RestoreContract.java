@@ -47,28 +47,29 @@ abstract class RestoreContract {
   /** Books positive amounts itself and negative ones in a child, until it receives 0. */
   private final WorkflowType<Integer, Integer> account =
       WorkflowType.of(
-          "account",
-          1,
-          Integer.class,
-          Integer.class,
-          (context, opening) -> {
-            int balance = opening;
-            var shown = context.replicated("balance", Integer.class, 0);
-            for (int cents = context.receive("book", Integer.class);
-                cents != 0;
-                cents = context.receive("book", Integer.class)) {
-              context
-                  .sideEffect("check", Integer.class, effect -> failIfAnyLeft(failingChecks))
-                  .withRetry(RetryPolicy.exponential(20, Duration.ofMillis(1)))
-                  .call();
-              balance +=
-                  cents > 0
-                      ? book(context, cents)
-                      : context.startChild(payment, "child", cents).result();
-              shown.set(balance);
-            }
-            return balance;
-          }).withEdition(2);
+              "account",
+              1,
+              Integer.class,
+              Integer.class,
+              (context, opening) -> {
+                int balance = opening;
+                var shown = context.replicated("balance", Integer.class, 0);
+                for (int cents = context.receive("book", Integer.class);
+                    cents != 0;
+                    cents = context.receive("book", Integer.class)) {
+                  context
+                      .sideEffect("check", Integer.class, effect -> failIfAnyLeft(failingChecks))
+                      .withRetry(RetryPolicy.exponential(20, Duration.ofMillis(1)))
+                      .call();
+                  balance +=
+                      cents > 0
+                          ? book(context, cents)
+                          : context.startChild(payment, "child", cents).result();
+                  shown.set(balance);
+                }
+                return balance;
+              })
+          .withEdition(2);
 
   private Path directory;
   private Database database;

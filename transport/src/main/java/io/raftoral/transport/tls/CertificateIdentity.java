@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The node or client that a certificate identifies. It is encoded as a URI subject alternative
  * name: {@code urn:raftoral:CLUSTER:node:NAME} or {@code urn:raftoral:CLUSTER:client:NAME}. Host
- * names and common names are ignored, because nodes can move and DNS is not trusted.
+ * names and common names are ignored, because nodes can move and DNS is not trusted. An {@link
+ * IdentityMap} replaces this rule.
  *
  * @param cluster the cluster's name
  * @param role node or client
@@ -38,7 +39,10 @@ public record CertificateIdentity(String cluster, Role role, String name) {
       Pattern.compile(PREFIX + "([A-Za-z0-9._-]{1,128}):(node|client):([A-Za-z0-9._-]{1,128})");
 
   /** The subject alternative name type for URIs (RFC 5280, 4.2.1.6). */
-  private static final int URI = 6;
+  static final int URI = 6;
+
+  /** The type for DNS names. */
+  static final int DNS = 2;
 
   /** Checks that the identity survives a round trip through its URI form. */
   public CertificateIdentity {
@@ -71,7 +75,7 @@ public record CertificateIdentity(String cluster, Role role, String name) {
       throws CertificateProblemException {
     String subject = certificate.getSubjectX500Principal().getName();
     @Nullable CertificateIdentity found = null;
-    for (String uri : uris(certificate, subject)) {
+    for (String uri : names(certificate, URI)) {
       if (!uri.startsWith(PREFIX)) {
         continue;
       }
@@ -98,24 +102,27 @@ public record CertificateIdentity(String cluster, Role role, String name) {
               + PREFIX
               + "CLUSTER:node:NAME or "
               + PREFIX
-              + "CLUSTER:client:NAME");
+              + "CLUSTER:client:NAME, or a line in an identities file (see docs/tls.md)");
     }
     return found;
   }
 
-  private static List<String> uris(X509Certificate certificate, String subject)
+  static List<String> names(X509Certificate certificate, int type)
       throws CertificateProblemException {
     @Nullable Collection<List<?>> names;
     try {
       names = certificate.getSubjectAlternativeNames();
     } catch (CertificateParsingException e) {
       throw new CertificateProblemException(
-          "the alternative names in the certificate of " + subject + " are malformed", e);
+          "the alternative names in the certificate of "
+              + certificate.getSubjectX500Principal().getName()
+              + " are malformed",
+          e);
     }
     return names == null
         ? List.of()
         : names.stream()
-            .filter(name -> Integer.valueOf(URI).equals(name.get(0)))
+            .filter(name -> Integer.valueOf(type).equals(name.get(0)))
             .map(name -> String.valueOf(name.get(1)))
             .toList();
   }

@@ -1,6 +1,7 @@
 package io.raftoral.transport.tls;
 
 import io.raftoral.proto.log.QueuedLog;
+import java.nio.file.Path;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
@@ -29,6 +30,8 @@ public final class TlsContext {
   private static final long REFRESH_INTERVAL_MS = 1_000;
 
   private final Source source;
+  private final @Nullable Path identitiesFile;
+  private volatile @Nullable IdentityMap identities;
   private final ReentrantLock lock = new ReentrantLock();
   private final AtomicLong nextRefreshNs = new AtomicLong(System.nanoTime());
   private volatile TlsCredentials current;
@@ -38,12 +41,20 @@ public final class TlsContext {
   @FunctionalInterface
   private interface Source {
     /** Returns the current credentials, or the {@code previous} instance if they are unchanged. */
-    TlsCredentials read(@Nullable TlsCredentials previous) throws CertificateProblemException;
+    TlsCredentials read(@Nullable TlsCredentials previous, @Nullable IdentityMap map)
+        throws CertificateProblemException;
   }
 
-  private TlsContext(Source source) throws CertificateProblemException {
+  private TlsContext(Source source, @Nullable Path identitiesFile)
+      throws CertificateProblemException {
     this.source = source;
-    this.current = source.read(null);
+    this.identitiesFile = identitiesFile;
+    IdentityMap map = identitiesFile == null ? null : IdentityMap.read(identitiesFile);
+    if (map != null && !map.problems().isEmpty()) {
+      throw new CertificateProblemException(map.problems().getFirst());
+    }
+    identities = map;
+    this.current = source.read(null, map);
   }
 
   /**
@@ -52,7 +63,15 @@ public final class TlsContext {
    * @throws CertificateProblemException if they cannot be used
    */
   public static TlsContext load(TlsFiles files) throws CertificateProblemException {
-    return new TlsContext(previous -> TlsCredentials.of(files.read(), false, previous));
+    return load(files, null);
+  }
+
+  /** Reads the files, and an identities file that overrides {@link TlsFiles#identities}. */
+  public static TlsContext load(TlsFiles files, @Nullable Path identities)
+      throws CertificateProblemException {
+    return new TlsContext(
+        (previous, map) -> TlsCredentials.of(files.read(), false, previous, map),
+        identities == null ? files.identities() : identities);
   }
 
   /**
@@ -62,7 +81,9 @@ public final class TlsContext {
    * @throws CertificateProblemException if the files cannot be used
    */
   public static TlsContext ofHost(TlsFiles files) throws CertificateProblemException {
-    return new TlsContext(previous -> TlsCredentials.of(files.read(), true, previous));
+    return new TlsContext(
+        (previous, map) -> TlsCredentials.of(files.read(), true, previous, map),
+        files.identities());
   }
 
   /**
@@ -71,7 +92,14 @@ public final class TlsContext {
    * @throws CertificateProblemException if they cannot be used
    */
   public static TlsContext load(TlsKeyStores stores) throws CertificateProblemException {
-    return new TlsContext(previous -> TlsCredentials.of(stores.read(), false, previous));
+    return load(stores, null);
+  }
+
+  /** Reads key stores and an identities file. */
+  public static TlsContext load(TlsKeyStores stores, @Nullable Path identities)
+      throws CertificateProblemException {
+    return new TlsContext(
+        (previous, map) -> TlsCredentials.of(stores.read(), false, previous, map), identities);
   }
 
   /**
@@ -80,10 +108,16 @@ public final class TlsContext {
    * @param contexts polled repeatedly; returns a new instance after a certificate renewal
    * @throws CertificateProblemException if no context is available
    */
-  @SuppressWarnings("ReferenceEquality") // a new instance means renewed certificates
   public static TlsContext of(Callable<SSLContext> contexts) throws CertificateProblemException {
+    return of(contexts, null);
+  }
+
+  /** Uses externally managed contexts, and an identities file. */
+  @SuppressWarnings("ReferenceEquality") // a new instance means renewed certificates
+  public static TlsContext of(Callable<SSLContext> contexts, @Nullable Path identities)
+      throws CertificateProblemException {
     return new TlsContext(
-        previous -> {
+        (previous, map) -> {
           try {
             SSLContext context = contexts.call();
             return previous != null && previous.context() == context
@@ -92,7 +126,8 @@ public final class TlsContext {
           } catch (Exception e) {
             throw new CertificateProblemException("there is no SSLContext: " + e, e);
           }
-        });
+        },
+        identities);
   }
 
   /** Returns this side's identity, which never changes, or null if it is unknown. */
@@ -167,7 +202,8 @@ public final class TlsContext {
   public boolean reload() throws CertificateProblemException {
     lock.lock();
     try {
-      TlsCredentials next = source.read(current);
+      reloadIdentities();
+      TlsCredentials next = source.read(current, identities);
       if (next == current) {
         lastLoggedProblem = "";
         return false;
@@ -185,6 +221,20 @@ public final class TlsContext {
       return true;
     } finally {
       lock.unlock();
+    }
+  }
+
+  /** An invalid file is used too, so that a typo cannot keep a removed line in force. */
+  private void reloadIdentities() {
+    if (identitiesFile != null) {
+      IdentityMap next = IdentityMap.read(identitiesFile);
+      if (!next.equals(identities) && !next.problems().isEmpty()) {
+        LOG.warn(
+            "{}: the affected certificates are refused: {}",
+            logPrefix(),
+            next.problems().getFirst());
+      }
+      identities = next;
     }
   }
 
@@ -233,7 +283,7 @@ public final class TlsContext {
    * @throws CertificateProblemException if the certificate names no node or client, or has expired
    *     since it was presented
    */
-  public static CertificateIdentity peer(SSLEngine engine) throws CertificateProblemException {
+  public CertificateIdentity peer(SSLEngine engine) throws CertificateProblemException {
     try {
       Certificate certificate = engine.getSession().getPeerCertificates()[0];
       if (!(certificate instanceof X509Certificate x509)) {
@@ -241,12 +291,19 @@ public final class TlsContext {
             "the certificate is of type " + certificate.getType());
       }
       x509.checkValidity();
-      return CertificateIdentity.of(x509);
+      return identify(x509);
     } catch (SSLPeerUnverifiedException e) {
       throw new CertificateProblemException("no certificate was presented", e);
     } catch (CertificateException e) {
       throw new CertificateProblemException(
           "the certificate is not valid now: " + e.getMessage(), e);
     }
+  }
+
+  /** Returns the identity of a certificate whose signature has been checked. */
+  public CertificateIdentity identify(X509Certificate certificate)
+      throws CertificateProblemException {
+    IdentityMap map = identities;
+    return map == null ? CertificateIdentity.of(certificate) : map.identify(certificate);
   }
 }

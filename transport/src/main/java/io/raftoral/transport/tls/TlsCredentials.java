@@ -104,7 +104,10 @@ record TlsCredentials(
    * @param previous returned as is if the content is unchanged
    */
   static TlsCredentials of(
-      Parts parts, boolean isHostCertificate, @Nullable TlsCredentials previous)
+      Parts parts,
+      boolean isHostCertificate,
+      @Nullable TlsCredentials previous,
+      @Nullable IdentityMap map)
       throws CertificateProblemException {
     String digest = parts.digest();
     if (previous != null && previous.digest().equals(digest)) {
@@ -118,7 +121,7 @@ record TlsCredentials(
     X509Certificate earliestExpiring =
         Collections.min(parts.chain(), Comparator.comparing(X509Certificate::getNotAfter));
     return new TlsCredentials(
-        isHostCertificate ? null : identity(parts.chainName(), ownCertificate),
+        isHostCertificate ? null : identity(parts.chainName(), ownCertificate, map),
         isHostCertificate ? hosts(parts.chainName(), ownCertificate) : Set.of(),
         earliestExpiring.getNotBefore().toInstant().toEpochMilli(),
         earliestExpiring.getNotAfter().toInstant().toEpochMilli(),
@@ -126,10 +129,11 @@ record TlsCredentials(
         digest);
   }
 
-  private static CertificateIdentity identity(String name, X509Certificate ownCertificate)
+  private static CertificateIdentity identity(
+      String name, X509Certificate ownCertificate, @Nullable IdentityMap map)
       throws CertificateProblemException {
     try {
-      return CertificateIdentity.of(ownCertificate);
+      return map == null ? CertificateIdentity.of(ownCertificate) : map.identify(ownCertificate);
     } catch (CertificateProblemException e) {
       throw new CertificateProblemException(name + ": " + e.getMessage(), e);
     }

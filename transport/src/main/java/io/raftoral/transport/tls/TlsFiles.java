@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -19,6 +20,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The PEM files (RFC 7468) of a node or client. They are read on first use and reloaded when they
@@ -55,6 +57,12 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
         directory.resolve("ca.pem"),
         directory.resolve(name + ".pem"),
         directory.resolve(name + ".key"));
+  }
+
+  /** Returns the identities file in the directory of the CA file; null if there is none. */
+  public @Nullable Path identities() {
+    Path file = authority.resolveSibling("raftoral-identities");
+    return Files.exists(file, LinkOption.NOFOLLOW_LINKS) ? file : null;
   }
 
   /** Reads the files' current content. */
@@ -145,7 +153,7 @@ public record TlsFiles(Path authority, Path certificate, Path key) {
     return blocks;
   }
 
-  private static byte[] bytes(Path file) throws CertificateProblemException {
+  static byte[] bytes(Path file) throws CertificateProblemException {
     try {
       if (Files.size(file) > MAX_FILE_BYTES) {
         throw new CertificateProblemException(file + " has more than " + MAX_FILE_BYTES + " bytes");

@@ -51,6 +51,20 @@ public final class TestAuthority {
     return issue(identity.name(), certificate);
   }
 
+  /** Issues a certificate with DNS names and URIs, as a company's CA would. */
+  public TlsFiles issueFor(String file, String... names) throws Exception {
+    CertificateBuilder certificate =
+        new CertificateBuilder().addExtendedKeyUsageClientAuth().addExtendedKeyUsageServerAuth();
+    for (String name : names) {
+      if (name.contains(":")) {
+        certificate.addSanUriName(name);
+      } else {
+        certificate.addSanDnsName(name);
+      }
+    }
+    return issue(file, certificate);
+  }
+
   /** Issues a server certificate for localhost that is valid for one day. */
   public TlsFiles issueServer(String name) throws Exception {
     return issue(

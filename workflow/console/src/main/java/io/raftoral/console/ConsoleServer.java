@@ -59,10 +59,10 @@ final class ConsoleServer implements ConsoleProvider.Console {
       RaftoralClient workerClient) {
     HostPort address = HostPort.parse("console", options.listen());
     ConsoleAccess access = access(options, home, accessFile);
+    TlsContext https = access.tls();
     files =
         Stream.concat(Stream.ofNullable(access.tokens()), Stream.ofNullable(access.file()))
             .toList();
-    TlsContext https = https(options.tls());
     Guard guard = new Guard(hosts(options, address, https));
     ClusterRoutes clusterRoutes = new ClusterRoutes(client, home);
     batches = new Batches(client.strict(), home.directory(), Envelopes.of(home.codec()));
@@ -110,7 +110,7 @@ final class ConsoleServer implements ConsoleProvider.Console {
               + " Grant roles with accessFile(...) (--access-file, raftoral.access-file)");
     }
     return new ConsoleAccess(
-        options.tls() != null,
+        https(options.tls()),
         home.cluster(),
         options.readers(),
         options.tokens() == null ? null : AccessFile.readTokens(options.tokens()),

@@ -164,7 +164,7 @@ class RouteAccessTest {
             "",
             routes,
             new Guard(Guard.LOOPBACK),
-            new ConsoleAccess(false, "test", Set.of(), null, file),
+            new ConsoleAccess(null, "test", Set.of(), null, file),
             new Page(ConsoleServer.class, "page"));
   }
 

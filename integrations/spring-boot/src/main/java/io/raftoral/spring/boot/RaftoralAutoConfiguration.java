@@ -42,6 +42,7 @@ import org.springframework.core.env.Environment;
   ExportProperties.class,
   MembershipProperties.class,
   AccessProperties.class,
+  IdentityProperties.class,
   WorkerProperties.class
 })
 public final class RaftoralAutoConfiguration {
@@ -53,8 +54,9 @@ public final class RaftoralAutoConfiguration {
   }
 
   @Bean
-  BundleCertificates raftoralCertificates(RaftoralProperties properties, SslBundles bundles) {
-    return new BundleCertificates(bundles, properties.ssl().bundle());
+  BundleCertificates raftoralCertificates(
+      RaftoralProperties properties, IdentityProperties ssl, SslBundles bundles) {
+    return new BundleCertificates(bundles, properties.ssl().bundle(), ssl.identities());
   }
 
   @Bean

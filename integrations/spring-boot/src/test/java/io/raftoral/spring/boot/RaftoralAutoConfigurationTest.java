@@ -555,6 +555,18 @@ class RaftoralAutoConfigurationTest {
             });
   }
 
+  @Test
+  void anIdentitiesFileMapsTheCertificateOfABundle() throws Exception {
+    Path file = Files.writeString(directory.resolve("identities"), "shop node n1 a.example.com");
+    withBundle(new TestAuthority(directory.resolve("ca")).issueFor("n1", "a.example.com"))
+        .withPropertyValues(
+            "raftoral.data-dir=" + directory.resolve("data"), "raftoral.ssl.identities=" + file)
+        .run(
+            context ->
+                assertThat(context.getBean(RaftoralClient.class).clusterStatus().nodes())
+                    .hasSize(1));
+  }
+
   private ApplicationContextRunner withBundle(TlsFiles files) {
     String bundle = "spring.ssl.bundle.pem.nodes.";
     return application()

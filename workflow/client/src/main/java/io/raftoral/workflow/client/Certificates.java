@@ -8,6 +8,8 @@ import io.raftoral.transport.tls.TlsKeyStores;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Tls;
 import io.raftoral.workflow.TlsSource;
+import io.raftoral.workflow.base.MappedTlsSource;
+import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /** Creates the transport's security configuration from the user's TLS settings. */
@@ -25,16 +27,26 @@ public final class Certificates {
     if (source == null) {
       return insecure ? Security.insecure() : Security.loopbackOnly();
     }
+    return load(source, null);
+  }
+
+  private static Security load(TlsSource source, @Nullable Path identities) {
+    if (source instanceof TlsSource.Contexts(MappedTlsSource<?> mapped)) {
+      return load(
+          (TlsSource) mapped.source(), identities == null ? mapped.identities() : identities);
+    }
     try {
       return new Security.Tls(
           switch (source) {
             case Tls files ->
-                TlsContext.load(new TlsFiles(files.authority(), files.certificate(), files.key()));
+                TlsContext.load(
+                    new TlsFiles(files.authority(), files.certificate(), files.key()), identities);
             case TlsSource.KeyStores stores ->
                 TlsContext.load(
                     new TlsKeyStores(
-                        stores.keys(), stores.alias(), stores.password(), stores.trusted()));
-            case TlsSource.Contexts contexts -> TlsContext.of(contexts.current());
+                        stores.keys(), stores.alias(), stores.password(), stores.trusted()),
+                    identities);
+            case TlsSource.Contexts contexts -> TlsContext.of(contexts.current(), identities);
           });
     } catch (CertificateProblemException e) {
       throw new ConfigurationException("tls: " + e.getMessage(), e);

@@ -4,6 +4,7 @@ import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.transport.http.HttpRequest;
 import io.raftoral.transport.tls.CertificateIdentity;
 import io.raftoral.transport.tls.CertificateProblemException;
+import io.raftoral.transport.tls.TlsContext;
 import io.raftoral.workflow.access.AccessFile;
 import io.raftoral.workflow.access.AccessPolicy;
 import io.raftoral.workflow.access.AccessRole;
@@ -19,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authenticates HTTP requests, and finds their roles.
  *
- * @param tls whether the console uses TLS; without it and without files, everyone is an operator
+ * @param tls the console's certificates; without them and without files, everyone is an operator
  * @param cluster the cluster whose certificates are accepted
  * @param readers without an access file, the certificates that are not operators
  */
 public record ConsoleAccess(
-    boolean tls,
+    @Nullable TlsContext tls,
     String cluster,
     Set<String> readers,
     @Nullable AccessFile tokens,
@@ -51,7 +52,7 @@ public record ConsoleAccess(
     if (request.certificate() != null) {
       return ofCertificate(identity(request.certificate()), policy, request);
     }
-    if (!tls && tokens == null && file == null) {
+    if (tls == null && tokens == null && file == null) {
       return new Caller("loopback", UNAUTHENTICATED, Set.of(AccessRole.OPERATOR), null);
     }
     throw unauthenticated(
@@ -86,7 +87,7 @@ public record ConsoleAccess(
   private CertificateIdentity identity(X509Certificate certificate) {
     CertificateIdentity identity;
     try {
-      identity = CertificateIdentity.of(certificate);
+      identity = tls == null ? CertificateIdentity.of(certificate) : tls.identify(certificate);
     } catch (CertificateProblemException e) {
       throw unauthenticated(String.valueOf(e.getMessage()));
     }

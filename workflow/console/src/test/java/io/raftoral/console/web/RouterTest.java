@@ -30,7 +30,7 @@ class RouterTest {
   private static final String READER = "0123456789abcdef-reader";
 
   private static final ConsoleAccess NO_AUTHENTICATION =
-      new ConsoleAccess(false, "test", Set.of(), null, null);
+      new ConsoleAccess(null, "test", Set.of(), null, null);
 
   private final AtomicInteger changes = new AtomicInteger();
 
@@ -70,7 +70,7 @@ class RouterTest {
   }
 
   private static ConsoleAccess tokens(Path file) {
-    return new ConsoleAccess(false, "test", Set.of(), AccessFile.readTokens(file), null);
+    return new ConsoleAccess(null, "test", Set.of(), AccessFile.readTokens(file), null);
   }
 
   private static String text(HttpAnswer answer) {

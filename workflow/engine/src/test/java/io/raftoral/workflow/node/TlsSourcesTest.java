@@ -12,6 +12,7 @@ import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.Tls;
 import io.raftoral.workflow.TlsSource;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
@@ -61,7 +62,10 @@ class TlsSourcesTest {
 
   /** A store with one certificate, and the authority. */
   private KeyStore store(CertificateIdentity identity) throws Exception {
-    TlsFiles files = authority.issue(identity, DAY);
+    return store(authority.issue(identity, DAY));
+  }
+
+  private static KeyStore store(TlsFiles files) throws Exception {
     String key = Files.readString(files.key()).replaceAll("-----[A-Z ]+-----|\\s", "");
     PrivateKey decoded =
         KeyFactory.getInstance("EC")
@@ -143,5 +147,25 @@ class TlsSourcesTest {
         .isInstanceOf(ConfigurationException.class)
         .hasMessageContaining("tls: the key stores cannot be used")
         .hasMessageContaining("password was incorrect");
+  }
+
+  @Test
+  void everyKindOfSourceUsesAnIdentitiesFile() throws Exception {
+    Path map =
+        Files.writeString(
+            directory.resolve("identities"),
+            "shop node n1 spiffe://example.com/a\nshop client web web.example.com");
+    SSLContext context = context(store(authority.issueFor("n1", "spiffe://example.com/a")));
+    Path keys = file(store(authority.issueFor("web", "web.example.com")));
+    try (var node = node(TlsSource.contexts(() -> context).withIdentities(map)).start()) {
+      for (TlsSource source :
+          List.of(TlsSource.keyStore(keys, PASSWORD), Tls.in(directory.resolve("ca"), "web"))) {
+        try (var client =
+            RaftoralClient.connect(
+                ClientOptions.of(List.of(node.address())).withTls(source.withIdentities(map)))) {
+          assertThat(client.start(TWICE, "w", 2).result()).isEqualTo(4);
+        }
+      }
+    }
   }
 }
