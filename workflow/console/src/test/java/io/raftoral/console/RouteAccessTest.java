@@ -123,6 +123,7 @@ class RouteAccessTest {
       starter token shop starter$
       worker token gpu worker$ tasks=render
       proxy token sso proxy$
+      proxy token colons a:b::c$
       proxy token other custom$ user-header=Remote-User groups-header=Remote-Groups
       operator group Site Reliability
       reader group support
@@ -254,6 +255,14 @@ class RouteAccessTest {
                 session(bearer("proxy"), user + ", bo"),
                 session(bearer("proxy"), "X-Forwarded-User: ", "X-Forwarded-Groups: support")))
         .allMatch(body -> body.contains("UNAUTHENTICATED"));
+  }
+
+  @Test
+  void aProxySecretMayContainColons() {
+    String user = "X-Forwarded-User: bo";
+    assertThat(session(basic("a:b::c"), user, "X-Forwarded-Groups: support"))
+        .contains("\"bo\"", "\"reader\"");
+    assertThat(session(basic("b::c"), user)).contains("UNAUTHENTICATED");
   }
 
   @Test

@@ -34,6 +34,9 @@ public record ConsoleAccess(
   /** The credential of callers on a console without authentication. */
   static final String UNAUTHENTICATED = "unauthenticated";
 
+  /** Bounds the lookups per request. A secret of 64 bytes in colon-separated hex has 63. */
+  private static final int MAX_SECRET_COLONS = 128;
+
   /** Returns the caller. A token takes precedence over a certificate, which may be a proxy's. */
   Caller caller(HttpRequest request) {
     AccessPolicy policy = file == null ? null : file.policy();
@@ -42,9 +45,12 @@ public record ConsoleAccess(
       return ofToken(bearer, policy, request);
     }
     // oauth2-proxy sends its secret as the password of basic authentication.
-    String password = basicPassword(request);
-    if (policy != null && password != null) {
-      Grant grant = policy.token(password);
+    String pair = basicCredentials(request);
+    // Both the user, an OIDC subject, and the secret may contain colons.
+    int colon = pair.length();
+    for (int i = 0; policy != null && colon > 0 && i <= MAX_SECRET_COLONS; i++) {
+      colon = pair.lastIndexOf(':', colon - 1);
+      Grant grant = policy.token(pair.substring(colon + 1));
       if (grant != null && grant.proxy() != null) {
         return resolve(grant, policy, request);
       }
@@ -131,17 +137,15 @@ public record ConsoleAccess(
         : null;
   }
 
-  private static @Nullable String basicPassword(HttpRequest request) {
+  /** Returns {@code USER:PASSWORD}, or an empty string. */
+  private static String basicCredentials(HttpRequest request) {
     String encoded = credentials(request, "Basic ");
-    if (encoded == null) {
-      return null;
-    }
     try {
-      String pair = new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
-      // The user is an OIDC subject, which may contain colons.
-      return pair.substring(pair.lastIndexOf(':') + 1);
+      return encoded == null
+          ? ""
+          : new String(Base64.getDecoder().decode(encoded), StandardCharsets.UTF_8);
     } catch (IllegalArgumentException notBase64) {
-      return null;
+      return "";
     }
   }
 
