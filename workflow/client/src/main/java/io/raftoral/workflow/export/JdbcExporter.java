@@ -97,6 +97,12 @@ public final class JdbcExporter implements HistoryExporter {
         }
         insert.executeBatch();
       }
+      for (RunRow row : rows) {
+        if (row.needsParts()) {
+          prepareParts(connection);
+          row.insertParts(connection);
+        }
+      }
       transaction.commit();
     } catch (BatchUpdateException failed) {
       // Its own message quotes the whole row, which would end up in logs.
@@ -125,18 +131,36 @@ public final class JdbcExporter implements HistoryExporter {
       if (!columns.isEmpty()) {
         return RunRow.OPTIONAL_COLUMNS.stream().filter(columns::contains).toList();
       }
-      if (!createTable) {
-        throw new SQLException(
-            "the table raftoral_runs does not exist: run io/raftoral/workflow/export/postgresql.sql from raftoral-client, or use withCreateTable (raftoral.export.jdbc.create-table)");
-      }
-      try (InputStream schema =
-          Objects.requireNonNull(
-              JdbcExporter.class.getResourceAsStream("postgresql.sql"),
-              "the resource postgresql.sql is missing")) {
-        statement.execute(new String(schema.readAllBytes(), UTF_8));
-      }
+      create(statement, "raftoral_runs", "postgresql.sql");
     }
     return RunRow.OPTIONAL_COLUMNS;
+  }
+
+  private void prepareParts(Connection connection) throws SQLException, IOException {
+    try (Statement statement = connection.createStatement();
+        ResultSet missing =
+            statement.executeQuery("SELECT WHERE to_regclass('raftoral_run_parts') IS NULL")) {
+      if (missing.next()) {
+        create(statement, "raftoral_run_parts, for histories above 1 GB,", "postgresql-parts.sql");
+      }
+    }
+  }
+
+  private void create(Statement statement, String table, String file)
+      throws SQLException, IOException {
+    if (!createTable) {
+      throw new SQLException(
+          "the table "
+              + table
+              + " does not exist: run io/raftoral/workflow/export/"
+              + file
+              + " from raftoral-client, or use withCreateTable (raftoral.export.jdbc.create-table)");
+    }
+    try (InputStream schema =
+        Objects.requireNonNull(
+            JdbcExporter.class.getResourceAsStream(file), "the resource " + file + " is missing")) {
+      statement.execute(new String(schema.readAllBytes(), UTF_8));
+    }
   }
 
   /** Rolls back unless it was committed, and restores the settings of a pooled connection. */

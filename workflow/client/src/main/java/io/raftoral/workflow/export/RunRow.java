@@ -9,6 +9,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.StandardOpenOption;
+import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.sql.Types;
@@ -32,6 +33,9 @@ final class RunRow implements AutoCloseable {
   /** A larger history is kept in a file. */
   static final int BUFFER_BYTES = 4 << 20;
 
+  /** PostgreSQL closes the connection after a message of 1 GiB. */
+  private static final long MAX_ROW_BYTES = (1L << 30) - (1 << 16);
+
   /** The columns that a table of release 0.5.0 lacks. */
   static final List<String> OPTIONAL_COLUMNS = List.of("previous_run", "restored_from");
 
@@ -50,6 +54,7 @@ final class RunRow implements AutoCloseable {
   private byte[] history = {};
   private @Nullable FileChannel spool;
   private long chars;
+  private List<Object> key = List.of();
 
   /**
    * Whether a character was replaced. The column {@code original} then gets the unaltered run as
@@ -88,6 +93,7 @@ final class RunRow implements AutoCloseable {
         in.transferTo(out);
       }
     }
+    key = List.of(run.endedAt().atOffset(ZoneOffset.UTC), run.clusterId(), run.run());
     text(run.clusterId());
     add(run.run(), Types.BIGINT);
     text(run.workflowId());
@@ -112,9 +118,35 @@ final class RunRow implements AutoCloseable {
     return history.length + chars;
   }
 
+  /** Whether the history is too large for the row. A character takes up to three bytes. */
+  boolean needsParts() throws IOException {
+    return spool != null && spool.size() + 3 * chars > MAX_ROW_BYTES;
+  }
+
+  void insertParts(Connection connection) throws IOException, SQLException {
+    InputStream in = Channels.newInputStream(Objects.requireNonNull(spool).position(0));
+    try (PreparedStatement insert =
+        connection.prepareStatement(
+            "INSERT INTO raftoral_run_parts (ended_at, cluster_id, run, part, history) VALUES (?, ?, ?, ?, ?) ON CONFLICT DO NOTHING")) {
+      for (int i = 0; i < key.size(); i++) {
+        insert.setObject(i + 1, key.get(i));
+      }
+      int part = 0;
+      for (byte[] bytes = in.readNBytes(BUFFER_BYTES);
+          bytes.length > 0;
+          bytes = in.readNBytes(BUFFER_BYTES)) {
+        insert.setInt(4, part++);
+        insert.setBytes(5, bytes);
+        insert.executeUpdate();
+      }
+    }
+  }
+
   void bind(PreparedStatement insert, List<String> columns) throws IOException, SQLException {
     if (spool == null) {
       insert.setBytes(1, history);
+    } else if (needsParts()) {
+      insert.setBytes(1, new byte[0]);
     } else {
       insert.setBinaryStream(1, Channels.newInputStream(spool.position(0)), spool.size());
     }

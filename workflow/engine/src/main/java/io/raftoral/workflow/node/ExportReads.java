@@ -3,6 +3,7 @@ package io.raftoral.workflow.node;
 import io.raftoral.proto.log.Workers;
 import io.raftoral.workflow.HistoryExporter;
 import io.raftoral.workflow.NodeSettings;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.export.JdbcExporter;
 import io.raftoral.workflow.wire.Answer;
@@ -175,6 +176,11 @@ final class ExportReads {
           }
           Files.write(file, row.getBytes(1), StandardOpenOption.APPEND);
         }
+      }
+      if (Files.size(file) == 0) {
+        throw new RefusedException(
+            RefusedException.Code.BAD_REQUEST,
+            "the history exceeds 1 GB: save it from the table raftoral_run_parts, and use --file");
       }
       return new ExportedRun(file, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
     } finally {
