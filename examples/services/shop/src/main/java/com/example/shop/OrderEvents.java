@@ -9,6 +9,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.WorkflowFailedException;
 import java.io.IOException;
+import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RequestHeader;
@@ -28,7 +29,7 @@ class OrderEvents {
   }
 
   @GetMapping("/orders/{id}/events")
-  SseEmitter events(
+  ResponseEntity<SseEmitter> events(
       @PathVariable String id,
       @RequestHeader(name = "Last-Event-ID", defaultValue = "") String cursor) {
     SseEmitter emitter = new SseEmitter(STREAM_MS);
@@ -44,7 +45,8 @@ class OrderEvents {
         };
     emitter.onTimeout(emitter::complete);
     emitter.onCompletion(Thread.startVirtualThread(sender)::interrupt);
-    return emitter;
+    // Otherwise nginx buffers the events.
+    return ResponseEntity.ok().header("X-Accel-Buffering", "no").body(emitter);
   }
 
   private void send(String id, String cursor, SseEmitter emitter) throws IOException {

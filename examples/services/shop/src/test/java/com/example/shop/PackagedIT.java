@@ -64,7 +64,9 @@ class PackagedIT {
                 .send(http, "PUT", "/orders/o-1?cents=4200", "Prefer", "respond-async")
                 .statusCode())
         .isEqualTo(202);
-    String events = service.send(http, "GET", "/orders/o-1/events").body();
+    var stream = service.send(http, "GET", "/orders/o-1/events");
+    assertThat(stream.headers().firstValue("X-Accel-Buffering")).contains("no");
+    String events = stream.body();
     assertThat(events).containsSubsequence("PAID", "SHIPPED", "event:end");
     String cursor =
         events
