@@ -26,6 +26,9 @@ final class SimulatedRequester implements Requester {
   private static final Duration RETRY_DELAY = Duration.ofMillis(50);
   private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
 
+  /** How long {@code awaitValue} waits for earlier messages. */
+  private static final Duration BARRIER_TIMEOUT = Duration.ofSeconds(1);
+
   private final VirtualCluster cluster;
 
   SimulatedRequester(VirtualCluster cluster) {
@@ -93,7 +96,11 @@ final class SimulatedRequester implements Requester {
           default -> null;
         };
     boolean retries = id == null || request.plain() instanceof Request.Query;
-    long untilMs = session.nowMs() + (id == null ? Session.WAIT_TIMEOUT : QUERY_TIMEOUT).toMillis();
+    Duration limit =
+        request.plain() instanceof Request.Query query && query.asksForPosition()
+            ? BARRIER_TIMEOUT
+            : QUERY_TIMEOUT;
+    long untilMs = session.nowMs() + (id == null ? Session.WAIT_TIMEOUT : limit).toMillis();
     while (true) {
       int node = id == null ? session.awaitUpToDateLeader() : session.awaitUpToDateOwner(id);
       Duration timeout = Duration.ofMillis(Math.max(1, untilMs - session.nowMs()));
