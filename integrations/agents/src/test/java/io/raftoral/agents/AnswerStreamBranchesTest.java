@@ -36,9 +36,10 @@ class AnswerStreamBranchesTest {
 
   private static WorkflowType<String, String> agent(
       Scheduling scheduling, Function<WorkflowContext, String> code) {
-    return WorkflowType.<String, String>of(
-            "agent", 1, String.class, String.class, (context, _) -> code.apply(context))
-        .withScheduling(scheduling);
+    var type =
+        WorkflowType.<String, String>of(
+            "agent", 1, String.class, String.class, (context, _) -> code.apply(context));
+    return scheduling == Scheduling.THREADS ? type.withScheduling(scheduling) : type.withEdition(2);
   }
 
   private static Iterator<String> texts(VirtualCluster cluster) {

@@ -40,35 +40,37 @@ class AnswerStreamTest {
 
   private final WorkflowType<String, String> agent =
       WorkflowType.of(
-          "agent",
-          1,
-          String.class,
-          String.class,
-          (context, question) -> {
-            String first =
-                CALLS.askAloud(List.of(), this::streamAnswer).messages().getFirst().text();
-            return first
-                + CALLS
-                    .ask(List.of(), () -> answer(" Anything else?"))
-                    .messages()
-                    .getFirst()
-                    .text();
-          });
+              "agent",
+              1,
+              String.class,
+              String.class,
+              (context, question) -> {
+                String first =
+                    CALLS.askAloud(List.of(), this::streamAnswer).messages().getFirst().text();
+                return first
+                    + CALLS
+                        .ask(List.of(), () -> answer(" Anything else?"))
+                        .messages()
+                        .getFirst()
+                        .text();
+              })
+          .withEdition(2);
 
   /** Continues as new after each model response. */
   private final WorkflowType<Integer, Integer> counter =
       WorkflowType.of(
-          "counter",
-          1,
-          Integer.class,
-          Integer.class,
-          (context, remainingCalls) -> {
-            if (remainingCalls == 0) {
-              return 0;
-            }
-            var _ = CALLS.ask(List.of(), () -> answer(remainingCalls + "x".repeat(700_000)));
-            return context.continueAsNew(remainingCalls - 1);
-          });
+              "counter",
+              1,
+              Integer.class,
+              Integer.class,
+              (context, remainingCalls) -> {
+                if (remainingCalls == 0) {
+                  return 0;
+                }
+                var _ = CALLS.ask(List.of(), () -> answer(remainingCalls + "x".repeat(700_000)));
+                return context.continueAsNew(remainingCalls - 1);
+              })
+          .withEdition(2);
 
   private static ModelAnswer answer(String text) {
     return new ModelAnswer(
@@ -141,13 +143,14 @@ class AnswerStreamTest {
   void anAnswerInThePayloadStoreIsStreamedCompletely(@TempDir Path directory) {
     WorkflowType<String, String> type =
         WorkflowType.of(
-            "long",
-            1,
-            String.class,
-            String.class,
-            (context, text) ->
-                String.valueOf(
-                    CALLS.ask(List.of(), () -> answer(text)).messages().getFirst().text()));
+                "long",
+                1,
+                String.class,
+                String.class,
+                (context, text) ->
+                    String.valueOf(
+                        CALLS.ask(List.of(), () -> answer(text)).messages().getFirst().text()))
+            .withEdition(2);
     PayloadStore store = PayloadStore.of(ObjectStore.directory(directory)).withThresholdBytes(1024);
     try (VirtualCluster cluster = VirtualCluster.of(1).register(type).payloadStore(store).open()) {
       String text = cluster.start(type, "a", "x".repeat(2_000)).result();

@@ -40,62 +40,65 @@ class BudgetTest {
 
   private final WorkflowType<String, String> agent =
       WorkflowType.of(
-          "agent",
-          1,
-          String.class,
-          String.class,
-          (context, task) -> {
-            for (int i = 1; i <= QUESTIONS; i++) {
-              try {
-                var _ = calls().ask(List.of(), this::callModel);
-              } catch (SideEffectFailedException failed) {
-                if (task.equals("careful") && failed.is(BudgetExceededException.class)) {
-                  return "stopped before question " + i;
+              "agent",
+              1,
+              String.class,
+              String.class,
+              (context, task) -> {
+                for (int i = 1; i <= QUESTIONS; i++) {
+                  try {
+                    var _ = calls().ask(List.of(), this::callModel);
+                  } catch (SideEffectFailedException failed) {
+                    if (task.equals("careful") && failed.is(BudgetExceededException.class)) {
+                      return "stopped before question " + i;
+                    }
+                    throw failed;
+                  }
                 }
-                throw failed;
-              }
-            }
-            return "done";
-          });
+                return "done";
+              })
+          .withEdition(2);
 
   /** Calls the model once, then continues as new. */
   private final WorkflowType<Integer, String> talk =
       WorkflowType.of(
-          "talk",
-          1,
-          Integer.class,
-          String.class,
-          (context, question) -> {
-            try {
-              var _ = calls().ask(List.of(), this::callModel);
-            } catch (SideEffectFailedException failed) {
-              return failed.is(BudgetExceededException.class)
-                  ? "stopped before question " + question
-                  : "failed";
-            }
-            return context.continueAsNew(question + 1);
-          });
+              "talk",
+              1,
+              Integer.class,
+              String.class,
+              (context, question) -> {
+                try {
+                  var _ = calls().ask(List.of(), this::callModel);
+                } catch (SideEffectFailedException failed) {
+                  return failed.is(BudgetExceededException.class)
+                      ? "stopped before question " + question
+                      : "failed";
+                }
+                return context.continueAsNew(question + 1);
+              })
+          .withEdition(2);
 
   /** Calls the model repeatedly within one side effect. */
   private final WorkflowType<String, String> batch =
       WorkflowType.of(
-          "batch",
-          1,
-          String.class,
-          String.class,
-          (context, input) -> {
-            String batchResult =
-                context
-                    .<String>sideEffect(
-                        "questions", String.class, effect -> callUntilBudgetIsExhausted())
-                    .call();
-            try {
-              var _ = calls().ask(List.of(), this::callModel);
-              return batchResult + ", and one more";
-            } catch (SideEffectFailedException failed) {
-              return batchResult + ", and none more";
-            }
-          });
+              "batch",
+              1,
+              String.class,
+              String.class,
+              (context, input) -> {
+                String batchResult =
+                    context
+                        .<String>sideEffect(
+                            "questions", String.class, effect -> callUntilBudgetIsExhausted())
+                        .call();
+                try {
+                  var _ = calls().ask(List.of(), this::callModel);
+                  return batchResult + ", and one more";
+                } catch (SideEffectFailedException failed) {
+                  return batchResult + ", and none more";
+                }
+              })
+          .withEdition(2);
 
   @RegisterExtension
   final SimulatedCluster cluster =

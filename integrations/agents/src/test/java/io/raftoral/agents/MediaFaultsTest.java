@@ -74,28 +74,30 @@ class MediaFaultsTest {
   /** Requests an image of the input's length, and uses it in another model call an hour later. */
   private final WorkflowType<Integer, String> painter =
       WorkflowType.of(
-          "painter",
-          1,
-          Integer.class,
-          String.class,
-          (context, chars) -> {
-            String image = text(calls.ask(List.of(), () -> answer("A".repeat(chars))));
-            context.sleep(Duration.ofHours(1));
-            return text(
-                calls.ask(
-                    List.of(),
-                    () -> answer(String.valueOf(calls.media().restored(image).length()))));
-          });
+              "painter",
+              1,
+              Integer.class,
+              String.class,
+              (context, chars) -> {
+                String image = text(calls.ask(List.of(), () -> answer("A".repeat(chars))));
+                context.sleep(Duration.ofHours(1));
+                return text(
+                    calls.ask(
+                        List.of(),
+                        () -> answer(String.valueOf(calls.media().restored(image).length()))));
+              })
+          .withEdition(2);
 
   /** Stores a string of the input's length in chat memory, and returns the stored length. */
   private final WorkflowType<Integer, Integer> keeper =
       WorkflowType.of(
-          "keeper",
-          1,
-          Integer.class,
-          Integer.class,
-          (context, chars) ->
-              calls.keep(".".repeat(chars), (text, change) -> change.apply(text)).length());
+              "keeper",
+              1,
+              Integer.class,
+              Integer.class,
+              (context, chars) ->
+                  calls.keep(".".repeat(chars), (text, change) -> change.apply(text)).length())
+          .withEdition(2);
 
   @RegisterExtension
   final SimulatedCluster cluster =
@@ -242,14 +244,15 @@ class MediaFaultsTest {
         new ModelCalls(RetryPolicy.NONE, Duration.ofMillis(50)).withMedia(hangingStore);
     WorkflowType<Integer, Integer> type =
         WorkflowType.of(
-            "keeper",
-            1,
-            Integer.class,
-            Integer.class,
-            (context, chars) ->
-                withShortTimeout
-                    .keep(".".repeat(chars), (text, change) -> change.apply(text))
-                    .length());
+                "keeper",
+                1,
+                Integer.class,
+                Integer.class,
+                (context, chars) ->
+                    withShortTimeout
+                        .keep(".".repeat(chars), (text, change) -> change.apply(text))
+                        .length())
+            .withEdition(2);
     try (VirtualCluster singleNode = SimulatedCluster.of(1).register(type).open()) {
       assertThat(singleNode.start(type, "k", 70_000).result()).isEqualTo(70_000);
     }

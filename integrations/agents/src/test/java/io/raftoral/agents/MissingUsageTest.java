@@ -20,16 +20,37 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Answers that cannot be priced never count as free for a tenant, even if each run makes only one call. */
+/**
+ * Answers that cannot be priced never count as free for a tenant, even if each run makes only one
+ * call.
+ */
 class MissingUsageTest {
   private static final Prices PRICES =
-      new Prices("USD", Map.of("paid", new Price(BigDecimal.ONE, BigDecimal.ONE, null, null), "free", new Price(BigDecimal.ZERO, BigDecimal.ZERO, null, null)));
+      new Prices(
+          "USD",
+          Map.of(
+              "paid",
+              new Price(BigDecimal.ONE, BigDecimal.ONE, null, null),
+              "free",
+              new Price(BigDecimal.ZERO, BigDecimal.ZERO, null, null)));
   private static final Tokens ONE_DOLLAR = new Tokens(1_000_000, 0, 1_000_000, 0, 0);
 
-  private final TenantBudget tenant = new TenantBudget(new Budget(0, 0, BigDecimal.valueOf(3)), TenantBudget.Period.MONTH, "tenant", this::client);
-  private final ModelCalls calls = ModelCalls.DEFAULT.withBudgets(new Budgets(PRICES, Budget.UNLIMITED, tenant));
+  private final TenantBudget tenant =
+      new TenantBudget(
+          new Budget(0, 0, BigDecimal.valueOf(3)),
+          TenantBudget.Period.MONTH,
+          "tenant",
+          this::client);
+  private final ModelCalls calls =
+      ModelCalls.DEFAULT.withBudgets(new Budgets(PRICES, Budget.UNLIMITED, tenant));
   private final WorkflowType<ModelAnswer, String> agent =
-      WorkflowType.of("agent", 1, ModelAnswer.class, String.class, (context, answer) -> calls.ask(List.of(), () -> answer).model());
+      WorkflowType.of(
+              "agent",
+              1,
+              ModelAnswer.class,
+              String.class,
+              (context, answer) -> calls.ask(List.of(), () -> answer).model())
+          .withEdition(2);
 
   private RaftoralNode node;
   private int runs;
@@ -37,7 +58,14 @@ class MissingUsageTest {
   @BeforeEach
   void start(@TempDir Path directory) {
     String address = "127.0.0.1:" + FreePorts.next();
-    node = Raftoral.node("n1").listen(address).peers("n1=" + address).dataDir(directory).register(agent).register(TenantBudget.SPENDING).start();
+    node =
+        Raftoral.node("n1")
+            .listen(address)
+            .peers("n1=" + address)
+            .dataDir(directory)
+            .register(agent)
+            .register(TenantBudget.SPENDING)
+            .start();
   }
 
   @AfterEach
@@ -51,7 +79,10 @@ class MissingUsageTest {
 
   private String ask(String model, Tokens tokens) {
     ModelAnswer answer = new ModelAnswer(model, "", tokens, List.of(), Map.of());
-    return client().with(StartOptions.DEFAULT.withHeader("tenant", "acme")).start(agent, "run-" + runs++, answer).result();
+    return client()
+        .with(StartOptions.DEFAULT.withHeader("tenant", "acme"))
+        .start(agent, "run-" + runs++, answer)
+        .result();
   }
 
   @Test
@@ -59,19 +90,22 @@ class MissingUsageTest {
     ask("paid", ONE_DOLLAR);
     ask("paid", Tokens.NONE);
     ask("paid", Tokens.NONE);
-    assertThatThrownBy(() -> ask("paid", ONE_DOLLAR)).hasMessageContaining("3 calls, 3000000 tokens and 3 USD");
+    assertThatThrownBy(() -> ask("paid", ONE_DOLLAR))
+        .hasMessageContaining("3 calls, 3000000 tokens and 3 USD");
   }
 
   @Test
   void withoutAnAverageTheTenantIsBlocked() {
     ask("paid", Tokens.NONE);
-    assertThatThrownBy(() -> ask("paid", ONE_DOLLAR)).hasMessageContaining("tenant acme received a model response without token usage");
+    assertThatThrownBy(() -> ask("paid", ONE_DOLLAR))
+        .hasMessageContaining("tenant acme received a model response without token usage");
   }
 
   @Test
   void anAnswerWithoutAModelNameIsUnpriced() {
     ask("", ONE_DOLLAR);
-    assertThatThrownBy(() -> ask("paid", ONE_DOLLAR)).hasMessageContaining("model (unnamed), whose price is not known");
+    assertThatThrownBy(() -> ask("paid", ONE_DOLLAR))
+        .hasMessageContaining("model (unnamed), whose price is not known");
   }
 
   @Test

@@ -18,8 +18,12 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when model calls and tool calls are repeated after node crashes and provider errors. */
+@ParameterizedClass(name = "edition {0}")
+@ValueSource(ints = {1, 2})
 class ModelCallsTest {
   private final List<String> calls = Collections.synchronizedList(new ArrayList<>());
   private Supplier<RuntimeException> fault = () -> new IllegalStateException("nothing is scripted");
@@ -59,9 +63,12 @@ class ModelCallsTest {
             }
           });
 
-  @RegisterExtension
-  final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(agent).reset(calls::clear).build();
+  @RegisterExtension final SimulatedCluster cluster;
+
+  ModelCallsTest(int edition) {
+    cluster =
+        SimulatedCluster.of(3).register(agent.withEdition(edition)).reset(calls::clear).build();
+  }
 
   private ModelAnswer callModel(String text) {
     calls.add(text);

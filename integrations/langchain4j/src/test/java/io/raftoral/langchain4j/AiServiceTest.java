@@ -64,7 +64,7 @@ class AiServiceTest {
   }
 
   /** Answers customers, and pays refunds after human approval. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class SupportAgent {
     private final Assistant assistant;
     private final Shop shop;
@@ -128,7 +128,7 @@ class AiServiceTest {
   }
 
   /** Lets the library call tools on threads of its own. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Hasty {
     private final Assistant assistant;
 

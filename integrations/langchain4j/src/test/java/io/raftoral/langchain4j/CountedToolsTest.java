@@ -39,7 +39,7 @@ class CountedToolsTest {
   private static final String QUESTION = "translate";
 
   /** A workflow whose agent calls a translation tool. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 1)
   public static class Writer {
     private final Assistant assistant;
 

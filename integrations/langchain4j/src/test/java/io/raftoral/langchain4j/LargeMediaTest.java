@@ -64,7 +64,7 @@ class LargeMediaTest {
   }
 
   /** Answers one question per run. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Talk {
     private final DurableServices durable;
     private final ChatMemory memory = MessageWindowChatMemory.withMaxMessages(20);

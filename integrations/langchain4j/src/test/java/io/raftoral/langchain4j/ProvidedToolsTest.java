@@ -42,7 +42,7 @@ class ProvidedToolsTest {
   }
 
   /** Calls the model, then stays open for a day. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Agent {
     private final Helper helper;
 
@@ -63,7 +63,7 @@ class ProvidedToolsTest {
   }
 
   /** Uses a tool server that never responds. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Waiter {
     private final Helper helper;
 

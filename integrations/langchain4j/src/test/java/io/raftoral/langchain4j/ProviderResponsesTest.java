@@ -75,7 +75,7 @@ class ProviderResponsesTest {
               "m", new Prices.Price(BigDecimal.ONE, BigDecimal.TEN, new BigDecimal("0.1"), null)));
 
   /** Holds a conversation of several turns, and returns the last answer. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Conversation {
     private final ChatModel model;
 

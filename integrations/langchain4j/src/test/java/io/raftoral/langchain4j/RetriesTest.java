@@ -43,7 +43,7 @@ class RetriesTest {
           ToolCalls.AT_MOST_ONCE);
 
   /** A workflow that asks the model one question. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Asker {
     private final ChatModel model;
     private final AiServiceTest.Assistant assistant;

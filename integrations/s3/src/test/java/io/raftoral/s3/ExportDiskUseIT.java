@@ -27,12 +27,16 @@ class ExportDiskUseIT {
   private static final int WINDOWS = Integer.getInteger("raftoral.export.windows", 3);
   private static final WorkflowType<Integer, Integer> DOWNLOAD =
       WorkflowType.of(
-          "download",
-          1,
-          Integer.class,
-          Integer.class,
-          (context, seed) ->
-              context.sideEffect("fetch", byte[].class, _ -> incompressible(seed)).call().length);
+              "download",
+              1,
+              Integer.class,
+              Integer.class,
+              (context, seed) ->
+                  context
+                      .sideEffect("fetch", byte[].class, _ -> incompressible(seed))
+                      .call()
+                      .length)
+          .withEdition(1);
 
   private static byte[] incompressible(int seed) {
     byte[] bytes = new byte[VALUE_BYTES];

@@ -48,16 +48,19 @@ class ExportOperationsIT {
   private final AtomicBoolean declined = new AtomicBoolean();
   private final WorkflowType<String, String> order =
       WorkflowType.of(
-          "Checkout",
-          1,
-          String.class,
-          String.class,
-          (context, input) -> {
-            if (context.<Boolean>sideEffect("charge", Boolean.class, _ -> declined.get()).call()) {
-              throw new IllegalStateException("declined");
-            }
-            return input.equals("wait") ? context.receive("go", String.class) : input;
-          });
+              "Checkout",
+              1,
+              String.class,
+              String.class,
+              (context, input) -> {
+                if (context
+                    .<Boolean>sideEffect("charge", Boolean.class, _ -> declined.get())
+                    .call()) {
+                  throw new IllegalStateException("declined");
+                }
+                return input.equals("wait") ? context.receive("go", String.class) : input;
+              })
+          .withEdition(2);
   @TempDir private Path directory;
 
   /** Returns the manual's SQL statement that begins with these words. */

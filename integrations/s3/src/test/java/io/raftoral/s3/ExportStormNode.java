@@ -14,26 +14,28 @@ import java.time.Duration;
 final class ExportStormNode {
   static final WorkflowType<Integer, Integer> ORDER =
       WorkflowType.of(
-          "order",
-          1,
-          Integer.class,
-          Integer.class,
-          (context, number) -> {
-            context.sleep(Duration.ofMillis(number % 7 * 100L));
-            if (number % 5 == 0) {
-              throw new IllegalStateException("declined");
-            }
-            return context.sideEffect("charge", Integer.class, _ -> number).call();
-          });
+              "order",
+              1,
+              Integer.class,
+              Integer.class,
+              (context, number) -> {
+                context.sleep(Duration.ofMillis(number % 7 * 100L));
+                if (number % 5 == 0) {
+                  throw new IllegalStateException("declined");
+                }
+                return context.sideEffect("charge", Integer.class, _ -> number).call();
+              })
+          .withEdition(2);
 
   static final WorkflowType<String, String> DOCUMENT =
       WorkflowType.of(
-          "document",
-          1,
-          String.class,
-          String.class,
-          (context, text) ->
-              context.sideEffect("convert", String.class, _ -> text.replace('a', 'b')).call());
+              "document",
+              1,
+              String.class,
+              String.class,
+              (context, text) ->
+                  context.sideEffect("convert", String.class, _ -> text.replace('a', 'b')).call())
+          .withEdition(2);
 
   private ExportStormNode() {}
 

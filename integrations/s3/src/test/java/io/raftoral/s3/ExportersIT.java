@@ -41,19 +41,20 @@ class ExportersIT {
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
   private static final WorkflowType<String, String> ORDER =
       WorkflowType.of(
-          "Checkout",
-          1,
-          String.class,
-          String.class,
-          (context, text) -> {
-            context.replicated("note", String.class, "").set(text);
-            if (text.startsWith("fail")) {
-              throw new IllegalStateException(text);
-            }
-            return context.sideEffect("copy", String.class, _ -> text).call();
-          });
+              "Checkout",
+              1,
+              String.class,
+              String.class,
+              (context, text) -> {
+                context.replicated("note", String.class, "").set(text);
+                if (text.startsWith("fail")) {
+                  throw new IllegalStateException(text);
+                }
+                return context.sideEffect("copy", String.class, _ -> text).call();
+              })
+          .withEdition(2);
   private static final WorkflowType<Double, String> NUMBER =
-      WorkflowType.of("number", 1, Double.class, String.class, (_, _) -> "");
+      WorkflowType.of("number", 1, Double.class, String.class, (_, _) -> "").withEdition(2);
 
   @AutoClose private static final DatabaseServer POSTGRES = DatabaseServer.postgres();
 

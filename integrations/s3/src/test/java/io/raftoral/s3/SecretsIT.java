@@ -97,7 +97,7 @@ class SecretsIT {
   private S3ObjectStore bucket;
 
   private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
-    return WorkflowType.of(name, 1, String.class, String.class, code);
+    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(2);
   }
 
   private static String secret(int bytes) {

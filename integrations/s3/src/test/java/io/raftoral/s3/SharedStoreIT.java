@@ -55,28 +55,29 @@ class SharedStoreIT {
   private final List<String> effects = new CopyOnWriteArrayList<>();
   private final WorkflowType<String, String> type =
       WorkflowType.of(
-          "w",
-          1,
-          String.class,
-          String.class,
-          (context, _) -> {
-            String signal = context.receive("go", String.class);
-            if (signal.isEmpty()) {
-              return "small";
-            }
-            String made =
-                context
-                    .<String>sideEffect(
-                        "make",
-                        String.class,
-                        effect -> {
-                          effects.add(effect.node());
-                          return LARGE;
-                        })
-                    .withDelivery(Delivery.AT_MOST_ONCE)
-                    .call();
-            return made.equals(context.task(RENDER, "").call()) ? signal : "altered";
-          });
+              "w",
+              1,
+              String.class,
+              String.class,
+              (context, _) -> {
+                String signal = context.receive("go", String.class);
+                if (signal.isEmpty()) {
+                  return "small";
+                }
+                String made =
+                    context
+                        .<String>sideEffect(
+                            "make",
+                            String.class,
+                            effect -> {
+                              effects.add(effect.node());
+                              return LARGE;
+                            })
+                        .withDelivery(Delivery.AT_MOST_ONCE)
+                        .call();
+                return made.equals(context.task(RENDER, "").call()) ? signal : "altered";
+              })
+          .withEdition(2);
   private @Nullable ValueCodec codec;
 
   @BeforeEach

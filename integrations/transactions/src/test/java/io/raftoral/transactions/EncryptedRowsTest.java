@@ -32,21 +32,23 @@ class EncryptedRowsTest {
     transactions.createTables();
     WorkflowType<String, String> type =
         WorkflowType.of(
-            "greeting",
-            1,
-            String.class,
-            String.class,
-            (context, name) -> {
-              String signalValue = context.receive("word", String.class);
-              String stepResult =
-                  context
-                      .sideEffect(
-                          "step",
-                          String.class,
-                          effect -> transactions.once(String.class, connection -> "one " + name))
-                      .call();
-              return signalValue + stepResult;
-            });
+                "greeting",
+                1,
+                String.class,
+                String.class,
+                (context, name) -> {
+                  String signalValue = context.receive("word", String.class);
+                  String stepResult =
+                      context
+                          .sideEffect(
+                              "step",
+                              String.class,
+                              effect ->
+                                  transactions.once(String.class, connection -> "one " + name))
+                          .call();
+                  return signalValue + stepResult;
+                })
+            .withEdition(2);
     transactions.<@Nullable Void, RuntimeException>inTransaction(
         connection -> {
           transactions

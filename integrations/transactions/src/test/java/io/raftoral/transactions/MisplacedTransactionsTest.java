@@ -18,7 +18,7 @@ class MisplacedTransactionsTest {
     String pay(String order);
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   static class PaysInPlace {
     private final Transactions transactions;
     private final Shop shop;
@@ -33,7 +33,7 @@ class MisplacedTransactionsTest {
     }
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   static class StartsInPlace {
     private final Transactions transactions;
 
@@ -47,7 +47,7 @@ class MisplacedTransactionsTest {
     }
   }
 
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   static class Pays {
     private final Transactions transactions;
     private final Shop shop;

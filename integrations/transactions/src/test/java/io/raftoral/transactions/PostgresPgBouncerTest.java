@@ -135,7 +135,8 @@ class PostgresPgBouncerTest {
   void aDispatcherStartsWorkflowsAndLeavesTheApplicationsIsolationAlone(@TempDir Path directory)
       throws SQLException {
     WorkflowType<Integer, Integer> echo =
-        WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number);
+        WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number)
+            .withEdition(2);
     AtomicInteger polls = new AtomicInteger();
     try (RaftoralNode node =
             Raftoral.node("n1")

@@ -50,36 +50,38 @@ class PostgresSlowCommitTest {
    */
   private final WorkflowType<String, Long> saga =
       WorkflowType.of(
-          "saga",
-          1,
-          String.class,
-          Long.class,
-          (context, variant) -> {
-            try {
-              if (variant.equals("later-effect")) {
-                // After this, the engine knows that the step has not begun, so the key and the
-                // commit are sent together.
-                count(context, variant);
-              }
-              if (variant.equals("branch")) {
-                context.all(List.<Callable<String>>of(() -> book(context, variant).call()));
-              } else {
-                book(context, variant).call();
-              }
-              context.sleep(Duration.ofDays(1));
-              return -1L;
-            } catch (WorkflowCancelledException cancelled) {
-              return count(context, variant);
-            }
-          });
+              "saga",
+              1,
+              String.class,
+              Long.class,
+              (context, variant) -> {
+                try {
+                  if (variant.equals("later-effect")) {
+                    // After this, the engine knows that the step has not begun, so the key and the
+                    // commit are sent together.
+                    count(context, variant);
+                  }
+                  if (variant.equals("branch")) {
+                    context.all(List.<Callable<String>>of(() -> book(context, variant).call()));
+                  } else {
+                    book(context, variant).call();
+                  }
+                  context.sleep(Duration.ofDays(1));
+                  return -1L;
+                } catch (WorkflowCancelledException cancelled) {
+                  return context.shielded(() -> count(context, variant));
+                }
+              })
+          .withEdition(2);
 
   private final WorkflowType<String, String> timed =
       WorkflowType.of(
-          "timed",
-          1,
-          String.class,
-          String.class,
-          (context, id) -> book(context, id).withTimeout(Duration.ofMillis(1_500)).call());
+              "timed",
+              1,
+              String.class,
+              String.class,
+              (context, id) -> book(context, id).withTimeout(Duration.ofMillis(1_500)).call())
+          .withEdition(2);
 
   private RaftoralNode node;
 

@@ -37,20 +37,23 @@ abstract class SharedTablesContract {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final WorkflowType<Integer, Integer> echo =
-      WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number);
+      WorkflowType.of("echo", 1, Integer.class, Integer.class, (context, number) -> number)
+          .withEdition(2);
   private final WorkflowType<Integer, Integer> step =
       WorkflowType.of(
-          "step",
-          1,
-          Integer.class,
-          Integer.class,
-          (context, number) ->
-              context
-                  .sideEffect(
-                      "step",
-                      Integer.class,
-                      effect -> Transactions.of(source()).once(Integer.class, connection -> number))
-                  .call());
+              "step",
+              1,
+              Integer.class,
+              Integer.class,
+              (context, number) ->
+                  context
+                      .sideEffect(
+                          "step",
+                          Integer.class,
+                          effect ->
+                              Transactions.of(source()).once(Integer.class, connection -> number))
+                      .call())
+          .withEdition(2);
 
   private final List<RaftoralNode> nodes = new ArrayList<>();
   private RaftoralClient shop;

@@ -48,21 +48,23 @@ final class ShopNode {
   /** Pays an order and sends its parcel, and returns the sum of its receipts. */
   static WorkflowType<Order, Integer> checkout(@Nullable Transactions transactions) {
     return WorkflowType.of(
-        "checkout",
-        1,
-        Order.class,
-        Integer.class,
-        (context, order) -> {
-          int paid = 0;
-          for (String table : new String[] {"payments", "parcels"}) {
-            paid +=
-                context
-                    .sideEffect(table, Integer.class, effect -> write(transactions, table, order))
-                    .withRetry(RetryPolicy.exponential(100, Duration.ofMillis(100)))
-                    .call();
-          }
-          return paid;
-        });
+            "checkout",
+            1,
+            Order.class,
+            Integer.class,
+            (context, order) -> {
+              int paid = 0;
+              for (String table : new String[] {"payments", "parcels"}) {
+                paid +=
+                    context
+                        .sideEffect(
+                            table, Integer.class, effect -> write(transactions, table, order))
+                        .withRetry(RetryPolicy.exponential(100, Duration.ofMillis(100)))
+                        .call();
+              }
+              return paid;
+            })
+        .withEdition(2);
   }
 
   private static int write(@Nullable Transactions transactions, String table, Order order) {

@@ -11,13 +11,17 @@ import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests transactional steps ({@link Transactions#once}) on a simulated cluster with a node failure
  * at each step. The database stays up.
  */
+@ParameterizedClass(name = "edition {0}")
+@ValueSource(ints = {1, 2})
 class SimulatedOnceTest {
   record Order(String id, int cents) {}
 
@@ -46,9 +50,12 @@ class SimulatedOnceTest {
             return paid.get();
           });
 
-  @RegisterExtension
-  final SimulatedCluster cluster =
-      SimulatedCluster.of(3).register(checkout).reset(this::clear).build();
+  @RegisterExtension final SimulatedCluster cluster;
+
+  SimulatedOnceTest(int edition) {
+    cluster =
+        SimulatedCluster.of(3).register(checkout.withEdition(edition)).reset(this::clear).build();
+  }
 
   private void clear() {
     transactions.createTables();

@@ -63,7 +63,7 @@ abstract class StartsContract {
   record Order(String id, int cents) {}
 
   /** A workflow class, for starts by method reference. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Checkout {
     public String run(Order order) {
       return order.id() + " " + order.cents() + " " + Workflow.headers();
@@ -71,43 +71,46 @@ abstract class StartsContract {
   }
 
   private static final WorkflowType<Integer, Integer> DOUBLE =
-      WorkflowType.of("double", 1, Integer.class, Integer.class, (context, number) -> 2 * number);
+      WorkflowType.of("double", 1, Integer.class, Integer.class, (context, number) -> 2 * number)
+          .withEdition(2);
 
   private static final WorkflowType<String, String> AWAITS_SIGNAL =
       WorkflowType.of(
-          "patient",
-          1,
-          String.class,
-          String.class,
-          (context, text) -> text + context.receive("word", String.class));
+              "patient",
+              1,
+              String.class,
+              String.class,
+              (context, text) -> text + context.receive("word", String.class))
+          .withEdition(2);
 
   /** The instance that the workflows' steps use. */
   private @Nullable Transactions stepTransactions;
 
   private final WorkflowType<String, Integer> threeStepWorkflow =
       WorkflowType.of(
-          "steps",
-          1,
-          String.class,
-          Integer.class,
-          (context, wait) -> {
-            int sum = 0;
-            for (int i = 0; i < 3; i++) {
-              sum +=
-                  context
-                      .sideEffect(
-                          "step",
-                          Integer.class,
-                          effect ->
-                              Objects.requireNonNull(stepTransactions)
-                                  .once(Integer.class, connection -> 1))
-                      .call();
-            }
-            if (!wait.isEmpty()) {
-              context.receive("end", String.class);
-            }
-            return sum;
-          });
+              "steps",
+              1,
+              String.class,
+              Integer.class,
+              (context, wait) -> {
+                int sum = 0;
+                for (int i = 0; i < 3; i++) {
+                  sum +=
+                      context
+                          .sideEffect(
+                              "step",
+                              Integer.class,
+                              effect ->
+                                  Objects.requireNonNull(stepTransactions)
+                                      .once(Integer.class, connection -> 1))
+                          .call();
+                }
+                if (!wait.isEmpty()) {
+                  context.receive("end", String.class);
+                }
+                return sum;
+              })
+          .withEdition(2);
 
   private RaftoralNode node;
   private RaftoralClient client;

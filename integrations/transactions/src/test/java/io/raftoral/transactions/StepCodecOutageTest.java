@@ -33,7 +33,8 @@ class StepCodecOutageTest {
   private static final ValueCodec WORKING_CODEC =
       AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
   private static final WorkflowType<String, String> OTHER_WORKFLOW =
-      WorkflowType.of("other", 1, String.class, String.class, (context, input) -> input);
+      WorkflowType.of("other", 1, String.class, String.class, (context, input) -> input)
+          .withEdition(2);
 
   @TempDir private Path directory;
   private final AtomicInteger encodeFailures = new AtomicInteger();
@@ -96,22 +97,23 @@ class StepCodecOutageTest {
   private String run(int maxAttempts, Duration timeout, EffectBody<String> effect) {
     WorkflowType<String, String> type =
         WorkflowType.of(
-            "booking",
-            1,
-            String.class,
-            String.class,
-            (context, input) ->
-                context
-                    .sideEffect(
-                        "book",
-                        String.class,
-                        call -> {
-                          attempts.incrementAndGet();
-                          return effect.run(call);
-                        })
-                    .withRetry(RetryPolicy.exponential(maxAttempts, Duration.ofMillis(1)))
-                    .withTimeout(timeout)
-                    .call());
+                "booking",
+                1,
+                String.class,
+                String.class,
+                (context, input) ->
+                    context
+                        .sideEffect(
+                            "book",
+                            String.class,
+                            call -> {
+                              attempts.incrementAndGet();
+                              return effect.run(call);
+                            })
+                        .withRetry(RetryPolicy.exponential(maxAttempts, Duration.ofMillis(1)))
+                        .withTimeout(timeout)
+                        .call())
+            .withEdition(2);
     try (RaftoralNode node =
         Raftoral.node("n1")
             .listen("127.0.0.1:0")

@@ -1,5 +1,6 @@
 package io.raftoral.spring.ai;
 
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import static io.raftoral.agents.scripted.ScriptedReply.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -39,10 +40,11 @@ class AdvisorsTest {
   interface AdvisorFactory extends Function<ChatMemory, Advisor> {}
 
   /** A workflow that asks the model one question. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Agent {
     private final ChatClient chat;
 
+    @AllowNondeterminism(reason = "the factory only constructs an advisor", rules = "io")
     public Agent(ChatClient.Builder chat, ChatMemory memory, AdvisorFactory kind) {
       this.chat = chat.defaultAdvisors(kind.apply(memory)).build();
     }

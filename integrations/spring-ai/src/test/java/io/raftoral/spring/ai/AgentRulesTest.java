@@ -59,7 +59,7 @@ class AgentRulesTest {
   private static final int WINDOW = 50;
 
   /** A workflow whose input selects how it uses Spring AI. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Agent {
     private final ChatClient chat;
     private final Clerk clerk;

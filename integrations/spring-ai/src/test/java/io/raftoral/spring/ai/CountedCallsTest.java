@@ -33,7 +33,7 @@ class CountedCallsTest {
   private static final int MAX_CALLS = 3;
 
   /** Calls the model until the budget is exhausted. The input selects the API. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 1)
   public static class Asker {
     private final ChatClient chat;
     private final ChatModel model;

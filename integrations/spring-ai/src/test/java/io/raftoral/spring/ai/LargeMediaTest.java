@@ -69,7 +69,7 @@ class LargeMediaTest {
   }
 
   /** Answers one question per run. A question may include a photo. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Talk {
     private final ChatClient chat;
     private final ChatMemory memory;

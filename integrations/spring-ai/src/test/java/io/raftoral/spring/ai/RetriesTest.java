@@ -49,7 +49,7 @@ class RetriesTest {
           ToolCalls.AT_MOST_ONCE);
 
   /** Calls the model once. The input selects the API. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Asker {
     private final ChatClient chat;
     private final ChatModel model;

@@ -124,20 +124,21 @@ class SettingsTest {
               LargeMedia media = started.getBean(LargeMedia.class);
               WorkflowType<Integer, Boolean> reader =
                   WorkflowType.of(
-                      "reader",
-                      1,
-                      Integer.class,
-                      Boolean.class,
-                      (run, length) -> {
-                        try {
-                          return LargeMedia.isReference(
-                              (String)
-                                  ToolCalls.AT_MOST_ONCE.call(
-                                      "read", "{}", media, () -> ".".repeat(length)));
-                        } catch (MediaException beyondTheLimitOfSimulatedNodes) {
-                          return false;
-                        }
-                      });
+                          "reader",
+                          1,
+                          Integer.class,
+                          Boolean.class,
+                          (run, length) -> {
+                            try {
+                              return LargeMedia.isReference(
+                                  (String)
+                                      ToolCalls.AT_MOST_ONCE.call(
+                                          "read", "{}", media, () -> ".".repeat(length)));
+                            } catch (MediaException beyondTheLimitOfSimulatedNodes) {
+                              return false;
+                            }
+                          })
+                      .withEdition(2);
               try (VirtualCluster cluster =
                   SimulatedCluster.of(1).register(reader).effectsMayBlock().open()) {
                 assertThat(cluster.start(reader, "r", chars).result()).isEqualTo(isStored);

@@ -23,7 +23,7 @@ import org.springframework.ai.tool.annotation.Tool;
 /** Tests that an exhausted budget fails the run instead of becoming a tool result. */
 class ToolBudgetTest {
   /** A workflow whose tools call a model. */
-  @DistributedWorkflow
+  @DistributedWorkflow(edition = 2)
   public static class Writer {
     private final ChatClient chat;
     private final Translator translator;

@@ -14,7 +14,7 @@ import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.tool.annotation.Tool;
 
 /** An agent that asks a series of questions about a customer's case, with chat memory. */
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 public class Clerk {
   static final int QUESTIONS = 9;
 

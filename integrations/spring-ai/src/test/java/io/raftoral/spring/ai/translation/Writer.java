@@ -9,7 +9,7 @@ import org.springframework.ai.rag.advisor.RetrievalAugmentationAdvisor;
  * A workflow that delegates translation to another bean. Its input selects where the model is
  * called, and {@code "aloud"} streams the response.
  */
-@DistributedWorkflow
+@DistributedWorkflow(edition = 2)
 public class Writer {
   private final ChatClient chat;
   private final Translator translator;

@@ -32,7 +32,9 @@ class BankApplication {
     public int withdraw(int cents, Runnable afterCheck) {
       int balance = balance();
       afterCheck.run();
-      return balance < cents ? 0 : cents * jdbc.sql("UPDATE accounts SET cents = cents - ?").param(cents).update();
+      return balance < cents
+          ? 0
+          : cents * jdbc.sql("UPDATE accounts SET cents = cents - ?").param(cents).update();
     }
 
     @Transactional(isolation = Isolation.READ_COMMITTED, readOnly = true)
@@ -58,7 +60,18 @@ class BankApplication {
 
   @Bean
   WorkflowType<String, Integer> effectWorkflow(Effects effects) {
-    return WorkflowType.of("effect", 1, String.class, Integer.class, (context, id) ->
-        context.sideEffect("run", Integer.class, effect -> Objects.requireNonNull(effects.byId().get(id)).get()).call());
+    return WorkflowType.of(
+            "effect",
+            1,
+            String.class,
+            Integer.class,
+            (context, id) ->
+                context
+                    .sideEffect(
+                        "run",
+                        Integer.class,
+                        effect -> Objects.requireNonNull(effects.byId().get(id)).get())
+                    .call())
+        .withEdition(2);
   }
 }
