@@ -1,7 +1,5 @@
 package io.raftoral.architecture;
 
-import java.util.Optional;
-import java.util.stream.Stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +7,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -71,32 +71,53 @@ class CiScriptsTest {
     assertThat(results()).singleElement().asString().endsWith("\t" + result);
   }
 
-@ParameterizedTest
-@CsvSource({"a.WholeTest, any, 0", "a.WholeTest[2], any(int)[1], 0", "a.PartTest, listed(Path), 0", "a.PartTest, listedNot, 1", "b.WholeTest, any, 1", "a.NoReasonTest, any, 1"})
-void onlyAListedTestMayPassOnItsSecondAttempt(String testClass, String method, int exitCode) throws Exception {
-write(".ci/real-time-tests", "a.WholeTest why\na.PartTest#listed why\na.NoReasonTest\n");
-report("io.raftoral." + testClass, method, "<flakyFailure >");
+  @ParameterizedTest
+  @CsvSource({
+    "a.WholeTest, any, 0",
+    "a.WholeTest[2], any(int)[1], 0",
+    "a.PartTest, listed(Path), 0",
+    "a.PartTest, listedNot, 1",
+    "b.WholeTest, any, 1",
+    "a.NoReasonTest, any, 1"
+  })
+  void onlyAListedTestMayPassOnItsSecondAttempt(String testClass, String method, int exitCode)
+      throws Exception {
+    write(".ci/real-time-tests", "a.WholeTest why\na.PartTest#listed why\na.NoReasonTest\n");
+    report("io.raftoral." + testClass, method, "<flakyFailure >");
 
-assertThat(run(". .ci/common; ./mvnw; check_flakes", exitCode)).contains(testClass);
-}
+    assertThat(run(". .ci/common; ./mvnw; check_flakes", exitCode)).contains(testClass);
+  }
 
-@Test
-void everyRetriedTestExistsAndHasAReason() throws IOException {
-List<Path> testRoots;
-try (Stream<Path> directories = Files.walk(ROOT, 1)) {
-testRoots = directories.map(each -> each.toFile().listFiles()).flatMap(Stream::ofNullable).flatMap(Stream::of).map(module -> module.toPath().resolve("src/test/java/io/raftoral")).toList();
-}
-assertThat(Files.readAllLines(ROOT.resolve(".ci/real-time-tests")))
-.filteredOn(line -> !line.isBlank() && !line.startsWith("#"))
-.isNotEmpty()
-.allSatisfy(line -> {
-assertThat(line).as("a name and a reason").matches("[\\w.]+(#\\w+)? +\\S+ .+");
-String[] name = line.substring(0, line.indexOf(' ')).split("#", -1);
-Optional<Path> source = testRoots.stream().map(root -> root.resolve(name[0].replace('.', '/') + ".java")).filter(Files::exists).findFirst();
-assertThat(source).as("the source of the class").isPresent();
-if (name.length > 1) { assertThat(source.orElseThrow()).content().contains("void " + name[1] + "("); }
-});
-}
+  @Test
+  void everyRetriedTestExistsAndHasAReason() throws IOException {
+    List<Path> testRoots;
+    try (Stream<Path> directories = Files.walk(ROOT, 1)) {
+      testRoots =
+          directories
+              .map(each -> each.toFile().listFiles())
+              .flatMap(Stream::ofNullable)
+              .flatMap(Stream::of)
+              .map(module -> module.toPath().resolve("src/test/java/io/raftoral"))
+              .toList();
+    }
+    assertThat(Files.readAllLines(ROOT.resolve(".ci/real-time-tests")))
+        .filteredOn(line -> !line.isBlank() && !line.startsWith("#"))
+        .isNotEmpty()
+        .allSatisfy(
+            line -> {
+              assertThat(line).as("a name and a reason").matches("[\\w.]+(#\\w+)? +\\S+ .+");
+              String[] name = line.substring(0, line.indexOf(' ')).split("#", -1);
+              Optional<Path> source =
+                  testRoots.stream()
+                      .map(root -> root.resolve(name[0].replace('.', '/') + ".java"))
+                      .filter(Files::exists)
+                      .findFirst();
+              assertThat(source).as("the source of the class").isPresent();
+              if (name.length > 1) {
+                assertThat(source.orElseThrow()).content().contains("void " + name[1] + "(");
+              }
+            });
+  }
 
   private void report(String testClass, String method, String outcome) throws IOException {
     write(

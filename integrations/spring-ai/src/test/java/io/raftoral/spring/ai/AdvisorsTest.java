@@ -1,6 +1,5 @@
 package io.raftoral.spring.ai;
 
-import io.raftoral.workflow.annotation.AllowNondeterminism;
 import static io.raftoral.agents.scripted.ScriptedReply.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +9,7 @@ import io.raftoral.agents.scripted.ScriptedProvider;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.SimulatedRun;
 import io.raftoral.simulation.junit.VirtualCluster;
+import io.raftoral.workflow.annotation.AllowNondeterminism;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import java.util.List;
 import java.util.function.Function;

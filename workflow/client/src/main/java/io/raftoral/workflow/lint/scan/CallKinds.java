@@ -42,6 +42,8 @@ final class CallKinds {
               || call.name().equals("startChild");
       case "io/raftoral/workflow/ExternalWorkflow" -> true;
       case "io/raftoral/workflow/Effect" -> call.name().startsWith("with");
+      case "io/raftoral/agents/ModelCalls" -> call.name().matches("ask|askAloud");
+      case "io/raftoral/agents/ToolCalls" -> call.name().equals("call");
       default -> false;
     };
   }
