@@ -177,7 +177,10 @@ public enum FormatFeature {
   FINISH_ON_CANCEL(Format.SEVENTH),
 
   /** The applier warns when it ends a run that may have compensations left. */
-  SKIPPED_COMPENSATION_WARNINGS(Format.SEVENTH);
+  SKIPPED_COMPENSATION_WARNINGS(Format.SEVENTH),
+
+  /** In edition 1, a handler's failed step can end a wait for a child. */
+  INTERRUPTED_CHILD_WAITS(Format.SEVENTH);
 
   private final int since;
 

@@ -8,6 +8,9 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
@@ -15,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A handler's exception neither abandons a compensation nor passes for another step's failure. */
@@ -124,5 +128,42 @@ class HandlerFailuresTest {
   @Test
   void aStepFailureIsRecognizedWhateverItsClass() {
     RacingCluster.running(DeployedCluster.build(Batch.class)).assertResult("true false");
+  }
+
+  /** A replica of release 0.6.0 would keep waiting for the child. */
+  @ParameterizedTest
+  @CsvSource({
+    "EDITION_1, 5, false",
+    "EDITION_1, 6, true",
+    "EDITION_1, 7, false",
+    "EDITION_2, 7, true"
+  })
+  void aFailedStepEndsAWaitForAChildOnlyIfAllReplicasAgree(Rules rules, int format, boolean pays) {
+    var child =
+        rules.type(
+            "child",
+            (context, _) -> {
+              context.sleep(SECOND);
+              return "";
+            });
+    RacingCluster cluster =
+        new RacingCluster(format, child, rules.type(new Payer(child, ledger))).start();
+    cluster.signal("mail", "fail to mail");
+    cluster.finish();
+    assertThat(ledger.contains("pay")).isEqualTo(pays);
+  }
+
+  private record Payer(WorkflowType<String, String> child, List<String> ledger)
+      implements WorkflowCode<String, String> {
+    @Override
+    public String run(WorkflowContext context, String input) {
+      context.onSignal("mail", String.class, each -> call(context, ledger, each));
+      try {
+        context.startChild(child, "c", "").result();
+        return call(context, ledger, "pay");
+      } catch (SideEffectFailedException _) {
+        return "stopped";
+      }
+    }
   }
 }

@@ -273,7 +273,10 @@ final class BranchWaits {
     try {
       boolean evaluated = true;
       while (true) {
-        HandlerBranches.throwHandlerFailure(branch, throwsFailedSteps);
+        HandlerBranches.throwHandlerFailure(
+            branch,
+            throwsFailedSteps
+                || branch.scope().stepFailureEndsChildWait && !event.awaitedChildId().isEmpty());
         reportMutations(branch);
         Set<String> signals = branch.scope().handledNames();
         if (!signal.isEmpty()) {

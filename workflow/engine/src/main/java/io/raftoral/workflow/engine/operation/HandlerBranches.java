@@ -1,10 +1,14 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.OutcomeUnknownException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCancelledException;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.analysis.CodeAnalysis;
+import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchScope;
@@ -16,6 +20,7 @@ import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
@@ -62,8 +67,27 @@ final class HandlerBranches {
         registeringBranch.requireTurn().interruptWait();
       }
       if (!(thrown instanceof ContinueAsNew)) {
-        ForkJoin.recordEnd(branch, context.toFailure(thrown));
+        recordFailure(branch, registeringBranch.scope(), thrown);
       }
+    }
+  }
+
+  /**
+   * Records a handler's failure, and whether it ends a wait for a child (decision 0095). That
+   * depends on the deployed code, so replay reads it from the entry.
+   */
+  private void recordFailure(Branch handler, BranchScope registering, Throwable thrown) {
+    ClusterCapabilities cluster = context.services().capabilities();
+    WorkflowType<?, ?> type = cluster.types().find(context.info().type(), context.info().version());
+    if (registering.isHandlerStepFailure(thrown)
+        && FormatFeature.INTERRUPTED_CHILD_WAITS.isIn(cluster.format())
+        && type != null
+        && CodeAnalysis.of(type).catchesOnlyAtChildWaits(thrown)) {
+      handler.journal().annotateNext(EntryNotes.newBuilder().setEndsChildWait(true).build());
+    }
+    ForkJoin.recordEnd(handler, context.toFailure(thrown));
+    if (handler.journal().lastNotes().getEndsChildWait()) {
+      registering.stepFailureEndsChildWait = true;
     }
   }
 
@@ -121,6 +145,9 @@ final class HandlerBranches {
               + signal
               + " failed with "
               + thrown.getClass().getName()
+              + (isRethrown && isStep
+                  ? "; the main code may take further steps before it gets the exception"
+                  : "")
               + "; the history has the details");
     }
     if (isRethrown && isStep) {

@@ -33,6 +33,7 @@ import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.SealedResults;
 import java.lang.reflect.Type;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -92,6 +93,12 @@ final class Queries {
     return type.queries().containsKey(name)
         ? analysis.queryNeedsReplay(name)
         : analysis.variableNeedsReplay(name);
+  }
+
+  /** Whether workflow code with this stack can no longer change what a query reads. */
+  boolean isStateFinal(RunInfo info, String name, List<StackTraceElement> stack) {
+    WorkflowType<?, ?> type = types.find(info.type(), info.version());
+    return type != null && CodeAnalysis.of(type).isQueriedStateFinal(name, stack);
   }
 
   /** Whether a query may change the objects that it reads. */

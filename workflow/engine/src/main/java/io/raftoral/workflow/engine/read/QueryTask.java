@@ -130,7 +130,8 @@ public final class QueryTask implements AutoCloseable {
           Step.WAIT,
           "the query reads fields that are not replicated, and the run is still being replayed");
     }
-    String failure = acquiredReplica.failure();
+    String failure =
+        acquiredReplica.failure(stack -> queries.isStateFinal(info, query.name(), stack));
     if (failure != null) {
       releaseReplica(false);
       // The owner can replay an open run, so a retry on another node may succeed.

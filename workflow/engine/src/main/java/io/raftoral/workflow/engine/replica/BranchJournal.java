@@ -382,13 +382,20 @@ public final class BranchJournal {
   }
 
   private Incarnation.ThreadDiscarded blockOnDivergence(Operation operation, JournalEntry entry) {
-    return blocker.block(
+    RunProblem problem =
         blocker.rootCause(
             operation.divergence(
                 entry,
                 isOwn(entry),
                 id -> branch.scope().version(id) != null,
-                services::sealOrRedact)));
+                services::sealOrRedact));
+    if (host.servesQueries()
+        && entry.outcome() instanceof Outcome.Ended
+        && !host.info().rules().isEdition2()
+        && !blocker.hasDeferredProblem()) {
+      branch.incarnation().guard().parkAtAppendedStep(branch, problem);
+    }
+    return blocker.block(problem);
   }
 
   private Outcome unseal(Outcome outcome) {

@@ -86,6 +86,9 @@ public final class BranchScope {
    */
   private @Nullable Throwable handlerStepFailure;
 
+  /** Whether a wait for a child rethrows {@link #handlerStepFailure} too. */
+  public boolean stepFailureEndsChildWait;
+
   /**
    * Also read by an effect that runs on a separate thread, and by queries. Allocated on first use.
    */
@@ -738,6 +741,11 @@ public final class BranchScope {
     }
   }
 
+  /** Whether this is the failed step that the branch has yet to rethrow. */
+  public boolean isHandlerStepFailure(Throwable thrown) {
+    return thrown.equals(handlerStepFailure);
+  }
+
   /** Whether the exceptions of handlers have to wait, because they would abandon cleanup. */
   public boolean defersHandlerFailures() {
     ExecutionRules rules = host.info().rules();
@@ -760,6 +768,7 @@ public final class BranchScope {
     if (failure == null) {
       failure = handlerStepFailure;
       handlerStepFailure = null;
+      stepFailureEndsChildWait = false;
     }
     return failure;
   }

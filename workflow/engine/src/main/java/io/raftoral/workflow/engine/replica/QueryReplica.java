@@ -15,6 +15,7 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.Result;
 import java.util.List;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,8 +71,12 @@ public final class QueryReplica {
     }
   }
 
-  /** Returns why the replica has stopped short of its position, or null if it has reached it. */
-  public @Nullable String failure() {
+  /**
+   * Returns why the replica has stopped short of its position, or null if it has reached it.
+   *
+   * @param isFinalAt whether the queried state no longer changes once the code has a given stack
+   */
+  public @Nullable String failure(Predicate<List<StackTraceElement>> isFinalAt) {
     RunHead head = reader.headOrNull(info().slot(), info().run());
     RunStatus expected = head == null ? null : expectedEnd(head);
     try (ShortLock _ = host.hold()) {
@@ -80,6 +85,14 @@ public final class QueryReplica {
       if (main != null) {
         if (main.journal().reader().isAtEnd()) {
           return null;
+        }
+        ReplayGuard.AppendedStep appended = main.incarnation().guard().appendedStep();
+        if (appended != null) {
+          return main.incarnation().branches().stream().filter(each -> !each.isFinished()).count()
+                      == 1
+                  && isFinalAt.test(appended.stack())
+              ? null
+              : appended.problem().message();
         }
         Outcome.Ended end = main.incarnation().guard().codeEnd();
         if (end == null
