@@ -23,6 +23,7 @@
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-observation</artifactId><optional>true</optional></dependency>
     <!-- For protobuf messages as values. -->
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java-util</artifactId><version>${version.protobuf}</version><optional>true</optional></dependency>
+    <dependency><groupId>org.eclipse.jdt</groupId><artifactId>ecj</artifactId><version>3.44.0</version><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><scope>test</scope></dependency>
   </dependencies>
@@ -56,6 +57,7 @@
                 <exclude>io/raftoral/workflow/bytecode/Annotated.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/ClassIndex.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/CodeFingerprint.java</exclude>
+                <exclude>io/raftoral/workflow/bytecode/FieldReaders.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/MarkerScanner.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/ParameterNames.java</exclude>
                 <exclude>io/raftoral/workflow/bytecode/PayloadScanner.java</exclude>

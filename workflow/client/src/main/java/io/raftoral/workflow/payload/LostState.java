@@ -54,7 +54,8 @@ final class LostState {
   private static final int MAX_DEPTH = 200;
 
   private static final String CHANGED =
-      " changes when it is read back from JSON; give it a setter or @JsonCreator parameter that restores it, remove any @JsonInclude, @JsonFormat or access setting that alters it, open its package if it is in a module, or mark it transient or @JsonIgnore if it may be lost";
+      " changes when it is read back from JSON; give it a setter or @JsonCreator parameter that restores it, remove any @JsonInclude or access setting that alters it, open its package if it is in a module, or mark it transient or @JsonIgnore if it may be lost"
+          + UnwrittenFields.LIBRARY_ADVICE;
 
   /** The declared types that promise an insertion order, which JSON replaces by a sorted one. */
   private static final Set<Class<?>> ORDERED =
@@ -432,12 +433,8 @@ final class LostState {
       // Where the declared type is Object, a bean is read as a map. The reader may know its class.
       return readBack(type, value, Payloads.bytes(text(value)));
     }
-    if (value instanceof Message) {
-      return value.equals(copy)
-          ? null
-          : "protobuf message "
-              + type.getName()
-              + " has unknown fields or extensions, which JSON omits; update its generated class, or parse it with DiscardUnknownFieldsParser";
+    if (value instanceof Message message) {
+      return value.equals(copy) ? null : ProtobufMessages.findLoss(message);
     }
     // A class with a custom serializer decides which of its fields matter.
     if (!Mappers.writesProperties(type) && value.equals(copy)) {
@@ -487,6 +484,10 @@ final class LostState {
       }
       if (found != null) {
         String name = UnwrittenFields.name(field);
+        boolean isOwnChange = found.equals(name + CHANGED) || field.getValue(value) instanceof Date;
+        if (isOwnChange && DeclaredChanges.explain(field, value, copy)) {
+          continue;
+        }
         if (found.equals(name + CHANGED)
             && copy instanceof Record
             && !KEEPS_COMPONENTS.get(copy.getClass())) {

@@ -499,10 +499,21 @@ public final class Payloads {
       Object copy = mapper.readerFor(valueType).readValue(written);
       byte[] again = stableWriter.forType(valueType).writeValueAsBytes(copy);
       List<String> lost = SampleValues.lost(sample, copy);
+      if (isLossless()) {
+        lost.removeIf(
+            name ->
+                BeanFields.of(sample.getClass()).state().stream()
+                    .anyMatch(
+                        field ->
+                            field.getName().equals(name)
+                                && field.getAnnotated().trySetAccessible()
+                                && DeclaredChanges.explain(field, sample, copy)));
+      }
       return !lost.isEmpty()
           ? "JSON serialization loses "
               + String.join(", ", lost)
               + "; make it a record, or add the accessors or annotations that Jackson needs"
+              + UnwrittenFields.LIBRARY_ADVICE
           : Arrays.equals(written, again)
               ? ""
               : text(written)

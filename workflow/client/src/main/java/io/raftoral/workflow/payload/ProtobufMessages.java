@@ -42,6 +42,31 @@ final class ProtobufMessages {
     return Message.class.isAssignableFrom(type) && !Modifier.isAbstract(type.getModifiers());
   }
 
+  /**
+   * Returns what JSON loses of a message that differs from its copy, or null. Unknown fields do not
+   * count: protobuf lets any sender add them.
+   */
+  static @Nullable String findLoss(Message message) {
+    String name = "protobuf message " + message.getClass().getName();
+    if (hasExtensions(message)) {
+      return name
+          + " has extensions, which JSON omits; copy the values that you need into a record";
+    }
+    ValueWarnings.once(
+        name,
+        name
+            + " has unknown fields, which are not stored; update its generated class if workflows need them");
+    return null;
+  }
+
+  private static boolean hasExtensions(Object value) {
+    return value instanceof List<?> repeated
+        ? repeated.stream().anyMatch(ProtobufMessages::hasExtensions)
+        : value instanceof Message message
+            && message.getAllFields().entrySet().stream()
+                .anyMatch(each -> each.getKey().isExtension() || hasExtensions(each.getValue()));
+  }
+
   static JacksonModule module() {
     SimpleModule module = new SimpleModule("raftoral-protobuf");
     module.setDeserializers(

@@ -16,6 +16,10 @@ import tools.jackson.databind.introspect.AnnotatedField;
  * class at registration, or before a side effect runs. {@link LostState} checks actual values.
  */
 public final class UnwrittenFields {
+  /** Ends any advice to change a class, because the application may not own it. */
+  public static final String LIBRARY_ADVICE =
+      ". If the class belongs to a library, copy the values that you need into your own record instead";
+
   private static final int MAX_TYPES = 1_000;
 
   private UnwrittenFields() {}
@@ -66,7 +70,8 @@ public final class UnwrittenFields {
 
   static String describe(AnnotatedField field) {
     return name(field)
-        + " is not written as JSON; add a public getter or @JsonProperty, or mark it transient or @JsonIgnore if it may be lost";
+        + " is not written as JSON; add a public getter or @JsonProperty, or mark it transient or @JsonIgnore if it may be lost"
+        + LIBRARY_ADVICE;
   }
 
   static String name(AnnotatedField field) {

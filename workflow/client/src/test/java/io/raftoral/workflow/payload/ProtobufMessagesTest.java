@@ -77,9 +77,8 @@ class ProtobufMessagesTest {
   }
 
   @Test
-  void unknownBinaryFieldsAreReported() throws Exception {
+  void unknownBinaryFieldsAreDropped() throws Exception {
     Mixin older = Mixin.parseFrom(API.toByteArray());
-    assertThatThrownBy(() -> PAYLOADS.encode("it", Mixin.class, older))
-        .hasMessageContaining("unknown fields");
+    assertThat(PAYLOADS.decode("it", Mixin.class, PAYLOADS.encode("it", Mixin.class, older))).isNotEqualTo(older).isEqualTo(Mixin.newBuilder().setName(older.getName()).setRoot(older.getRoot()).build());
   }
 }

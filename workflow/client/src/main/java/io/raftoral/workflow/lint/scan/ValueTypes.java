@@ -3,6 +3,7 @@ package io.raftoral.workflow.lint.scan;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.payload.ApplicationModules;
 import io.raftoral.workflow.payload.NonDataTypes;
+import io.raftoral.workflow.payload.UnwrittenFields;
 import java.lang.classfile.AttributedElement;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
@@ -142,7 +143,8 @@ final class ValueTypes {
       return simple(name)
           + " is "
           + (model.flags().has(AccessFlag.INTERFACE) ? "an interface" : "abstract")
-          + ", so its concrete class is unknown on deserialization; make it sealed, or annotate it with @JsonTypeInfo";
+          + ", so its concrete class is unknown on deserialization; make it sealed, or annotate it with @JsonTypeInfo"
+          + UnwrittenFields.LIBRARY_ADVICE;
     }
     var components = model.findAttribute(Attributes.record());
     if (components.isPresent()) {

@@ -1,0 +1,162 @@
+package io.raftoral.workflow.payload;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.google.protobuf.Api;
+import com.google.protobuf.Option;
+import com.google.protobuf.UnknownFieldSet;
+import io.raftoral.workflow.wire.Format;
+import java.lang.reflect.Type;
+import java.sql.Timestamp;
+import java.time.Instant;
+import java.time.LocalTime;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** A change that a class or its format declares is accepted, and real loss is still reported. */
+@SuppressWarnings("unused") // Jackson uses the members
+class DeclaredChangesTest {
+  private static final Payloads STRICT = Payloads.of(Format.NEWEST).inEdition(2);
+  private static final Instant NOW = Instant.parse("2020-02-03T04:05:06.789123Z");
+
+  static class DefaultInGetter {
+    @Nullable List<String> tags;
+    @Nullable String currency;
+
+    public List<String> getTags() {
+      return tags == null ? List.of() : tags;
+    }
+
+    public String getCurrency() {
+      return currency == null ? "EUR" : currency;
+    }
+  }
+
+  record DefaultInAccessor(@Nullable List<String> tags) {
+    @Override
+    public List<String> tags() {
+      return tags == null ? List.of() : tags;
+    }
+  }
+
+  static class EmptyOnReading {
+    @JsonSetter(nulls = Nulls.AS_EMPTY)
+    public @Nullable Map<String, String> labels;
+  }
+
+  static class Normalizing {
+    private String country = " de";
+
+    public String getCountry() {
+      return country.strip().toUpperCase(Locale.ROOT);
+    }
+  }
+
+  record Seconds(
+      @JsonFormat(pattern = "yyyy-MM-dd HH:mm:ss", timezone = "UTC") Instant at,
+      @JsonFormat(pattern = "HH:mm") List<LocalTime> slots,
+      @JsonFormat(pattern = "yyyy-MM-dd") Timestamp day) {}
+
+  @JsonInclude(JsonInclude.Include.NON_EMPTY)
+  record Sparse(String note, List<String> tags) {}
+
+  record Holder<T>(T value) {}
+
+  static Stream<Object> declared() {
+    Option newer =
+        Option.newBuilder()
+            .setName("a")
+            .setUnknownFields(
+                UnknownFieldSet.newBuilder()
+                    .addField(99, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
+                    .build())
+            .build();
+    return Stream.of(
+        new DefaultInGetter(),
+        new DefaultInAccessor(null),
+        new EmptyOnReading(),
+        new Normalizing(),
+        new Seconds(NOW, List.of(LocalTime.of(1, 2, 3)), Timestamp.from(NOW)),
+        new Sparse("", List.of()),
+        newer,
+        Api.newBuilder().addOptions(newer).build());
+  }
+
+  @ParameterizedTest
+  @MethodSource("declared")
+  void aDeclaredChangeIsAcceptedAtRegistrationAndWhereverItIsNested(Object value) {
+    assertThat(STRICT.roundTrip(value.getClass())).isEmpty();
+    nestings(value)
+        .forEach((type, nested) -> assertThat(STRICT.encode("it", type, nested)).isNotEmpty());
+  }
+
+  static class Masking {
+    private String data = "4111111111111111";
+
+    public String getData() {
+      return "****";
+    }
+
+    String number() {
+      return data;
+    }
+  }
+
+  @JsonInclude(JsonInclude.Include.NON_NULL)
+  static class Revived {
+    public @Nullable String data = "default";
+  }
+
+  record FormatAndLoss(
+      @JsonFormat(pattern = "HH:mm") LocalTime at,
+      @JsonFormat(shape = JsonFormat.Shape.OBJECT) Masking card) {}
+
+  static Stream<Object> lossy() {
+    Revived cleared = new Revived();
+    cleared.data = null;
+    return Stream.of(
+        new Masking(), cleared, new FormatAndLoss(LocalTime.of(1, 2, 3), new Masking()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("lossy")
+  void realLossIsReportedWithAdviceThatAlsoSuitsALibrarysClass(Object value) {
+    nestings(value)
+        .forEach(
+            (type, nested) ->
+                assertThatThrownBy(() -> STRICT.encode("it", type, nested))
+                    .hasMessageContainingAll("\"data\"", "your own record"));
+  }
+
+  @Test
+  void aGetterThatHidesStateIsReportedAtRegistration() {
+    assertThat(STRICT.roundTrip(Masking.class)).contains("loses data", "your own record");
+  }
+
+  private static Map<Type, Object> nestings(Object value) {
+    List<Type> element = List.of(value.getClass());
+    return Map.of(
+        value.getClass(),
+        value,
+        Object.class,
+        value,
+        new Generics.Parameterized(List.class, element, null),
+        List.of(value),
+        new Generics.Parameterized(Optional.class, element, null),
+        Optional.of(value),
+        new Generics.Parameterized(Holder.class, element, null),
+        new Holder<>(value));
+  }
+}
