@@ -1,7 +1,11 @@
 package io.raftoral.workflow.bytecode;
 
 import java.lang.classfile.Attributes;
+import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.util.List;
 
 /** Formats classes, calls and positions from class files as they appear in source code. */
 public final class SourceNames {
@@ -28,10 +32,11 @@ public final class SourceNames {
   public static String method(MethodModel method) {
     String name = method.methodName().stringValue();
     if (!name.startsWith("lambda$")) {
-      return name;
+      // Kotlin names a lambda run$lambda$0.
+      return name.contains("$lambda$") ? name.substring(0, name.indexOf("$lambda$")) : name;
     }
     int end = name.lastIndexOf('$');
-    String enclosingName = end > 7 ? name.substring(7, end) : name;
+    String enclosingName = end > 7 ? name.substring(7, end) : creatorOf(method);
     return enclosingName.equals("new")
         ? "<init>"
         : enclosingName.equals("static") ? "<clinit>" : enclosingName;
@@ -45,5 +50,24 @@ public final class SourceNames {
             .map(each -> each.sourceFile().stringValue())
             .orElse("");
     return position(ClassIndex.name(in.owner()), method(in.method()), file, line);
+  }
+
+  /** The Eclipse compiler only numbers its lambdas, so this searches for the enclosing method. */
+  private static String creatorOf(MethodModel lambda) {
+    String name = lambda.methodName().stringValue();
+    for (MethodModel other : lambda.parent().orElseThrow().methods()) {
+      for (var element : other.code().map(CodeModel::elementList).orElse(List.of())) {
+        if (element instanceof InvokeDynamicInstruction link
+            && !other.methodName().equalsString("$deserializeLambda$")
+            && link.bootstrapArgs().stream()
+                .anyMatch(
+                    each ->
+                        each instanceof DirectMethodHandleDesc body
+                            && body.methodName().equals(name))) {
+          return method(other);
+        }
+      }
+    }
+    return name;
   }
 }

@@ -10,6 +10,7 @@ import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeTransform;
 import java.lang.classfile.FieldModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
@@ -85,7 +86,7 @@ final class Bridges {
                   when method.methodName().equalsString(ConstantDescs.CLASS_INIT_NAME) -> {}
               case FieldModel field when field.flags().has(AccessFlag.STATIC) -> {}
               case MethodModel method when method.code().isPresent() -> {
-                MethodBridges bridges = new MethodBridges(twin, method, handles);
+                MethodBridges bridges = new MethodBridges(twin, method, handles, "raftoral");
                 builder.transformMethod(
                     method, java.lang.classfile.MethodTransform.transformingCode(bridges::accept));
               }
@@ -95,24 +96,49 @@ final class Bridges {
 
           @Override
           public void atEnd(ClassBuilder builder) {
-            for (BridgeMethod each : handles) {
-              builder.withMethodBody(
-                  each.name,
-                  each.type,
-                  ClassFile.ACC_PRIVATE | ClassFile.ACC_STATIC | ClassFile.ACC_SYNTHETIC,
-                  code -> {
-                    int slot = 0;
-                    for (ClassDesc parameter : each.type.parameterList()) {
-                      TypeKind kind = TypeKind.from(parameter);
-                      code.loadLocal(kind, slot);
-                      slot += kind.slotSize();
-                    }
-                    code.invokedynamic(each.target);
-                    code.return_(TypeKind.from(each.type.returnType()));
-                  });
-            }
+            addBridgeMethods(builder, handles);
           }
         });
+  }
+
+  /**
+   * Copies a static method of another class into {@code target}, with bridges, and then applies
+   * {@code next}.
+   */
+  void copy(
+      ClassBuilder builder,
+      ClassModel target,
+      MethodModel method,
+      String name,
+      CodeTransform next) {
+    List<BridgeMethod> handles = new ArrayList<>();
+    MethodBridges bridges = new MethodBridges(target, method, handles, name);
+    CodeTransform bridged = bridges::accept;
+    builder.withMethodBody(
+        name,
+        method.methodTypeSymbol(),
+        ClassFile.ACC_PRIVATE | ClassFile.ACC_STATIC | ClassFile.ACC_SYNTHETIC,
+        code -> code.transform(method.code().orElseThrow(), bridged.andThen(next)));
+    addBridgeMethods(builder, handles);
+  }
+
+  private static void addBridgeMethods(ClassBuilder builder, List<BridgeMethod> handles) {
+    for (BridgeMethod each : handles) {
+      builder.withMethodBody(
+          each.name,
+          each.type,
+          ClassFile.ACC_PRIVATE | ClassFile.ACC_STATIC | ClassFile.ACC_SYNTHETIC,
+          code -> {
+            int slot = 0;
+            for (ClassDesc parameter : each.type.parameterList()) {
+              TypeKind kind = TypeKind.from(parameter);
+              code.loadLocal(kind, slot);
+              slot += kind.slotSize();
+            }
+            code.invokedynamic(each.target);
+            code.return_(TypeKind.from(each.type.returnType()));
+          });
+    }
   }
 
   /** A bridge method that replaces an inaccessible method handle constant. */
@@ -147,13 +173,17 @@ final class Bridges {
   private final class MethodBridges {
     private final ClassModel twin;
     private final List<BridgeMethod> handles;
+    private final String namePrefix;
 
     // Elements are identified by index, because each pass creates new objects.
     private final Set<Integer> droppedIndexes = new HashSet<>();
     private final Set<Integer> bridgedConstructorCalls = new HashSet<>();
+    private final Set<Integer> unusedObjects = new HashSet<>();
     private int next;
 
-    MethodBridges(ClassModel twin, MethodModel method, List<BridgeMethod> handles) {
+    MethodBridges(
+        ClassModel twin, MethodModel method, List<BridgeMethod> handles, String namePrefix) {
+      this.namePrefix = namePrefix;
       this.twin = twin;
       this.handles = handles;
       plan(method.code().orElseThrow().elementList());
@@ -169,7 +199,12 @@ final class Bridges {
             int at = pending.pop();
             if (isInaccessible(method(call))) {
               droppedIndexes.add(at);
-              droppedIndexes.add(findDup(elements, at));
+              int dup = findDup(elements, at);
+              if (dup < 0) {
+                unusedObjects.add(i);
+              } else {
+                droppedIndexes.add(dup);
+              }
               bridgedConstructorCalls.add(i);
             }
           }
@@ -191,7 +226,8 @@ final class Bridges {
     }
 
     /**
-     * Returns the index of the {@code dup} instruction that javac emits directly after {@code new}.
+     * Returns the index of the {@code dup} instruction after {@code new}, or -1. The Eclipse
+     * compiler omits it if the object is not used.
      */
     private int findDup(List<CodeElement> elements, int at) {
       for (int i = at + 1; i < elements.size(); i++) {
@@ -202,9 +238,7 @@ final class Bridges {
           break;
         }
       }
-      throw new UnweavableException(
-          ClassIndex.shown(ClassIndex.name(twin))
-              + ": an object is created with bytecode that javac does not generate");
+      return -1;
     }
 
     private @Nullable Declared method(InvokeInstruction call) {
@@ -232,8 +266,12 @@ final class Bridges {
       }
       switch (element) {
         case FieldInstruction field -> field(code, field);
-        case InvokeInstruction call when bridgedConstructorCalls.contains(number) ->
-            code.invokedynamic(construct(call.owner().asSymbol(), call.typeSymbol()));
+        case InvokeInstruction call when bridgedConstructorCalls.contains(number) -> {
+          code.invokedynamic(construct(call.owner().asSymbol(), call.typeSymbol()));
+          if (unusedObjects.contains(number)) {
+            code.pop();
+          }
+        }
         case InvokeInstruction call when !isConstructor(call) -> {
           Declared declared = method(call);
           if (declared != null && isInaccessible(declared)) {
@@ -387,7 +425,8 @@ final class Bridges {
             default -> call(declared, handle.owner(), type, false);
           };
       BridgeMethod bridge =
-          new BridgeMethod("raftoral$bridge$" + handles.size(), target.invocationType(), target);
+          new BridgeMethod(
+              namePrefix + "$bridge$" + handles.size(), target.invocationType(), target);
       handles.add(bridge);
       return MethodHandleDesc.ofMethod(
           DirectMethodHandleDesc.Kind.STATIC,

@@ -16,8 +16,7 @@ final class FieldChecks {
 
   static {
     ADVICE_BY_MUTABLE_TYPE.put(
-        "java/util/Map",
-        "declare it as ReplicatedMap, or assign a new immutable value for every change");
+        "java/util/Map", "declare it as ReplicatedMap, or wrap an immutable map in a record");
     ADVICE_BY_MUTABLE_TYPE.put(
         "java/lang/Iterable",
         "declare it as ReplicatedList, or wrap an immutable value in a record");

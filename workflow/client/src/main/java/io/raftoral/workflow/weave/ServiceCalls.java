@@ -12,12 +12,14 @@ import java.lang.classfile.ClassModel;
 import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeElement;
+import java.lang.classfile.MethodModel;
 import java.lang.classfile.Opcode;
 import java.lang.classfile.TypeKind;
 import java.lang.classfile.constantpool.ClassEntry;
 import java.lang.classfile.constantpool.MethodHandleEntry;
 import java.lang.classfile.instruction.InvokeDynamicInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LineNumber;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDesc;
 import java.lang.constant.ConstantDescs;
@@ -60,6 +62,9 @@ public final class ServiceCalls {
 
   /** The generated methods that method references point to, and the call in each. */
   private final Map<DirectMethodHandleDesc, InvokeInstruction> adapters = new LinkedHashMap<>();
+
+  /** Kotlin's methods that supply default arguments, by the names of their copies in the caller. */
+  private final Map<String, MethodModel> defaultsCopies = new LinkedHashMap<>();
 
   ServiceCalls(ClassIndex index, ClassModel caller) {
     this(index, caller, new ClassWeaver(index));
@@ -129,17 +134,36 @@ public final class ServiceCalls {
         .toList();
   }
 
+  /**
+   * If Kotlin has generated this method to supply default arguments, returns its call of the
+   * declared method; otherwise null.
+   */
+  public static @Nullable InvokeInstruction callAfterDefaults(MethodModel method) {
+    String name = method.methodName().stringValue();
+    if (name.endsWith("$default") && method.code().isPresent()) {
+      for (CodeElement each : method.code().get().elementList().reversed()) {
+        if (each instanceof InvokeInstruction call && name.equals(call.name() + "$default")) {
+          return call;
+        }
+      }
+    }
+    return null;
+  }
+
+  private @Nullable Declared resolve(InvokeInstruction call) {
+    return index.resolve(
+        call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue());
+  }
+
   private @Nullable Declared effectOf(@Nullable InvokeInstruction call) {
     if (call == null
         || call.opcode() == Opcode.INVOKESPECIAL
         || ClassIndex.isPlatform(call.owner().asInternalName())) {
       return null;
     }
-    Declared callee =
-        index.resolve(
-            call.owner().asInternalName(), call.name().stringValue(), call.type().stringValue());
+    Declared callee = resolve(call);
     if (callee == null || !Annotated.has(callee.method(), "SideEffect")) {
-      return null;
+      return callee == null ? null : effectOf(callAfterDefaults(callee.method()));
     }
     String declaring = ClassIndex.name(callee.owner());
     boolean isWovenWithCaller =
@@ -163,16 +187,40 @@ public final class ServiceCalls {
         : classFile.transformClass(
             caller,
             ClassTransform.transformingMethodBodies(this::rewriteElement)
-                .andThen(ClassTransform.endHandler(this::addAdapters)));
+                .andThen(
+                    ClassTransform.endHandler(
+                        builder -> {
+                          addAdapters(builder);
+                          addDefaultsCopies(builder);
+                        })));
   }
 
   private void rewriteElement(CodeBuilder code, CodeElement element) {
+    rewriteElement(code, element, false);
+  }
+
+  private void rewriteElement(CodeBuilder code, CodeElement element, boolean isAfterDefaults) {
     InvokeInstruction call = callOf(element);
     Declared effect = effectOf(call);
     if (call == null || effect == null) {
       code.with(element);
     } else if (element instanceof InvokeDynamicInstruction reference) {
       redirect(code, reference, call);
+    } else if (!effect.method().methodName().equalsString(call.name().stringValue())) {
+      // Default arguments are workflow code, so the caller gets its own copy of what computes them.
+      MethodModel defaults = Objects.requireNonNull(resolve(call)).method();
+      String copy =
+          "raftoral$"
+              + call.owner().asInternalName().replace('/', '$')
+              + "$"
+              + call.name()
+              + Integer.toHexString(call.type().stringValue().hashCode());
+      defaultsCopies.put(copy, defaults);
+      code.invokestatic(
+          caller.thisClass().asSymbol(),
+          copy,
+          call.typeSymbol(),
+          caller.flags().has(AccessFlag.INTERFACE));
     } else {
       String owner = ClassIndex.name(effect.owner());
       String name = call.name().stringValue();
@@ -183,7 +231,7 @@ public final class ServiceCalls {
               Annotated.constant(annotation, "delivery", "").equals("AT_MOST_ONCE") ? 1 : 0)
           .invokestatic(
               HOOK,
-              "isStep",
+              isAfterDefaults ? "isStepAfterDefaults" : "isStep",
               MethodTypeDesc.of(
                   ConstantDescs.CD_boolean, ConstantDescs.CD_String, ConstantDescs.CD_boolean))
           .ifThenElse(
@@ -197,7 +245,7 @@ public final class ServiceCalls {
                           call.type().stringValue())),
               plain -> {
                 // A service that was woven at build time records its calls in either edition.
-                if (isInGroup && !ClassWeaver.isWoven(effect.owner())) {
+                if (isInGroup && !isAfterDefaults && !ClassWeaver.isWoven(effect.owner())) {
                   plain
                       .ldc(SourceNames.call(owner, name))
                       .invokestatic(
@@ -252,5 +300,26 @@ public final class ServiceCalls {
                 code.return_(TypeKind.from(type.returnType()));
               });
         });
+  }
+
+  private void addDefaultsCopies(ClassBuilder builder) {
+    // A default argument may need another copy.
+    for (int i = 0; i < defaultsCopies.size(); i++) {
+      var copy = List.copyOf(defaultsCopies.entrySet()).get(i);
+      new Bridges(index, Map.of())
+          .copy(
+              builder,
+              caller,
+              copy.getValue(),
+              copy.getKey(),
+              (code, element) -> {
+                // The line numbers belong to another source file.
+                if (element instanceof InvokeInstruction) {
+                  rewriteElement(code, element, true);
+                } else if (!(element instanceof LineNumber)) {
+                  code.with(element);
+                }
+              });
+    }
   }
 }

@@ -2,6 +2,7 @@ package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.wire.RunFeature;
 import org.jspecify.annotations.Nullable;
 
 /** Called by the code that {@link ServiceCalls} inserts. Not for use by applications. */
@@ -13,6 +14,18 @@ public final class ServiceHook {
     RunOfFormat run = currentRun();
     return run != null
         && (run.edition() == 2 || hasEditionTwoCode(run) && !run.hasSkipped(effect, atMostOnce));
+  }
+
+  /**
+   * Like {@link #isStep}, for a call with Kotlin's default arguments. If the lint was suppressed,
+   * release 0.6.0 made such a call without recording it.
+   */
+  public static boolean isStepAfterDefaults(String effect, boolean atMostOnce) {
+    RunOfFormat run = currentRun();
+    return run != null
+        && isStep(effect, atMostOnce)
+        && (RunFeature.DEFAULT_ARGUMENT_STEPS.isIn(run.format())
+            || !run.hasSkipped(effect, atMostOnce));
   }
 
   private static boolean hasEditionTwoCode(RunOfFormat run) {

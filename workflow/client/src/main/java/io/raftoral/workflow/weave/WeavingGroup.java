@@ -19,6 +19,7 @@ import java.util.Set;
 public final class WeavingGroup {
   private final ClassIndex index;
   private final Map<String, String> names = new LinkedHashMap<>();
+  private boolean isEditionTwo;
 
   private WeavingGroup(ClassIndex index) {
     this.index = index;
@@ -44,6 +45,7 @@ public final class WeavingGroup {
 
   private void collect(String workflow) {
     List<ClassModel> lineage = index.lineage(model(index, workflow));
+    isEditionTwo = ShapeReader.declaredEdition(lineage.getFirst()) == 2;
     int top = 0;
     for (int i = 0; i < lineage.size(); i++) {
       if (ClassWeaver.isPart(lineage.get(i))) {
@@ -51,7 +53,7 @@ public final class WeavingGroup {
       }
     }
     // An annotated superclass may already have a twin, whose own superclass cannot change.
-    if (top == 0 && ShapeReader.declaredEdition(lineage.getFirst()) == 2) {
+    if (top == 0 && isEditionTwo) {
       for (int i = 1; i < lineage.size(); i++) {
         top = new ServiceCalls(index, lineage.get(i)).effects().isEmpty() ? top : i;
       }
@@ -88,11 +90,33 @@ public final class WeavingGroup {
           found.add(owner);
         }
       } else if (entry instanceof ClassEntry mentioned
-          && extendsWoven(mentioned.asInternalName())) {
+          && (extendsWoven(mentioned.asInternalName())
+              || isBoundReference(mentioned.asInternalName()))) {
         found.add(mentioned.asInternalName());
       }
     }
     return found;
+  }
+
+  /**
+   * Whether Kotlin has generated this class for {@code ::method} or {@code service::effect}. Its
+   * constructor takes the receiver as an {@code Object}, so no descriptor reveals it.
+   */
+  private boolean isBoundReference(String name) {
+    ClassModel model = ClassIndex.isPlatform(name) ? null : index.find(name);
+    if (model == null
+        || !model.fields().isEmpty()
+        || !String.valueOf(ClassIndex.superName(model))
+            .matches("kotlin/jvm/internal/.*FunctionReference.*")) {
+      return false;
+    }
+    for (PoolEntry entry : model.constantPool()) {
+      if (entry instanceof MemberRefEntry member
+          && names.containsKey(member.owner().asInternalName())) {
+        return true;
+      }
+    }
+    return isEditionTwo && !new ServiceCalls(index, model).effects().isEmpty();
   }
 
   private boolean extendsWoven(String name) {

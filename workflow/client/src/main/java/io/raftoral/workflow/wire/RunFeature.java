@@ -61,7 +61,10 @@ public enum RunFeature {
   RUN_IN_TOKENS(Format.FIFTH),
 
   /** The run is only ever in the time-ordered expiry index, which may list its keys. */
-  EXPIRY_MANIFEST(Format.FIFTH);
+  EXPIRY_MANIFEST(Format.FIFTH),
+
+  /** Calls of services' side effects with Kotlin's default arguments are always steps. */
+  DEFAULT_ARGUMENT_STEPS(Format.SEVENTH);
 
   private final int since;
 

@@ -89,14 +89,33 @@ final class EffectVisibility {
           "@SideEffect "
               + SourceNames.call(call.owner().asInternalName(), call.name().stringValue());
       if (!visit.scan().isEffect(callee)) {
+        if (!isRewritten(visit.in()) && !isRewritten(callee) && suppliesDefaultsToEffect(callee)) {
+          visit.report(Rule.IO, what.replace("$default", "") + Advice.UNWOVEN_CALLER, line, true);
+        }
         if (overridesEffect(callee.owner(), callee.method())) {
           visit.report(Rule.IO, what + Advice.NOT_ON_DECLARED_TYPE, line, true);
         }
-      } else if (!isWoven(visit.in()) && !ServiceCalls.isRewritten(visit.in().owner())
+      } else if (!isRewritten(visit.in()) && !suppliesDefaultsToEffect(visit.in())
           || call.opcode() == Opcode.INVOKESPECIAL) {
         visit.report(Rule.IO, what + Advice.UNWOVEN_CALLER, line, true);
       }
     }
+  }
+
+  private boolean isRewritten(Declared caller) {
+    return isWoven(caller) || ServiceCalls.isRewritten(caller.owner());
+  }
+
+  private boolean suppliesDefaultsToEffect(Declared method) {
+    InvokeInstruction call = ServiceCalls.callAfterDefaults(method.method());
+    Declared callee =
+        call == null
+            ? null
+            : index.resolve(
+                call.owner().asInternalName(),
+                call.name().stringValue(),
+                call.type().stringValue());
+    return callee != null && Annotated.has(callee.method(), "SideEffect") && !isWoven(callee);
   }
 
   private boolean overridesEffect(ClassModel type, MethodModel method) {

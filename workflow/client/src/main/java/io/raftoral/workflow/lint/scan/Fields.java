@@ -134,8 +134,11 @@ final class Fields {
       return readStatic(
           visit, declaring, field, value, "static field " + displayName, isObject, line);
     }
+    // Another object may be a side effect's result. StateLint finds changes of the run's own
+    // objects.
+    boolean mayBeResult = !scan.isWorkflow(ClassIndex.name(declaring)) && receiver.holder() == null;
     String effect =
-        visit.inInitializer() || Annotated.has(field, "Replicated")
+        visit.inInitializer() || Annotated.has(field, "Replicated") || mayBeResult
             ? null
             : scan.effectVisibility().assigns(field, visit.in());
     if (effect != null) {

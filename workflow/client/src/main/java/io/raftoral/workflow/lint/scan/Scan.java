@@ -266,6 +266,25 @@ public final class Scan {
   }
 
   private void scanToFixedPoint(List<EntryPoint> entryPoints) {
+    Set<String> initialClasses = Set.copyOf(instantiated);
+    scanRounds(entryPoints);
+    // A second scan with rotated loops can only clear findings, so it rejects no released program.
+    Predicate<Finding> isUnordered = each -> each.rule() == Rule.UNORDERED;
+    if (findings.values().stream().anyMatch(isUnordered)) {
+      Scan rotated = new Scan(index, workflow, isApplication, calls);
+      codes.forEach(
+          (method, code) -> rotated.codes.put(method, LoopRotation.conditionsFirst(code)));
+      if (!rotated.codes.equals(codes)) {
+        rotated.instantiated.addAll(initialClasses);
+        rotated.scanRounds(entryPoints);
+        if (rotated.findings.values().stream().noneMatch(isUnordered)) {
+          findings.values().removeIf(isUnordered);
+        }
+      }
+    }
+  }
+
+  private void scanRounds(List<EntryPoint> entryPoints) {
     for (int round = 0; round < MAX_ROUNDS; round++) {
       outcomes.clear();
       visits.clear();
@@ -406,7 +425,10 @@ public final class Scan {
 
   /** Whether a method has code that runs as a part of the workflow. */
   boolean isScannable(Declared declared) {
-    return declared.method().code().isPresent() && !isEffect(declared);
+    // The Eclipse compiler caches the table of an enum switch in a static field.
+    return declared.method().code().isPresent()
+        && !isEffect(declared)
+        && !declared.method().methodName().stringValue().startsWith("$SWITCH_TABLE$");
   }
 
   /** The rule that a call breaks by its name alone, or null. */

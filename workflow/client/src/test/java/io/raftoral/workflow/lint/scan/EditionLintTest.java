@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class EditionLintTest {
-  private static final String STEPS =
+  static final String STEPS =
       """
 
       @SideEffect int charge() { return 1; } @SideEffect void refund() {} @SideEffect void send(String to) {}
