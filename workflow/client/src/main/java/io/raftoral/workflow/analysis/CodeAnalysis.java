@@ -82,8 +82,32 @@ public final class CodeAnalysis {
     }
     caughtWaits = trace.caughtWaits;
     order = trace.order;
+    addViews(trace, unrecorded);
     replayedState = queries(trace, event -> unrecorded.contains(event.target()));
-    mutatingQueries = queries(trace, StateEvent::changes).keySet();
+    replayedState.values().forEach(state -> addViews(trace, state)); mutatingQueries = queries(trace, StateEvent::changes).keySet();
+  }
+
+  /**
+   * Adds the fields that may be views of this unrecorded state, and the objects behind them.
+   */
+  private static void addViews(StateTrace trace, Set<Target> unrecorded) {
+    int before;
+    do {
+      before = unrecorded.size();
+      trace.backingState.forEach(
+          (field, backing) -> {
+            if (unrecorded.contains(field) || backing.stream().anyMatch(unrecorded::contains)) {
+              unrecorded.add(field);
+              backing.stream()
+                  .filter(
+                      each ->
+                          each.storage() == Storage.LOCAL
+                              || each.storage() == Storage.PLAIN_FIELD
+                                  && trace.mutableFields.contains(each))
+                  .forEach(unrecorded::add);
+            }
+          });
+    } while (unrecorded.size() > before);
   }
 
   private static Map<String, Set<Target>> queries(StateTrace trace, Predicate<StateEvent> test) {
@@ -92,7 +116,7 @@ public final class CodeAnalysis {
         .collect(
             Collectors.groupingBy(
                 event -> event.context().entry(),
-                Collectors.mapping(StateEvent::target, Collectors.toSet())));
+                Collectors.mapping(StateEvent::target, Collectors.toCollection(HashSet::new))));
   }
 
   /** Analyzes a registered type. Reads its class files on the first call. */

@@ -382,6 +382,13 @@ final class MethodTrace {
             .anyMatch(part -> !trace.isExact || trace.isOwned(part.target()))) {
       trace.mutableFields.add(target);
     }
+    if (context.role() == Role.CONSTRUCTOR
+        && target.storage() == Storage.PLAIN_FIELD
+        && !isImmutable(field.typeSymbol())) {
+      Set<Target> backing = trace.backingState.computeIfAbsent(target, _ -> new HashSet<>());
+      value.elements().only(Aliases.Part.class).forEach(each -> backing.add(each.target()));
+      value.only(Aliases.Loaded.class).forEach(each -> backing.add(each.target()));
+    }
     trace.arrays.assign(target, holdsImmutableElements(field.typeSymbol()) && isUnshared(value));
     assign(target, value);
   }

@@ -185,6 +185,21 @@ public final class StateRules {
     return trace.isComplete() ? trace.firstStep.unguardedReads(state) : Stream.empty();
   }
 
+  /** Whether the body of a side effect may be using an object while this event changes it. */
+  public boolean mayOverlapABody(StateEvent change) {
+    List<Set<StateEvent>> forks =
+        trace.forks.stream().filter(each -> each.contains(change)).toList();
+    // The main code's steps before and after a fork do not overlap it, but those of handlers may.
+    return trace.events.stream()
+        .filter(each -> each.context().role() == Role.BODY && each.target().equals(change.target()))
+        .anyMatch(
+            use ->
+                forks.isEmpty()
+                    || change.context().isHandler()
+                    || !use.context().entry().equals(change.context().entry())
+                    || forks.stream().anyMatch(fork -> fork.contains(use)));
+  }
+
   public boolean any(Kind kind) {
     return events.stream().anyMatch(each -> each.kind() == kind);
   }

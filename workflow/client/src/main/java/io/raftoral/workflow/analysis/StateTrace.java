@@ -58,6 +58,9 @@ public final class StateTrace {
   /** The plain fields in which the constructor stores a mutable object of the run's own. */
   public final Set<Target> mutableFields = new HashSet<>();
 
+  /** The objects and fields of which the constructor may have made each field a view. */
+  final Map<Target, Set<Target>> backingState = new HashMap<>();
+
   /** The objects that are stored in a field of another object. */
   final Set<Aliases.Alias> storedObjects = new HashSet<>();
 

@@ -25,6 +25,9 @@ final class Advice {
   /** Marks an annotation that works only on framework beans. */
   static final String OF_BEANS = ", which applies only to beans,";
 
+  /** Marks an object that cooperative branches change while a side effect may be using it. */
+  static final String WITH_A_BODY = " with a side effect";
+
   /** Marks what depends on a log level. */
   static final String GUARDED_BY_LOG_LEVEL = " only if ";
 
@@ -100,6 +103,10 @@ final class Advice {
               "use java.time with an explicit zone"),
           fix(
               Rule.THREAD,
+              ".*" + WITH_A_BODY,
+              "pass the side effect a copy, or combine the results of Workflow.all"),
+          fix(
+              Rule.THREAD,
               ".*parallel branches.*",
               "return it from the branch, and combine the results of Workflow.all"),
           fix(
@@ -157,6 +164,9 @@ final class Advice {
     }
     if (finding.what().contains(GUARDED_BY_LOG_LEVEL)) {
       return "nodes may have different log levels, so their replay would diverge from the journal";
+    }
+    if (finding.what().endsWith(WITH_A_BODY)) {
+      return "other branches run during the side effect, so the object can change while it is being read";
     }
     return finding.what().contains("parallel branches")
         ? "branches run on separate threads, so the order of changes differs between replicas"

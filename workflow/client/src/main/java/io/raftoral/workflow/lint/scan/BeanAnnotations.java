@@ -11,8 +11,10 @@ import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeModel;
 import java.lang.classfile.MethodModel;
 import java.lang.classfile.instruction.LineNumber;
+import java.lang.reflect.AccessFlag;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Reports proxy-based annotations such as {@code @Transactional} on workflow methods. They have no
@@ -47,6 +49,9 @@ final class BeanAnnotations {
           "PostConstruct",
           "PreDestroy");
 
+  private static final Set<String> INJECTIONS =
+      Set.of("Autowired", "Value", "Inject", "Resource", "PersistenceContext", "ConfigProperty");
+
   private BeanAnnotations() {}
 
   /** Checks a workflow class and its superclasses. */
@@ -55,32 +60,53 @@ final class BeanAnnotations {
       if (!scan.isApplication(ClassIndex.name(owner))) {
         continue;
       }
-      List<String> classAnnotations = beanAnnotations(owner);
+      List<String> classAnnotations = annotations(owner, NAMES);
       for (MethodModel method : owner.methods()) {
         Visit visit = Visit.entry(scan, new Declared(owner, method), false);
         boolean isFirst = method == owner.methods().getFirst();
         for (String each : isFirst ? classAnnotations : List.<String>of()) {
           visit.report(Rule.IO, each + Advice.OF_BEANS + " on the class", line(method), true);
         }
-        beanAnnotations(method)
+        annotations(method, NAMES)
             .forEach(each -> visit.report(Rule.IO, each + Advice.OF_BEANS, line(method), true));
       }
     }
   }
 
-  private static List<String> beanAnnotations(AttributedElement element) {
+  /**
+   * Describes the fields and setters that ask for injection. A constructor assigns the final
+   * fields.
+   */
+  static List<String> ignoredInjections(ClassModel owner) {
+    return Stream.concat(
+            owner.fields().stream()
+                .filter(field -> !field.flags().has(AccessFlag.FINAL))
+                .flatMap(
+                    field ->
+                        annotations(field, INJECTIONS).stream()
+                            .map(each -> each + " has no effect on " + field.fieldName())),
+            owner.methods().stream()
+                .filter(method -> !method.methodName().equalsString("<init>"))
+                .flatMap(
+                    method ->
+                        annotations(method, INJECTIONS).stream()
+                            .map(each -> each + " has no effect on " + method.methodName())))
+        .toList();
+  }
+
+  private static List<String> annotations(AttributedElement element, Set<String> names) {
     return element.findAttribute(Attributes.runtimeVisibleAnnotations()).stream()
         .flatMap(all -> all.annotations().stream())
         .map(Annotation::className)
         .map(name -> name.stringValue())
         .filter(name -> !name.startsWith("Lio/raftoral/"))
         .map(name -> name.replaceAll(".*[/$]|;", ""))
-        .filter(NAMES::contains)
+        .filter(names::contains)
         .map(name -> "@" + name)
         .toList();
   }
 
-  private static int line(MethodModel method) {
+  static int line(MethodModel method) {
     for (CodeElement each : method.code().map(CodeModel::elementList).orElse(List.of())) {
       if (each instanceof LineNumber number) {
         return number.line();

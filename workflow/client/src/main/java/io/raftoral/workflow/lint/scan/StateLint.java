@@ -109,16 +109,16 @@ public final class StateLint {
 
   /**
    * Removes the findings about state that branches share, if the branches take turns. The bodies of
-   * side effects still run in parallel, so findings about objects that they use remain.
+   * side effects still run in parallel, so findings about objects that they use meanwhile remain.
    */
   public List<Finding> withoutSafeSharing(List<Finding> findings) {
     if (!cooperative) {
       return findings;
     }
-    Set<Target> usedByBodies = rules.targets(each -> each.context().role() == Role.BODY);
+
     Set<String> unsafe =
         rules
-            .select(each -> each.changes() && usedByBodies.contains(each.target()))
+            .select(each -> each.changes() && rules.mayOverlapABody(each))
             .filter(each -> each.kind() == Kind.MUTATE || !each.target().isReplicated())
             .map(each -> ClassIndex.name(each.in().owner()) + ":" + each.line())
             .collect(Collectors.toSet());
@@ -127,6 +127,19 @@ public final class StateLint {
             each ->
                 !each.what().endsWith("parallel branches share")
                     || unsafe.contains(each.owner() + ":" + each.line()))
+        .map(
+            each ->
+                each.what().endsWith("parallel branches share")
+                    ? new Finding(
+                        each.rule(),
+                        each.owner(),
+                        each.method(),
+                        each.file(),
+                        each.line(),
+                        each.what() + Advice.WITH_A_BODY,
+                        each.path(),
+                        each.isWarnOnly())
+                    : each)
         .toList();
   }
 
@@ -138,6 +151,8 @@ public final class StateLint {
     checkCollectionsOfSideEffects();
     checkEffectWrites();
     checkCatches();
+    checkInjection();
+    checkUpdatesThatContinue();
     checkRepeatedMessages();
     if (edition == 2) {
       checkQueries();
@@ -264,6 +279,39 @@ public final class StateLint {
             .takeWhile(each -> !each.equals(write))
             .filter(each -> each.kind() == Kind.READ)
             .noneMatch(isTest);
+  }
+
+  private void checkInjection() {
+    ClassModel workflow = trace.workflow.isEmpty() ? null : trace.index.find(trace.workflow);
+    for (ClassModel owner :
+        workflow == null ? List.<ClassModel>of() : trace.index.lineage(workflow)) {
+      Declared constructor =
+          owner.methods().stream()
+              .filter(each -> each.methodName().equalsString("<init>"))
+              .map(each -> new Declared(owner, each))
+              .findFirst()
+              .orElse(null);
+      if (constructor != null && !Suppressions.allows(trace.index, constructor, Rule.IO)) {
+        for (String what : BeanAnnotations.ignoredInjections(owner)) {
+          add(
+              Rule.IO,
+              Enforcement.NEVER,
+              constructor,
+              BeanAnnotations.line(constructor.method()),
+              what,
+              "workflow objects are not beans; take the value as a constructor parameter");
+        }
+      }
+    }
+  }
+
+  private void checkUpdatesThatContinue() {
+    report(
+        Rule.WAIT,
+        Enforcement.NEVER,
+        rules.select(each -> each.is(Kind.CONTINUE_AS_NEW, Role.UPDATE)),
+        each -> "an update calls " + each.what(),
+        "that only fails the update; set a field, and continue as new in the entry method");
   }
 
   private void checkQueries() {
