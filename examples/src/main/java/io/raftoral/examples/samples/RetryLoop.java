@@ -4,15 +4,16 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A retry loop around an unreliable call, with its counter and result as replicated variables. The
- * run's owner makes the calls, and the other nodes shadow it. After a failover, the new owner
- * resumes in the same iteration with the same {@code retry_count}.
+ * A retry loop around an unreliable call, with its counter and last {@link Result} as replicated
+ * variables. The run's owner makes the calls, and the other nodes shadow it. After a failover, the
+ * new owner resumes in the same iteration with the same {@code retry_count}.
  *
  * <p>In application code, a side effect's retry policy does the same in one line.
  */
@@ -28,9 +29,23 @@ public final class RetryLoop {
 
   @Replicated private @Nullable String result;
 
+  @Replicated private @Nullable Result<String, Exception> last;
+
   RetryLoop(Api api) {
     this.api = api;
   }
+
+  /**
+   * The outcome of one call. Any sealed type can be a checkpoint, and an exception in it keeps its
+   * class.
+   */
+  public sealed interface Result<T, E> {}
+
+  /** A successful call. */
+  public record Ok<T, E>(T value) implements Result<T, E> {}
+
+  /** A failed call. */
+  public record Err<T, E>(E error) implements Result<T, E> {}
 
   /** The call that may fail. */
   @FunctionalInterface
@@ -68,20 +83,51 @@ public final class RetryLoop {
 
   /** The workflow. */
   public Answer run(Request request) throws Exception {
+    // Only this sample needs the marker: its earlier releases did not record the last result.
+    boolean recordsLast = Workflow.changed("last-result");
     while (result == null && retryCount <= request.maxRetries()) {
-      try {
-        result = callApi(request, retryCount);
-      } catch (Exception e) {
-        if (!Workflow.isStepFailure(e)) throw e;
-        retryCount++;
-        Workflow.sleep(Duration.ofMillis(request.backoffMs()));
+      Result<String, Exception> outcome = attempt(request);
+      if (recordsLast) {
+        last = outcome;
+      }
+      switch (outcome) {
+        case Ok(String response) -> result = response;
+        case Err<String, Exception> _ -> {
+          retryCount++;
+          Workflow.sleep(Duration.ofMillis(request.backoffMs()));
+        }
       }
     }
     return new Answer(result, retryCount);
   }
 
-  @SideEffect(name = "call-api")
+  /** Returns why the last call failed, or null if it did not. */
+  @Query
+  public @Nullable String lastError() {
+    return last instanceof Err(Exception error) ? error.toString() : null;
+  }
+
+  private Result<String, Exception> attempt(Request request) throws Exception {
+    try {
+      return new Ok<>(callApi(request, retryCount));
+    } catch (Exception e) {
+      if (!Workflow.isStepFailure(e)) throw e;
+      return new Err<>(e);
+    }
+  }
+
+  @SideEffect(name = "call-api", noOp = "onRecordedResponse")
   private String callApi(Request request, int retry) throws Exception {
     return api.call(Workflow.effect(), request, retry);
+  }
+
+  /**
+   * Only the owner calls the API. Shadows and replays read its response from the journal, and call
+   * this optional {@code noOp} method instead. It suits local bookkeeping, such as warming a cache,
+   * and must not change the workflow's fields.
+   */
+  void onRecordedResponse(String response) {
+    System.getLogger(RetryLoop.class.getName())
+        .log(System.Logger.Level.DEBUG, "read from the journal: {0}", response);
   }
 }

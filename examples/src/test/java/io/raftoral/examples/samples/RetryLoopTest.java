@@ -52,6 +52,7 @@ class RetryLoopTest {
                   answeringAfter(100), "weather", new RetryLoop.Request("http://api", 100, 2, 1));
 
       assertThat(run.result(TIMEOUT)).isEqualTo(new RetryLoop.Answer(null, 3));
+      assertThat(run.query("lastError", String.class)).isEqualTo("java.io.IOException: busy");
       assertThat(retries).containsExactly(0, 1, 2);
     }
   }

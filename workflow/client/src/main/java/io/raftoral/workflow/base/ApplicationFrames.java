@@ -48,6 +48,11 @@ public final class ApplicationFrames {
         .orElse("");
   }
 
+  /** Whether a frame is a line of the application's or its libraries' source code. */
+  public static boolean isApplicationLine(StackTraceElement frame) {
+    return frame.getLineNumber() > 0 && !LIBRARY.matcher(frame.getClassName()).matches();
+  }
+
   /** Formats a stack frame with its original class name. */
   public static String shown(StackTraceElement frame) {
     return withOriginalNames(frame.toString());

@@ -61,7 +61,8 @@ final class DeclaredChanges {
         || accessor.hasAnnotation(JsonFormat.class)
         || accessor.hasAnnotation(JsonSerialize.class)
         || !(value instanceof Record)
-            && property.hasGetter() && property.getGetter().getAnnotated().trySetAccessible()
+            && property.hasGetter()
+            && property.getGetter().getAnnotated().trySetAccessible()
             && Objects.deepEquals(accessor.getValue(value), accessor.getValue(copy))
             && isEncapsulated(field, accessor.getName());
   }

@@ -110,6 +110,9 @@ final class Elements extends ValueSerializerModifier {
     if (ImpliedAnnotations.isNamedLeaf(type)) {
       return new SelfNaming(serializer, bean.getType(), null);
     }
+    if (serializer instanceof ExceptionValues.Writer) {
+      return serializer;
+    }
     if (RoundTripCheck.isPartlyKept(type)) {
       return new Prepared(serializer, RoundTripCheck::whole);
     }

@@ -141,7 +141,7 @@ public final class ExceptionFields {
   /** Like {@link #make(Class, String, Map)}, but decodes the fields with a run's codec. */
   public static @Nullable Exception make(
       Class<? extends Exception> type,
-      String message,
+      @Nullable String message,
       Map<String, String> json,
       Payloads payloads) {
     try {

@@ -405,6 +405,10 @@ final class LostState {
 
   private @Nullable String compareObjects(Object value, Object copy, Supplier<String> problem) {
     Class<?> type = value.getClass();
+    if (payloads.rebuilds(type)) {
+      // As for a thrown exception, what cannot be rebuilt is only a warning.
+      return null;
+    }
     if (type != copy.getClass() && mentions(declared, GENERAL)) {
       return problem
           .get()

@@ -12,6 +12,7 @@ import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.StreamReadFeature;
 import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.JacksonModule;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.SerializationContext;
 import tools.jackson.databind.SerializationFeature;
@@ -45,13 +46,19 @@ final class Mappers {
   /** For runs of newer formats, in which values survive a round trip unchanged. */
   static final JsonMapper PRESENT = lossless(new ImpliedAnnotations(false, false));
 
+  /** From format 7 on, exceptions in values also keep their classes. */
+  static final JsonMapper SEVENTH =
+      lossless(new ImpliedAnnotations(false, false), ExceptionValues.module());
+
   /** For clients, whose values any release may read. */
-  static final JsonMapper REQUESTS = lossless(new ImpliedAnnotations(false, true));
+  static final JsonMapper REQUESTS =
+      lossless(new ImpliedAnnotations(false, true), ExceptionValues.module());
 
   private Mappers() {}
 
-  private static JsonMapper lossless(ImpliedAnnotations implied) {
+  private static JsonMapper lossless(ImpliedAnnotations implied, JacksonModule... additions) {
     return currentFormatBuilder(implied)
+        .addModules(additions)
         .addModules(
             SetterlessProperties.module(), ImpliedCreators.module(), ProtobufMessages.module())
         .addModules(ApplicationModules.all())

@@ -46,6 +46,9 @@ public final class Payloads {
   /** The first format whose runs read back everything that the JSON contains. */
   private static final int LOSSLESS_FORMAT = 6;
 
+  /** The first format whose runs use {@link ExceptionValues}. */
+  private static final int EXCEPTIONS_FORMAT = 7;
+
   /** The maximum length of a property path in an error. A cyclic value has an endless path. */
   private static final int MAX_PATH = 12;
 
@@ -68,6 +71,7 @@ public final class Payloads {
   private static final Payloads FIRST = new Payloads(Mappers.FIRST, OnLoss.IGNORE);
   private static final Payloads SECOND = new Payloads(Mappers.SECOND, OnLoss.IGNORE);
   private static final Payloads PRESENT = new Payloads(Mappers.PRESENT, OnLoss.WARN);
+  private static final Payloads SEVENTH = new Payloads(Mappers.SEVENTH, OnLoss.WARN);
   private static final Payloads REQUESTS = new Payloads(Mappers.REQUESTS, OnLoss.WARN);
 
   /** What encoding does with a value that would not be read back as it is. */
@@ -114,6 +118,9 @@ public final class Payloads {
    *     copied it from an older run
    */
   public static Payloads of(int format, boolean hasCorrections) {
+    if (hasCorrections && format >= EXCEPTIONS_FORMAT) {
+      return SEVENTH;
+    }
     return format == FIRST_FORMAT ? FIRST : hasCorrections ? PRESENT : SECOND;
   }
 
@@ -190,6 +197,11 @@ public final class Payloads {
     }
   }
 
+  /** Whether this is an exception class that this codec stores by its name and fields. */
+  boolean rebuilds(Class<?> type) {
+    return ExceptionValues.handles(type) && isLossless() && !mapper.equals(Mappers.PRESENT);
+  }
+
   /** Whether this codec reads the properties that have no setter or creator parameter. */
   boolean isLossless() {
     return onLoss != OnLoss.IGNORE;
@@ -218,7 +230,10 @@ public final class Payloads {
       if (value == null || type == Void.class || this != FIRST && isGeneralType(type)) {
         return plain.writeValueAsBytes(value);
       }
-      String lost = this == FIRST ? null : RoundTripCheck.sliced(type, value.getClass());
+      String lost =
+          this == FIRST || rebuilds(value.getClass())
+              ? null
+              : RoundTripCheck.sliced(type, value.getClass());
       if (lost != null) {
         throw new PayloadException(what + " cannot be written as JSON: " + lost);
       }
@@ -485,6 +500,9 @@ public final class Payloads {
   public String roundTrip(Type type) {
     JavaType valueType = mapper.constructType(type);
     Object sample = SampleValues.of(type);
+    if (rebuilds(valueType.getRawClass())) {
+      return "";
+    }
     try {
       if (sample == null) {
         // Any JSON object reveals whether the type can be decoded at all.

@@ -83,6 +83,16 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
       return current.equals(recorded)
           || current instanceof String && recorded instanceof String && current.equals(reencoded);
     }
+    if (properties.containsKey(ExceptionValues.CLASS)) {
+      if (!others.containsKey(ExceptionValues.CLASS)) {
+        // A restart has copied the entry from a run of an older format.
+        return Objects.equals(
+            properties.get(ExceptionValues.MESSAGE), others.get(ExceptionValues.MESSAGE));
+      }
+      // Line numbers change with every deployment.
+      properties.remove(ExceptionValues.STACK_TRACE);
+      others.remove(ExceptionValues.STACK_TRACE);
+    }
     Class<?> bean = beans.get(path);
     if (bean != null && !properties.keySet().equals(others.keySet())) {
       others = BeanProperties.of(bean).resolve(others);

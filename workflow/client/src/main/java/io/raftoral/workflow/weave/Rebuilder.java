@@ -2,12 +2,11 @@ package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.payload.ExceptionFactory;
 import io.raftoral.workflow.payload.ExceptionFields;
 import io.raftoral.workflow.payload.ExceptionFields.RestrictedJvmException;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.RunFeature;
-import java.lang.reflect.Constructor;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Modifier;
 import java.util.Map;
 import java.util.Set;
@@ -207,58 +206,7 @@ final class Rebuilder {
     if (type == null) {
       return null;
     }
-    try {
-      Throwable rebuilt =
-          fields == null
-              ? null
-              : ExceptionFields.make(
-                  type, message == null ? "" : message, usable(type, fields), payloads);
-      boolean hasFields = rebuilt != null;
-      if (rebuilt == null) {
-        rebuilt = make(type, new Class<?>[] {String.class}, message);
-      }
-      if (rebuilt == null) {
-        rebuilt = make(type, new Class<?>[] {String.class, Throwable.class}, message, cause);
-      }
-      if (rebuilt == null) {
-        rebuilt = make(type, new Class<?>[0]);
-      }
-      if (rebuilt != null
-          && !hasFields
-          && fields != null
-          && !ExceptionFields.restore(rebuilt, fields, payloads)
-          && isFirstWarning(name)) {
-        LOG.warn(
-            "{} reaches workflow code without some of its field values: a field is not serializable, the fields exceed 64 KiB, or its module is not open."
-                + " Do not read those fields there, or throw your own exception with serializable fields from the side effect",
-            name);
-      }
-      if (rebuilt != null && rebuilt.getCause() == null && cause != null) {
-        tryInitCause(rebuilt, cause);
-      }
-      return rebuilt;
-    } catch (ReflectiveOperationException | LinkageError e) {
-      return null;
-    }
-  }
-
-  private static void tryInitCause(Throwable rebuilt, Throwable cause) {
-    try {
-      rebuilt.initCause(cause);
-    } catch (IllegalStateException sealed) {
-      // The constructor has already initialized the cause.
-    }
-  }
-
-  private static @Nullable Throwable make(
-      Class<? extends Exception> type, Class<?>[] parameters, @Nullable Object... arguments)
-      throws ReflectiveOperationException {
-    try {
-      Constructor<? extends Exception> constructor = type.getDeclaredConstructor(parameters);
-      constructor.setAccessible(true);
-      return constructor.newInstance(arguments);
-    } catch (NoSuchMethodException | InvocationTargetException | RuntimeException otherwise) {
-      return null;
-    }
+    return ExceptionFactory.create(
+        type, message, fields, each -> usable(type, each), cause, payloads);
   }
 }

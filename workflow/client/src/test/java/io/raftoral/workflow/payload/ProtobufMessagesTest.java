@@ -79,6 +79,8 @@ class ProtobufMessagesTest {
   @Test
   void unknownBinaryFieldsAreDropped() throws Exception {
     Mixin older = Mixin.parseFrom(API.toByteArray());
-    assertThat(PAYLOADS.decode("it", Mixin.class, PAYLOADS.encode("it", Mixin.class, older))).isNotEqualTo(older).isEqualTo(Mixin.newBuilder().setName(older.getName()).setRoot(older.getRoot()).build());
+    assertThat(PAYLOADS.decode("it", Mixin.class, PAYLOADS.encode("it", Mixin.class, older)))
+        .isNotEqualTo(older)
+        .isEqualTo(Mixin.newBuilder().setName(older.getName()).setRoot(older.getRoot()).build());
   }
 }

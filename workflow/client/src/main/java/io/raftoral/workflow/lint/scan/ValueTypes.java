@@ -159,9 +159,10 @@ final class ValueTypes {
     return ofBean(model);
   }
 
-  /** Whether a class is a protobuf message, or a Jackson module may read it. */
+  /** Whether a class is a protobuf message or an exception, or a Jackson module may read it. */
   static boolean hasOwnMapping(ClassIndex index, String name) {
     return index.isSubtype(name, "com/google/protobuf/Message")
+        || index.isSubtype(name, "java/lang/Exception")
         || index.source().hasUnloadedJacksonModules()
         || ApplicationModules.reads(name.replace('/', '.'));
   }
