@@ -69,7 +69,14 @@ public final class HostLibraries {
       // Generated map fields need this class since 3.25, but load it only for reflection.
       load("com.google.protobuf.MapFieldReflectionAccessor");
       return ProtobufProbe.roundTrips();
-    } catch (ClassNotFoundException | LinkageError incompatible) {
+    } catch (ClassNotFoundException tooOld) {
+      return false;
+    } catch (LinkageError failed) {
+      // Other causes, such as a missing Raftoral jar or JDK module, explain themselves.
+      if (!(failed instanceof VerifyError || failed instanceof IncompatibleClassChangeError)
+          && !String.valueOf(failed.getMessage()).startsWith("com/google/protobuf/")) {
+        throw failed;
+      }
       return false;
     }
   }
