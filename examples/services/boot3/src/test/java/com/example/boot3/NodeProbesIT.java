@@ -47,6 +47,7 @@ class NodeProbesIT {
             "raftoral.node=" + name,
             "raftoral.data-dir=" + directory.resolve(name),
             "raftoral.replay-check=enforce",
+            "raftoral.transactions.create-tables=true",
             "logging.file.name=" + directory.resolve("log"),
             "management.endpoint.health.probes.enabled=true")
         .properties(settings)

@@ -36,7 +36,7 @@ final class Boot3ProbesAutoConfiguration {
   SmartInitializingSingleton raftoralBoot3Warning(ObjectProvider<NodeAvailability> availability) {
     return () ->
         LOG.warn(
-            "This Raftoral node runs on Spring Boot {}. The readiness and liveness probes {}. The raftoral health component, transactions and the test starter need Spring Boot 4",
+            "This Raftoral node runs on Spring Boot {}. The readiness and liveness probes {}. The raftoral health component and the test starter need Spring Boot 4",
             SpringBootVersion.getVersion(),
             availability.getIfAvailable() != null
                 ? "include the node"

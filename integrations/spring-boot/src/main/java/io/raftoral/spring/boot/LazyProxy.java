@@ -1,5 +1,7 @@
 package io.raftoral.spring.boot;
 
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.node.MetricsSource;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.function.Supplier;
@@ -17,7 +19,11 @@ final class LazyProxy {
     Object proxy =
         Proxy.newProxyInstance(
             type.getClassLoader(),
-            new Class<?>[] {type},
+
+            // RaftoralMetrics needs the second interface.
+            type == RaftoralNode.class
+                ? new Class<?>[] {type, MetricsSource.class}
+                : new Class<?>[] {type},
             (self, method, arguments) ->
                 switch (method.getName()) {
                   case "equals" -> self == arguments[0];

@@ -14,8 +14,11 @@ import org.springframework.context.annotation.Bean;
  */
 @AutoConfiguration(
     after = RaftoralAutoConfiguration.class,
-    afterName =
-        "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration")
+    afterName = {
+      "org.springframework.boot.micrometer.metrics.autoconfigure.CompositeMeterRegistryAutoConfiguration",
+      // The name of the same class in Spring Boot 3.
+      "org.springframework.boot.actuate.autoconfigure.metrics.CompositeMeterRegistryAutoConfiguration"
+    })
 @ConditionalOnClass({MeterRegistry.class, RaftoralMetrics.class})
 @ConditionalOnBean({MeterRegistry.class, NodeLifecycle.class})
 public final class RaftoralMetricsAutoConfiguration {
