@@ -6,6 +6,7 @@ import io.raftoral.workflow.NodeBuilder;
 import io.raftoral.workflow.ObjectStore;
 import io.raftoral.workflow.export.JdbcExporter;
 import io.raftoral.workflow.export.JsonLinesExporter;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.DisposableBean;
@@ -16,6 +17,9 @@ import org.springframework.beans.factory.ListableBeanFactory;
  * bean under its bean name.
  */
 final class ExporterSetup implements NodeBuilderCustomizer, DisposableBean {
+  /** The test starter's bean, which may supply a store to use instead of the configured one. */
+  private static final String TEST_STORE = "raftoralTestExportStore";
+
   private final ExportProperties.Jdbc jdbc;
   private final ListableBeanFactory beans;
   private final @Nullable ObjectStore jsonLinesStore;
@@ -23,7 +27,12 @@ final class ExporterSetup implements NodeBuilderCustomizer, DisposableBean {
   ExporterSetup(ExportProperties properties, ListableBeanFactory beans) {
     this.beans = beans;
     jdbc = properties.jdbc();
-    jsonLinesStore = properties.jsonLines().open("raftoral.export.json-lines");
+    jsonLinesStore =
+        beans.containsBean(TEST_STORE)
+                && beans.getBean(TEST_STORE, Supplier.class).get()
+                    instanceof ObjectStore replacement
+            ? replacement
+            : properties.jsonLines().open("raftoral.export.json-lines");
   }
 
   @Override

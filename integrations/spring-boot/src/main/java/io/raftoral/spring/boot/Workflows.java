@@ -3,6 +3,7 @@ package io.raftoral.spring.boot;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotated.Registration;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.base.TestOutput;
 import io.raftoral.workflow.lint.LintPolicy;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -60,9 +61,17 @@ public final class Workflows {
     Set<String> namesFromBeans = new HashSet<>();
     types.forEach(type -> namesFromBeans.add(type.name() + " " + type.version()));
     ConstructorArguments arguments = new ConstructorArguments(beans);
-    for (String name : classes()) {
-      Class<?> workflow = ClassUtils.resolveClassName(name, beans.getBeanClassLoader());
-      if (!namesFromBeans.contains(nameOf(workflow))) {
+    List<Class<?>> classes =
+        classes().stream()
+            .<Class<?>>map(name -> ClassUtils.resolveClassName(name, beans.getBeanClassLoader()))
+            .toList();
+    for (Class<?> workflow : classes) {
+      // Tests keep a workflow's previous code under the same name, to test a deployment.
+      boolean isPreviousCode =
+          isTestClass(workflow)
+              && classes.stream()
+                  .anyMatch(other -> nameOf(other).equals(nameOf(workflow)) && !isTestClass(other));
+      if (!isPreviousCode && !namesFromBeans.contains(nameOf(workflow))) {
         types.add(Registration.of(workflow, true, lint, arguments.of(workflow)));
       }
     }
@@ -91,5 +100,9 @@ public final class Workflows {
     return (annotation.name().isEmpty() ? workflow.getSimpleName() : annotation.name())
         + " "
         + annotation.version();
+  }
+
+  private static boolean isTestClass(Class<?> type) {
+    return TestOutput.contains(type.getResource(ClassUtils.getClassFileName(type)));
   }
 }

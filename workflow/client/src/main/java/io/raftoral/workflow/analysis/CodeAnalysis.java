@@ -84,12 +84,11 @@ public final class CodeAnalysis {
     order = trace.order;
     addViews(trace, unrecorded);
     replayedState = queries(trace, event -> unrecorded.contains(event.target()));
-    replayedState.values().forEach(state -> addViews(trace, state)); mutatingQueries = queries(trace, StateEvent::changes).keySet();
+    replayedState.values().forEach(state -> addViews(trace, state));
+    mutatingQueries = queries(trace, StateEvent::changes).keySet();
   }
 
-  /**
-   * Adds the fields that may be views of this unrecorded state, and the objects behind them.
-   */
+  /** Adds the fields that may be views of this unrecorded state, and the objects behind them. */
   private static void addViews(StateTrace trace, Set<Target> unrecorded) {
     int before;
     do {

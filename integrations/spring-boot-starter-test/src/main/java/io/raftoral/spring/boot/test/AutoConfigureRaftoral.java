@@ -21,5 +21,17 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Inherited
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
-@ExtendWith(SimulatedClusterParameter.class)
-public @interface AutoConfigureRaftoral {}
+@ExtendWith({SimulatedClusterParameter.class, RunReset.class})
+public @interface AutoConfigureRaftoral {
+  /**
+   * Whether all runs of the node are terminated and deleted before each test, so that tests can
+   * reuse workflow IDs. Schedules and queues stay.
+   */
+  boolean resetRuns() default false;
+
+  /**
+   * Whether a {@code SimulatedCluster} parameter gets the workflow and client interceptor beans, as
+   * the node does.
+   */
+  boolean simulateInterceptors() default false;
+}

@@ -3,12 +3,15 @@ package io.raftoral.spring.boot.test;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.spring.boot.TaskHandlers;
 import io.raftoral.spring.boot.Workflows;
+import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.WorkflowInterceptor;
 import io.raftoral.workflow.WorkflowType;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
+import org.springframework.test.context.TestContextAnnotationUtils;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
 /** Opens a simulated cluster for test methods that ask for one. */
@@ -38,6 +41,20 @@ final class SimulatedClusterParameter implements ParameterResolver, AfterEachCal
     SpringExtension.getApplicationContext(context)
         .getBeanProvider(PayloadStore.class)
         .ifAvailable(builder::payloadStore);
+    AutoConfigureRaftoral options =
+        TestContextAnnotationUtils.findMergedAnnotation(
+            context.getRequiredTestClass(), AutoConfigureRaftoral.class);
+    if (options != null && options.simulateInterceptors()) {
+      var beans = SpringExtension.getApplicationContext(context);
+      beans
+          .getBeanProvider(WorkflowInterceptor.class)
+          .orderedStream()
+          .forEach(builder::interceptor);
+      beans
+          .getBeanProvider(ClientInterceptor.class)
+          .orderedStream()
+          .forEach(builder::clientInterceptor);
+    }
     SimulatedCluster cluster = builder.build().open();
     context.getStore(NAMESPACE).put(SimulatedCluster.class, cluster);
     return cluster;

@@ -8,6 +8,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
@@ -61,6 +62,12 @@ record TestNodeCustomizer() implements ContextCustomizer {
           .addLast(
               new MapPropertySource("raftoral-test-defaults", Map.of("raftoral.cluster", "test")));
       TestPayloadStore.registerIfConfigured(context);
+      context
+          .getBeanFactory()
+          .registerSingleton(
+              TestExportStore.BEAN,
+              new TestExportStore(
+                  environment, List.of(configuration.getActiveProfiles()), node.exportDirectory()));
       context.getBeanFactory().registerSingleton(BEAN, node);
       // Spring destroys a manually registered singleton only if it is also registered as
       // disposable.
@@ -96,6 +103,11 @@ record TestNodeCustomizer() implements ContextCustomizer {
     @Override
     public void destroy() throws IOException {
       FileSystemUtils.deleteRecursively(directory);
+      FileSystemUtils.deleteRecursively(exportDirectory());
+    }
+
+    Path exportDirectory() {
+      return directory.resolveSibling(directory.getFileName() + "-export");
     }
   }
 }

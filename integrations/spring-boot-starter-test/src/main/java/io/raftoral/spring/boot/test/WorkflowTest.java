@@ -11,6 +11,7 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.test.autoconfigure.OverrideAutoConfiguration;
 import org.springframework.boot.test.context.filter.annotation.TypeExcludeFilters;
 import org.springframework.context.annotation.ComponentScan.Filter;
+import org.springframework.core.annotation.AliasFor;
 import org.springframework.test.context.BootstrapWith;
 import org.springframework.test.context.junit.jupiter.SpringExtension;
 
@@ -43,4 +44,18 @@ public @interface WorkflowTest {
 
   /** Filters that select components to exclude from the application context. */
   Filter[] excludeFilters() default {};
+
+  /**
+   * Whether all runs of the node are terminated and deleted before each test, so that tests can
+   * reuse workflow IDs. Schedules and queues stay.
+   */
+  @AliasFor(annotation = AutoConfigureRaftoral.class)
+  boolean resetRuns() default false;
+
+  /**
+   * Whether a {@code SimulatedCluster} parameter gets the workflow and client interceptor beans, as
+   * the node does.
+   */
+  @AliasFor(annotation = AutoConfigureRaftoral.class)
+  boolean simulateInterceptors() default false;
 }

@@ -14,7 +14,7 @@ import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
 @TestPropertySource(properties = "raftoral.payload-store.directory=only-in-production")
-@WorkflowTest
+@WorkflowTest(resetRuns = true, simulateInterceptors = true)
 class WorkflowSliceTest {
   @MockitoBean private Bank bank;
   @Autowired private RaftoralClient client;

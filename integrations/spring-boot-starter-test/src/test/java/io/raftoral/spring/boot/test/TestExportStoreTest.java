@@ -1,0 +1,44 @@
+package io.raftoral.spring.boot.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.boot.env.PropertiesPropertySourceLoader;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.io.FileSystemResource;
+import org.springframework.test.context.support.TestPropertySourceUtils;
+
+class TestExportStoreTest {
+  @TempDir private Path directory;
+
+  @ParameterizedTest
+  @CsvSource({
+    "target/classes/application.properties, other, true",
+    "target/classes/application.properties, raftoral.export.json-lines.s3.endpoint, false",
+    "target/classes/application.properties, shop.bucket, false",
+    "target/classes/application-ci.properties, other, false",
+    "target/test-classes/application.properties, other, false",
+    "build/resources/main/application.properties, other, true",
+    "build/resources/test/application.properties, other, false"
+  })
+  void onlyTheApplicationsOwnLocationIsReplaced(
+      String name, String testProperty, boolean isReplaced) throws IOException {
+    Path file = directory.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, "raftoral.export.jsonLines.s3.bucket=${shop.bucket:orders}");
+    StandardEnvironment environment = new StandardEnvironment();
+    new PropertiesPropertySourceLoader()
+        .load("file", new FileSystemResource(file))
+        .forEach(environment.getPropertySources()::addLast);
+    TestPropertySourceUtils.addInlinedPropertiesToEnvironment(environment, testProperty + "=x");
+
+    assertThat(new TestExportStore(environment, List.of("ci"), directory).get() != null)
+        .isEqualTo(isReplaced);
+  }
+}
