@@ -1,5 +1,8 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.base.HistoryFacts;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -25,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class StepPurge {
   private static final int PAGE_SIZE = 1_000;
+private static final long LATEST = 0;
+private static final Set<RunStatus> RETRYABLE = Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT, RunStatus.CANCELLED);
 
   /** How long a partitioned node may still attempt a step of a finished run. */
   private static final Duration LATE_STEP_GRACE = Duration.ofHours(1);
@@ -43,7 +48,9 @@ final class StepPurge {
    */
   private final Map<StepKey.Run, @Nullable Long> endTimesByRun = new HashMap<>();
 
-  private record Candidate(String key, @Nullable Long runEndedMs) {}
+  private final Map<StepKey.Run, Set<String>> retriedKeysByRun = new HashMap<>();
+
+private record Candidate(String key, @Nullable Long runEndedMs) {}
 
   StepPurge(TransactionScope scope, RaftoralClient client, Instant oldestBackup) {
     this.scope = scope;
@@ -85,7 +92,7 @@ final class StepPurge {
           // Confirm with the cluster: another cluster's purge may have stored the end time, and in
           // release 0.3.0 a purge also marked the open runs of other clusters with the same name as
           // ended.
-          if (runEndMs(each.key()) != null) {
+          if (runEndMs(each.key()) != null && !isNeededByRetry(each.key())) {
             keysToDelete.add(each.key());
           }
         } else if (endMs != null && each.runEndedMs() == null) {
@@ -99,7 +106,7 @@ final class StepPurge {
         return deleted;
       }
       last = page.getLast().key();
-      endTimesByRun.clear();
+      endTimesByRun.clear();retriedKeysByRun.clear();
     }
   }
 
@@ -136,12 +143,44 @@ final class StepPurge {
   }
 
   private @Nullable Long runEndMs(StepKey.Run run) {
-    try {
-      Instant endedAt = client.describe(run.workflowId(), run.number()).summary().endedAt();
-      return endedAt == null ? null : endedAt.toEpochMilli();
-    } catch (RefusedException refused) {
-      if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) {
-        return System.currentTimeMillis();
+    RunSummary found = find(run.workflowId(), run.number());
+if (found == null) { return System.currentTimeMillis(); }
+Instant endedAt = found.endedAt();
+return endedAt == null ? null : endedAt.toEpochMilli();
+}
+
+private boolean isNeededByRetry(String key) {
+ return retriedKeysByRun.computeIfAbsent(Objects.requireNonNull(StepKey.run(key)), this::retriedKeys).contains(key);
+}
+
+/**
+ * Returns the keys that {@link RaftoralClient#retryStep} has passed on from a run, or still may,
+ * also after a restore. A step can have a row although it failed, if its commit was in doubt.
+ */
+private Set<String> retriedKeys(StepKey.Run source) {
+ String id = source.workflowId();
+ Set<String> keys = new HashSet<>();
+ RunSummary run = find(id, source.number());
+ if (run == null) { run = find(id, LATEST); }
+ while (run != null) {
+  boolean failed = RETRYABLE.contains(run.status());
+  RunSummary next = failed && run.successor() != 0 ? find(id, run.successor()) : null;
+  if (next == null && failed && run.successor() != 0) { next = find(id, LATEST); }
+  Instant endedAt = run.endedAt();
+  boolean retryable = failed && (next == null || next.startedAt().toEpochMilli() >= cutoffMs);
+  if (run.run() == source.number()) {
+   if (retryable) { client.history(id, run.run()).filter(entry -> entry.kind().equals("effect") && !HistoryFacts.isSuccess(entry.value())).forEach(entry -> keys.add(StepKey.of(entry.key()))); }
+  } else if ((retryable || endedAt == null || endedAt.toEpochMilli() >= cutoffMs) && client.historyDetails(id, run.run() + ".", 1) instanceof HistoryFacts facts) {
+   facts.inheritedKeys().forEach(key -> keys.add(StepKey.of(key)));
+  }
+  run = next != null && next.run() > run.run() ? next : null;
+ }
+ return keys;
+}
+
+private @Nullable RunSummary find(String id, long run) {
+ try { return (run == LATEST ? client.describe(id) : client.describe(id, run)).summary(); } catch (RefusedException refused) {
+      if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) { return null;
       }
       throw refused;
     }

@@ -49,8 +49,17 @@ final class RestartJournal {
 
     boolean retrying;
 
+/** Whether no further attempt follows. */
+boolean exhausted;
+
     /** Whether an attempt timed out or has an unknown outcome, and was not compensated. */
     boolean mayHaveSucceeded;
+
+/** Whether a failed attempt was neither rejected nor compensated. */
+boolean unsettled;
+
+/** The lowest restart position that keeps its first attempt. */
+long first;
 
     /** The position at which the code received this child's failure; 0 if it did not. */
     long childFailedAt;
@@ -62,8 +71,8 @@ final class RestartJournal {
     @Nullable Step next;
 
     Step(HistoryEntry entry, RestartFacts facts, long position) {
-      this.facts = facts;
-      this.position = position;
+      this.facts = facts;exhausted = facts.getLastAttempt();
+      this.position = position;first = position;
       branch = entry.branch();
       kind = entry.kind();
       name = entry.name();
@@ -74,7 +83,7 @@ final class RestartJournal {
 
     void undo() {
       state = state == State.DONE ? State.UNDONE : state;
-      mayHaveSucceeded = false;
+      mayHaveSucceeded = false;unsettled = false;
     }
 
     RestartPlan.Step preview() {
@@ -175,19 +184,22 @@ final class RestartJournal {
       case "child-end" -> {
         childEnds.put(entry.name(), position);
         Step child = children.get(entry.name());
-        if (child != null && !isSuccess(entry.value())) {
+        if (child != null && !HistoryFacts.isSuccess(entry.value())) {
           child.childFailedAt = position;
         }
       }
       case "branch-end", "answer" -> {
         if (!branch.isEmpty()) {
-          branchFailed.put(branch, !isSuccess(entry.value()));
+          branchFailed.put(branch, !HistoryFacts.isSuccess(entry.value()));
         }
       }
-      case "timer-set" -> {
+      case "timer-fired" -> {
+ if (facts.getLastAttempt() && lastSteps.get(branch) instanceof Step failedByOperator) { failedByOperator.retrying = false; failedByOperator.exhausted = true; }
+}
+case "timer-set" -> {
         Step last = lastSteps.get(branch);
         if (last != null) {
-          last.retrying = last.state == State.FAILED && !last.facts.getLastAttempt();
+          last.retrying = last.state == State.FAILED && !last.exhausted;
         }
       }
       default -> {}
@@ -210,8 +222,8 @@ final class RestartJournal {
   private void addStep(Step step, String value) {
     if (step.kind.equals("child-start")) {
       children.put(step.name, step);
-    } else if (step.kind.equals("effect") && !isSuccess(value)) {
-      step.state = State.FAILED;
+    } else if (step.kind.equals("effect") && !HistoryFacts.isSuccess(value)) {
+      step.state = State.FAILED;step.unsettled = !step.facts.getRejected();
       step.mayHaveSucceeded = value.equals("unknown") || value.contains("TimeoutException");
       // Without the key, only the stack frames of a failure are legible.
       step.failure =
@@ -229,10 +241,10 @@ final class RestartJournal {
     if (last != null) {
       last.next = step;
       if (last.state == State.FAILED
-          && !last.facts.getLastAttempt()
+          && !last.exhausted
           && last.name.equals(step.name)) {
         retriedAttempts.add(last);
-        step.mayHaveSucceeded |= last.mayHaveSucceeded;
+        step.mayHaveSucceeded |= last.mayHaveSucceeded;step.unsettled |= last.unsettled; step.first = last.first;
         step.before = adjacent ? last.before : step.before;
       }
     }
@@ -320,10 +332,4 @@ final class RestartJournal {
     return Arrays.stream(location.split("\\.")).mapToLong(Long::parseLong).toArray();
   }
 
-  /** Whether an outcome is a JSON result. A failure begins with an exception's class name. */
-  private static boolean isSuccess(String value) {
-    return value.isEmpty()
-        || "{[\"-0123456789".indexOf(value.charAt(0)) >= 0
-        || Set.of("null", "true", "false").contains(value);
-  }
 }

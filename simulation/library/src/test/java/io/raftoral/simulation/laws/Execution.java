@@ -1,5 +1,6 @@
 package io.raftoral.simulation.laws;
 
+import io.raftoral.workflow.base.RestartWarnings;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftoral.simulation.junit.ClusterStepper;
@@ -254,7 +255,7 @@ final class Execution {
   private void restart() {
     var _ = stepper.advanceUntil(() -> client.describe(MAIN).summary().status().ended());
     long source = client.describe(MAIN).summary().run();
-    if (client.restartPlan(MAIN, source).warning().isEmpty()) {
+    if (!RestartWarnings.isDoubt(client.restartPlan(MAIN, source).warning())) {
       ledger.stopFailing();
       client.restart(MAIN, client.restartPoint(MAIN));
       restartedRun = source;

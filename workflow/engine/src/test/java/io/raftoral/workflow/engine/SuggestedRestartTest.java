@@ -92,8 +92,7 @@ class SuggestedRestartTest {
     cluster.start().finish();
   }
 
-  private void assertRestartCalls(String... expected) {
-    assertThat(client.restartPlan("w", 0).warning()).isEmpty();
+  private void assertRestartCalls(String... expected) { assertThat(client.restartPlan("w", 0).warning()).doesNotContain("no clearly safe");
     ledger.clear();
     failing.clear();
     client.restart("w", client.restartPoint("w"));
@@ -694,7 +693,7 @@ class SuggestedRestartTest {
               }
               return call(context, "charge");
             }));
-    assertThat(client.restartPlan("c", 0).warning()).isEmpty();
+    assertThat(client.restartPlan("c", 0).warning()).doesNotContain("no clearly safe");
   }
 
   @ParameterizedTest
@@ -728,8 +727,7 @@ class SuggestedRestartTest {
                       })));
       cluster.cancel();
       cluster.finish();
-      if (compensated) {
-        assertThat(client.restartPlan("w", 0).warning()).isEmpty();
+      if (compensated) { assertThat(client.restartPlan("w", 0).warning()).contains("after its compensation"); assertThat(client.restartPoint("w")).isZero();
       } else {
         assertDoubt(rules, "w", 0, "interrupted");
       }

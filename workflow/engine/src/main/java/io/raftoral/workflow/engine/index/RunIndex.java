@@ -1,5 +1,8 @@
 package io.raftoral.workflow.engine.index;
 
+import io.raftoral.workflow.engine.state.store.WaitingStepTable;
+import java.util.Objects;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
@@ -118,7 +121,10 @@ public final class RunIndex {
     /** A search has downloaded the large values of a run. */
     record Downloaded(RunInfo info) implements IndexEvent {}
 
-    /** The state was replaced. */
+    /** One of {@link SearchableFields#OPERATOR_NAMES} may have changed. */
+record Flagged(RunInfo info) implements IndexEvent {}
+
+/** The state was replaced. */
     record Replaced() implements IndexEvent {}
 
     /** A barrier: a search waits until all earlier events are in the index. */
@@ -198,7 +204,8 @@ public final class RunIndex {
     }
     switch (event) {
       case Applied.Started started when started.created() -> enqueueStarted(started.info());
-      case Applied.Woken woken when woken.created() -> enqueueStarted(woken.info());
+      case Applied.Woken woken when woken.created() -> { enqueueStarted(woken.info()); enqueueFlagged(woken.info()); }
+case Applied.Warned warned when warned.isFirst() && SearchableFields.ATTENTION_KINDS.contains(warned.warning().kind()) -> enqueueFlagged(warned.info());
       case Applied.Ended ended ->
           enqueue(
               new IndexEvent.Ended(
@@ -207,7 +214,7 @@ public final class RunIndex {
                   ended.info().startedMs() + ended.durationMs(),
                   FailureDictionary.of(ended.result()),
                   ended.release()));
-      case Applied.Advanced advanced when !searchable.isEmpty() -> enqueueAssignments(advanced);
+      case Applied.Advanced advanced -> enqueueChanges(advanced);
       case Applied.Removed removed -> enqueue(new IndexEvent.Removed(removed.runs()));
       default -> {}
     }
@@ -217,9 +224,10 @@ public final class RunIndex {
     enqueue(new IndexEvent.Started(info.withoutLargeInput()));
   }
 
-  private void enqueueAssignments(Applied.Advanced advanced) {
-    for (JournalEntry entry : advanced.entries()) {
-      if (entry.outcome() instanceof Outcome.Assigned assigned
+  private void enqueueFlagged(RunInfo info) { enqueue(new IndexEvent.Flagged(info.withoutLargeInput())); }
+
+private void enqueueChanges(Applied.Advanced advanced) { for (JournalEntry entry : advanced.entries()) {
+if (WaitingStepTable.isChangedBy(entry.outcome())) { enqueueFlagged(advanced.info()); } else if (!searchable.isEmpty() && entry.outcome() instanceof Outcome.Assigned assigned
           && assigned.result() instanceof Result.Value value
           && searchable.isSearchable(advanced.info().type(), assigned.name())) {
         enqueue(
@@ -252,8 +260,9 @@ public final class RunIndex {
   }
 
   private RunTable.Row row(
-      RunInfo info, RunStatus status, long endedMs, String failure, String release) {
-    return new RunTable.Row(
+      RunInfo info, RunStatus status, long endedMs, String failure, String release) { return row(info, status, endedMs, failure, release, indexed(info)); }
+
+private static RunTable.Row row(RunInfo info, RunStatus status, long endedMs, String failure, String release, Map<String, String> values) { return new RunTable.Row(
         info.run(),
         info.slot(),
         info.workflowId(),
@@ -262,9 +271,7 @@ public final class RunIndex {
         info.origin().parent(),
         status,
         endedMs,
-        failure,
-        indexed(info),
-        info.version(),
+        failure, values, info.version(),
         release);
   }
 
@@ -396,13 +403,13 @@ public final class RunIndex {
   /** Applies an event to the table. Returns whether the index must be rebuilt. */
   private boolean applyEvent(IndexEvent event) {
     switch (event) {
-      case IndexEvent.Ended endEvent ->
-          table.recordEnd(
+      case IndexEvent.Flagged(RunInfo info) -> SearchableFields.OPERATOR_NAMES.forEach(name -> table.updateValue(info.run(), name, Objects.requireNonNullElse(searchable.value(info, name), "")));
+case IndexEvent.Ended endEvent -> { table.updateValue(endEvent.run(), RunSearch.WAITING, ""); table.recordEnd(
               endEvent.run(),
               endEvent.status(),
               endEvent.atMs(),
               endEvent.failure(),
-              endEvent.release());
+              endEvent.release());}
       case IndexEvent.Assigned assigned -> {
         table.updateValue(
             assigned.run(), assigned.name(), SearchableFields.indexed(assigned.json()));
@@ -512,7 +519,8 @@ public final class RunIndex {
       boolean isNewer =
           switch (events.next()) {
             case IndexEvent.Started startEvent -> startEvent.info().run() >= firstRun;
-            case IndexEvent.Assigned assigned -> assigned.run() >= firstRun;
+            case IndexEvent.Flagged flagged -> flagged.info().run() >= firstRun;
+case IndexEvent.Assigned assigned -> assigned.run() >= firstRun;
             case IndexEvent.Ended endEvent -> endEvent.run() >= firstRun;
             case IndexEvent.Removed _,
                 IndexEvent.Downloaded _,
@@ -533,7 +541,10 @@ public final class RunIndex {
   private void addIfAdmitted(RunTable found, RunInfo info, RunHead head) {
     long endedMs = head.status().ended() ? head.endedMs() : 0;
     if (budget.admits(info.startedMs(), endedMs)) {
-      found.append(row(info, head.status(), endedMs, failure(info, head), head.release()));
+      Map<String, String> values = indexed(info);
+if (head.requests().steps().getHasWaited()) { values.compute(RunSearch.WAITING, (name, _) -> searchable.value(info, name)); }
+if (head.needsLookup() || !head.status().ended() || !RunFeature.EXPIRY_MANIFEST.isIn(info.format())) { values.compute(RunSearch.ATTENTION, (name, _) -> searchable.value(info, name)); }
+found.append(row(info, head.status(), endedMs, failure(info, head), head.release(), values));
       // The table cannot detect that a run is superseded if the later run with the same ID was
       // deleted or omitted.
       if (head.status().ended() && !reader.isNewest(info)) {

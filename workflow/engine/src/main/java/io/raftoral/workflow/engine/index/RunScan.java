@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.index;
 
+import java.util.Collection;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches.FailureCount;
@@ -83,6 +84,7 @@ final class RunScan {
       List<Group> groups) {}
 
   private final RunTable table;
+private final Collection<int[]> textColumns;
   private final RunSearch search;
   private final long parent;
   private final int type;
@@ -138,7 +140,7 @@ final class RunScan {
       RunSearch search,
       long parent,
       List<Map.Entry<String, JsonMatch>> conditions) {
-    this.table = table;
+    this.table = table;textColumns = table.valueColumns();
     this.search = search;
     this.parent = parent;
     RunFilter filter = search.filter();
@@ -296,7 +298,7 @@ final class RunScan {
   }
 
   private boolean anyValueContainsText(int row) {
-    for (int[] column : table.valueColumns()) {
+    for (int[] column : textColumns) {
       if (row < column.length && freeTextMatcher.test(column[row])) {
         return true;
       }

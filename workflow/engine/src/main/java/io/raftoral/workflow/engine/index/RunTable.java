@@ -212,8 +212,7 @@ final class RunTable {
   /** Updates a searchable value of a run. An empty string clears it. */
   void updateValue(long run, String name, String json) {
     int row = Arrays.binarySearch(runs, 0, size, run);
-    if (row >= 0 && !isDeleted(row)) {
-      put(row, name, json);
+    if (row >= 0 && !isDeleted(row) && !(json.isEmpty() && row >= valueColumn(name).length)) { put(row, name, json);
     }
   }
 
@@ -225,9 +224,9 @@ final class RunTable {
     return name.equals(RunSearch.RELEASE) ? releases : values.getOrDefault(name, NO_VALUES);
   }
 
-  /** Returns the columns of all searchable names. */
+  /** Returns the columns of all declared names. */
   Collection<int[]> valueColumns() {
-    return values.values();
+    return values.entrySet().stream().filter(each -> !SearchableFields.OPERATOR_NAMES.contains(each.getKey())).map(Map.Entry::getValue).toList();
   }
 
   ValueDictionary valueDictionary() {

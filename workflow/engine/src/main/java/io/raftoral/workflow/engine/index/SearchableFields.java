@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.index;
 
+import io.raftoral.workflow.engine.state.store.WaitingStepTable;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -22,6 +24,11 @@ import org.jspecify.annotations.Nullable;
  * inputs, so they need no extra replicated state. Thread-safe.
  */
 public final class SearchableFields {
+/** The built-in values that find runs which need an operator. */
+static final List<String> OPERATOR_NAMES = List.of(RunSearch.WAITING, RunSearch.ATTENTION);
+
+static final List<String> ATTENTION_KINDS = List.of(RunWarning.COMPENSATION_INCOMPLETE, RunWarning.OUTCOME_UNKNOWN);
+
   private final StateReader reader;
   private final Function<String, List<String>> names;
   private final Collection<String> allNames;
@@ -61,11 +68,11 @@ public final class SearchableFields {
   }
 
   /**
-   * Whether any type declares the name as searchable, or it is {@link RunSearch#RELEASE}. A
+   * Whether any type declares the name as searchable, or it is built in. A
    * condition on such a name matches only runs of the declaring types.
    */
   public boolean isSearchable(String name) {
-    return name.equals(RunSearch.RELEASE) || allNames.contains(name);
+    return name.equals(RunSearch.RELEASE) || OPERATOR_NAMES.contains(name) || allNames.contains(name);
   }
 
   /** Whether the type declares the name as searchable. */
@@ -190,6 +197,14 @@ public final class SearchableFields {
 
   /** Returns one searchable value as JSON; null if the run has none of that name. */
   public @Nullable String value(RunInfo info, String name) {
+if (name.equals(RunSearch.WAITING)) {
+ String step = WaitingStepTable.first(reader, info.run());
+ return step.isEmpty() ? null : SearchValues.ofText(step);
+}
+if (name.equals(RunSearch.ATTENTION)) {
+ List<String> kinds = reader.warnings(info).stream().map(RunWarning::kind).toList();
+ return ATTENTION_KINDS.stream().filter(kinds::contains).findFirst().map(SearchValues::ofText).orElse(null);
+}
     if (name.equals(RunSearch.RELEASE)) {
       RunHead head = reader.headOrNull(info.slot(), info.run());
       return head == null || head.release().isEmpty() ? null : SearchValues.ofText(head.release());

@@ -1,5 +1,9 @@
 package io.raftoral.workflow.engine.read;
 
+import io.raftoral.proto.v1.WorkflowProto.StepAction;
+import io.raftoral.workflow.base.HistoryFacts;
+import io.raftoral.proto.v1.WorkflowProto.FailedCall;
+import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
@@ -345,6 +349,9 @@ public final class EngineViews {
     List<HistoryEntry> entries = new ArrayList<>();
     Map<String, String> workers = new TreeMap<>();
     Map<String, RestartFacts> facts = new TreeMap<>();
+if (from.length == 0 && !info.origin().inheritedKeys().isEmpty()) {
+ facts.put(HistoryFacts.WHOLE_RUN, RestartFacts.newBuilder().addAllInheritedKeys(info.origin().inheritedKeys().stream().map(InheritedKey::getKey).toList()).build());
+}
     for (StateReader.JournalPage.BranchEntry branchEntry : page.entries()) {
       entries.add(
           new HistoryEntry(
@@ -396,13 +403,15 @@ public final class EngineViews {
       ChildPolicy policy = child.start().onParentClose();
       facts.setCancelledWithParent(
           policy != ChildPolicy.ABANDON && policy != ChildPolicy.TERMINATE);
-    } else if (entry.outcome() instanceof Outcome.Forked) {
+    } else if (entry.outcome() instanceof Outcome.TimerFired fired) { facts.setLastAttempt(fired.action() == StepAction.STEP_ACTION_FAIL);
+} else if (entry.outcome() instanceof Outcome.Forked) {
       facts.setNeedsJoin(!info.cooperative());
     } else if (entry.outcome() instanceof Outcome.EffectDone effect
         && !(effect.result() instanceof Result.Value)) {
       var type = types.find(info.type(), info.version());
       facts.setLastAttempt(effect.handling() != null && !effect.handling().allowsRetry());
-      facts.setUnmarkedSagas(
+      facts.setRejected(effect.failureKind() == FailedCall.Kind.KIND_REJECTED && entry.tag().notes().getInheritedKey().isEmpty());
+facts.setUnmarkedSagas(
           !info.rules().hasCorrections()
               && (type == null || CodeAnalysis.of(type).mayCompensate()));
     }
@@ -420,7 +429,10 @@ public final class EngineViews {
    * unknown.
    */
   private String idempotencyKey(RunInfo info, StateReader.JournalPage.BranchEntry branchEntry) {
-    RunInfo executingRun = info;
+    // The key of a first attempt is also the operation key, which the operator looks for.
+String inherited = branchEntry.entry().tag().notes().getInheritedKey();
+if (!inherited.isEmpty() && branchEntry.entry().outcome() instanceof Outcome.EffectDone effect && effect.attempt() == 1) { return inherited; }
+RunInfo executingRun = info;
     boolean copiedByRestart = branchEntry.entry().author().incarnation() == 0;
     if (copiedByRestart && branchEntry.entry().timeMs() >= info.startedMs()) {
       // The run was restarted in an older format, which does not record the entry's original time.

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.request;
 
+import java.util.HashSet;
+import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.proto.v1.WorkflowProto.FailedCall;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
@@ -42,6 +44,23 @@ final class FailedSteps {
     /** The position of the timer of its current backoff; 0 if it is not in one. */
     long timer;
 
+/** The position of the entry that ended the call; the maximum if none has. */
+long end;
+
+/** The position of the branch's previous side effect; 0 if there is none. */
+long previous;
+
+/** Whether any attempt may have succeeded. */
+boolean mayHaveSucceeded;
+
+boolean hasTotalTimeout;
+
+/** Whether its branch had received a message before. */
+boolean followsMessage;
+
+/** The position of the last value that the branch generated before; 0 if there is none. */
+long lastGenerated;
+
     private Call(BranchPath journal, BranchPath branch, JournalEntry first) {
       this.journal = journal;
       this.branch = branch;
@@ -57,7 +76,19 @@ final class FailedSteps {
       return (Outcome.EffectDone) last.outcome();
     }
 
-    /** Null before format 7. */
+    /** Whether a restart from {@code restartPosition} drops this position of the call's journal. */
+boolean drops(long restartPosition, long position) {
+ return (journal.path().isEmpty() ? position : journal.path().getFirst().position()) > restartPosition;
+}
+
+/** The journal's next position when the first attempt started. */
+long firstPosition() {
+ FailedCall recorded = recorded();
+ if (recorded != null) { return recorded.getFirstPosition(); }
+ return first.tag().keyPosition() == 0 ? first.position() : first.tag().keyPosition();
+}
+
+/** Null before format 7. */
     @Nullable FailedCall recorded() {
       Outcome.FailureHandling handling = lastAttempt().handling();
       return handling == null ? null : handling.call();
@@ -65,13 +96,22 @@ final class FailedSteps {
   }
 
   private static final class BranchState {
-    /**
-     * The calls that may have further attempts. A handler's calls may nest in another's backoff.
-     */
-    final List<Call> retrying = new ArrayList<>();
+    /** The call that may have further attempts. */
+@Nullable Call retrying;
 
-    /** The call whose backoff the next timer is. */
-    @Nullable Call justFailed;
+    
+
+long lastEffect;
+boolean hasMessages;
+
+/** The positions of the last two times, UUIDs or computed values. */
+long generated;
+
+long generatedBefore;
+
+void setTimer(long position) { if (retrying != null) { retrying.timer = position; } }
+
+void endCall(long position) { if (retrying != null) { retrying.timer = 0; retrying.end = position; retrying = null; } }
   }
 
   /** In the order of their first attempts. */
@@ -79,6 +119,9 @@ final class FailedSteps {
 
   private final RunInfo run;
   private final Map<BranchPath, BranchState> branches = new HashMap<>();
+
+/** The locations at which the compensations that have run were registered. */
+private final Set<String> compensations = new HashSet<>();
 
   FailedSteps(StateReader reader, RunInfo run) {
     this.run = run;
@@ -93,59 +136,70 @@ final class FailedSteps {
   private void add(BranchPath journal, JournalEntry entry) {
     BranchPath path = run.cooperative() ? entry.tag().branch() : journal;
     BranchState branch = branches.computeIfAbsent(path, _ -> new BranchState());
+if (entry.tag().notes().hasCompensation() && (entry.outcome() instanceof Outcome.EffectDone effect ? effect.result() instanceof Result.Value : entry.outcome() instanceof Outcome.ChildStarted || entry.outcome() instanceof Outcome.MessageSent)) {
+ compensations.add(entry.tag().notes().getCompensation().getRegistered());
+}
     switch (entry.outcome()) {
       case Outcome.EffectDone attempt ->
           addAttempt(branch, new Call(journal, path, entry), attempt);
-      case Outcome.TimerSet _ -> {
-        if (branch.justFailed != null) {
-          branch.justFailed.timer = entry.position();
-          branch.justFailed = null;
-        }
-      }
-      case Outcome.TimerFired fired when !branch.retrying.isEmpty() -> {
-        branch.retrying.getLast().timer = 0;
-        if (fired.action() == StepAction.STEP_ACTION_FAIL) {
-          branch.retrying.removeLast();
-        }
-      }
-      case Outcome.Cancelled _, Outcome.BranchEnded _, Outcome.LimitReached _ -> {
-        branch.retrying.forEach(call -> call.timer = 0);
-        branch.retrying.clear();
-        branch.justFailed = null;
-      }
-      default -> {}
+      case Outcome.TimerSet _ -> branch.setTimer(entry.position());
+case Outcome.TimerFired fired when fired.action() != StepAction.STEP_ACTION_FAIL -> branch.setTimer(0);
+case Outcome.TimerFired _, Outcome.Cancelled _, Outcome.BranchEnded _, Outcome.LimitReached _ -> branch.endCall(entry.position());
+case Outcome.Received _ -> branch.hasMessages = true;
+case Outcome.TimeRead _, Outcome.UuidDrawn _, Outcome.Computed _ -> { branch.generatedBefore = branch.generated; branch.generated = entry.position(); }
+default -> {}
     }
   }
 
   private void addAttempt(BranchState branch, Call newCall, Outcome.EffectDone attempt) {
-    Call call =
-        branch.retrying.reversed().stream()
-            .filter(
-                each ->
-                    each.name().equals(attempt.name())
-                        && each.lastAttempt().attempt() == attempt.attempt() - 1)
-            .findFirst()
-            .orElse(newCall);
+    Call call = attempt.attempt() > 1 && branch.retrying != null ? branch.retrying : newCall;
+branch.endCall(newCall.first.position() - 1);
     call.last = newCall.first;
-    call.timer = 0;
-    branch.retrying.remove(call);
-    branch.justFailed = null;
+if (call == newCall) {
+ FailedCall recorded = call.recorded();
+ call.hasTotalTimeout = recorded == null ? attempt.handling() != null && attempt.handling().deadlineMs() != Outcome.FailureHandling.NO_DEADLINE : recorded.getHasTotalTimeout();
+ // A total timeout reads the clock itself.
+ call.lastGenerated = call.hasTotalTimeout ? branch.generatedBefore : branch.generated;
+ call.previous = branch.lastEffect;
+ call.followsMessage = branch.hasMessages;
+}
+branch.lastEffect = call.last.position();
+    
     if (attempt.result() instanceof Result.Value) {
       calls.remove(call);
       return;
     }
     calls.add(call);
+call.mayHaveSucceeded |= attempt.failureKind() != FailedCall.Kind.KIND_REJECTED || inheritedKey(call).isPresent();
     if (attempt.result() instanceof Result.Failure
         && (attempt.handling() == null || attempt.handling().allowsRetry())) {
-      branch.retrying.add(call);
-      branch.justFailed = call;
-    }
+      branch.retrying = call; call.end = Long.MAX_VALUE; } else { call.end = call.last.position(); }
   }
 
   /** When a call's operation key was first used. */
   long firstUsedMs(Call call) {
-    return call.first.timeMs();
-  }
+    return inheritedKey(call).map(InheritedKey::getFirstUsedMs).orElse(call.first.timeMs()); }
+
+private Optional<InheritedKey> inheritedKey(Call call) {
+ FailedCall recorded = call.recorded();
+ return run.origin().inheritedKeys().stream().filter(key -> recorded != null && key.getKey().equals(recorded.getOperationKey())).findAny();
+}
+
+/** Whether the run ended before it recorded an attempt with a key that it had inherited. */
+boolean isUnused(InheritedKey key) {
+ BranchPath path = BranchPath.ofLabel(key.getBranch()).withoutPositionsAfter(key.getRestartPosition());
+ return branches.entrySet().stream().noneMatch(each -> each.getValue().lastEffect >= key.getFromPosition() && each.getKey().withoutPositionsAfter(key.getRestartPosition()).equals(path));
+}
+
+/** Whether a compensation has run that was registered just before the call, or its branch. */
+boolean isCompensated(Call call) {
+ String branch = call.branch.label();
+ return compensations.stream().anyMatch(registered -> {
+   String label = registered.substring(0, registered.lastIndexOf('.') + 1);
+   long position = Long.parseLong(registered.substring(label.length()));
+   return label.equals(branch) ? position >= call.previous && position < call.first.position() : branch.startsWith(label);
+ });
+}
 
   /** Returns the warning about retrying a call whose key the called service may have forgotten. */
   Optional<WorkflowProto.RunWarning> expiryWarning(Call call, long nowMs) {

@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.request;
 
+import io.raftoral.workflow.engine.lifecycle.Runs;
+import java.util.function.BiFunction;
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.proto.v1.WorkflowProto.RestartKeys;
@@ -113,7 +115,16 @@ final class RestartCommands {
       return replacement;
     }
 
-    private void addBytes(RunInfo source, int more) {
+    /** Gives a repeated step its whole total timeout again, if the start of that was copied. */
+void restartTimeout(long position, long nowMs) {
+ List<ByteString> main = outcomes.getOrDefault(BranchPath.MAIN, List.of());
+ int index = (int) position - 1;
+ if (index >= 0 && index < main.size() && OutcomeCodec.decode(main.get(index)) instanceof Outcome.TimeRead) {
+  main.set(index, ByteString.copyFrom(OutcomeCodec.encode(new Outcome.TimeRead(nowMs), OutcomeCodec.decodeTag(main.get(index)))));
+ }
+}
+
+private void addBytes(RunInfo source, int more) {
       bytes += more;
       if (bytes > MAX_BYTES) {
         throw new LimitExceededException(
@@ -142,9 +153,15 @@ final class RestartCommands {
     }
   }
 
-  Command restart(Request.Restart request) {
-    try {
-      return command(request);
+  /** Restarts a failed run so that its failed steps keep their operation keys. */
+Command retry(Request.DecideStep request, Runs runs) {
+ return restart(new Request.Restart(request.workflowId(), request.position(), 0, request.requestId(), request.run(), request.by(), false),
+   (keys, head) -> keys.sameKeys(request.step(), head, runs, clock.nowMs()));
+}
+
+Command restart(Request.Restart request) { return restart(request, (keys, _) -> keys.newKeys()); }
+
+private Command restart(Request.Restart request, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) { try { return command(request, chooseKeys);
     } catch (PayloadException codecOutage) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
@@ -152,7 +169,7 @@ final class RestartCommands {
     }
   }
 
-  private Command command(Request.Restart request) {
+  private Command command(Request.Restart request, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
     String id = request.workflowId();
     long position = request.position();
     RunInfo source = reader.info(id);
@@ -193,7 +210,14 @@ final class RestartCommands {
     for (InboxEntry pendingSignal : reader.inbox(source)) {
       copy.add(source, pendingSignal);
     }
-    boolean replacesInputs = FormatFeature.REENCRYPTION.isIn(commands.format());
+    RestartKeys keys = RestartKeys.getDefaultInstance();
+if (!isDuplicate && FormatFeature.STEP_RETRIES.isIn(commands.format())) {
+ KeyInheritance inheritance = new KeyInheritance(reader, source, position);
+ keys = chooseKeys.apply(inheritance, head);
+ keys.getInheritedList().forEach(key -> copy.addBytes(source, key.getSerializedSize()));
+ inheritance.timeoutStarts().forEach(start -> copy.restartTimeout(start, clock.nowMs()));
+}
+boolean replacesInputs = FormatFeature.REENCRYPTION.isIn(commands.format());
     byte[] input = replacesInputs ? copy.replacementOfInput(source.input()) : Reencrypted.UNCHANGED;
     byte[] startInput =
         replacesInputs && source.origin().startInput() != null
@@ -210,8 +234,7 @@ final class RestartCommands {
         request.requestId(),
         commands.storedRequester(request.by()),
         input,
-        startInput,
-        RestartKeys.getDefaultInstance());
+        startInput, keys);
   }
 
   /**

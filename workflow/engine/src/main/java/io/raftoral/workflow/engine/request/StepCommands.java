@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * of their timers, so that it can never end a later wait.
  */
 final class StepCommands {
-  private static final int MAX_NAMED_STEPS = 10;
+  static final int MAX_NAMED_STEPS = 10;
 
   private StepCommands() {}
 

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.state.store;
 
+import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.WaitingStep;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -33,7 +34,14 @@ public final class WaitingStepTable {
     }
   }
 
-  /** Whether a branch that has this outcome no longer waits for an operator. */
+  /** Whether an outcome starts a wait for an operator, or is one of its usual ends. */
+public static boolean isChangedBy(Outcome outcome) {
+ return outcome instanceof Outcome.EffectDone effect && effect.awaitsOperator()
+  || outcome instanceof Outcome.TimerFired fired && fired.action() != StepAction.STEP_ACTION_NONE
+  || outcome instanceof Outcome.Cancelled;
+}
+
+/** Whether a branch that has this outcome no longer waits for an operator. */
   private static boolean mayEndWait(Outcome outcome) {
     return outcome instanceof Outcome.TimerFired
         || outcome instanceof Outcome.EffectDone

@@ -1,0 +1,246 @@
+package io.raftoral.workflow.engine;
+
+import java.util.List;
+import java.time.Duration;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.HistoryEntry;
+import io.raftoral.workflow.RefusedException;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+/** Retrying a step of a failed run keeps its operation key, or is refused. */
+class FailedStepRetryTest {
+  private final OutageCluster cluster = new OutageCluster();
+
+  private String call(WorkflowContext context, String name) {
+    return cluster.step(context, name).call();
+  }
+
+  private String checkout(WorkflowContext context, String input) {
+    return call(context, "reserve") + call(context, "charge") + call(context, "ship");
+  }
+
+  private void assertRetryBooks(String... names) {
+    cluster.down.clear();
+    cluster.client.retryStep("w", "");
+    cluster.assertBooked(names);
+    assertThat(cluster.racing.run().summary().status()).isEqualTo(RunStatus.COMPLETED);
+  }
+
+  private void assertRefused(String step, String reason) {
+    long run = cluster.racing.finish().summary().run();
+    assertThatThrownBy(() -> cluster.client.retryStep("w", step)).isInstanceOf(RefusedException.class).hasMessageContaining(reason);
+    assertThat(cluster.racing.finish().summary().run()).isEqualTo(run);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theKeySurvivesSeveralRetriesAndFailovers(Rules rules) {
+    var type = rules.type(this::checkout);
+    cluster.run(type);
+    assertRefused("ship", "it ended with effect charge");
+    for (int repeated = 0; repeated < 2; repeated++) {
+      cluster.client.retryStep("w", "charge", "once");
+      cluster.racing.deployed.deploy(type);
+    }
+    assertRetryBooks("reserve", "charge", "ship");
+
+    List<EffectContext> charges = cluster.calls.stream().filter(call -> call.effect().equals("charge")).toList();
+    assertThat(charges).map(EffectContext::idempotencyKey).hasSize(5).doesNotHaveDuplicates();
+    assertThat(charges.getLast().mayHaveBegun()).isTrue();
+    assertThat(cluster.client.history("w").map(HistoryEntry::key)).contains(charges.getFirst().operationKey());
+    assertThat(cluster.warnings()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anOrdinaryRestartWarnsAndGivesANewKeyEvenAfterARetry(Rules rules) {
+    cluster.run(rules.type(this::checkout));
+    cluster.client.retryStep("w", "charge");
+    cluster.racing.finish();
+    assertThat(cluster.client.restartPlan("w", 0).warning()).contains("charge", "retryStep");
+    cluster.down.clear();
+    cluster.client.restart("w", cluster.client.restartPoint("w"));
+    cluster.assertBooked("reserve", "charge", "charge", "ship");
+    assertThat(cluster.warnings()).singleElement().asString().contains("charge", "retryStep");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void otherIterationsAndContinuationsHaveTheirOwnKeys(Rules rules) {
+    cluster.down.clear();
+    cluster.run(rules.type((context, input) -> {
+      for (int month = 0; month < 3; month++) {
+        call(context, "charge");
+        context.sleep(Duration.ofSeconds(month == 0 && input.isEmpty() ? 15 : 1));
+      }
+      return input.isEmpty() ? context.continueAsNew("next") : "";
+    }));
+    cluster.down.add("charge");
+    cluster.racing.finish();
+    assertRetryBooks("charge", "charge", "charge", "charge", "charge", "charge");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRefundedStepIsNotRetried(Rules rules) {
+    cluster.run(rules.type((context, _) -> context.saga(saga -> {
+      saga.compensateWith(() -> call(context, "refund"));
+      return call(context, "charge");
+    })));
+    assertRefused("charge", "may have undone it"); assertThat(cluster.client.restartPlan("w", 0).warning()).doesNotContain("retryStep");
+    cluster.client.restart("w", 0);
+    assertThat(cluster.warnings()).noneMatch(warning -> warning.contains("retryStep"));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aRefundOutsideASagaCountsEvenIfItFailed(Rules rules) {
+    for (String down : List.of("charge", "refund")) {
+      cluster.down.add(down);
+      cluster.run(rules.type((context, _) -> {
+        try { return call(context, "charge"); } finally { call(context, "refund"); }
+      }));
+      assertRefused("charge", "effect refund");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void theFailedRefundOfACancelledRunIsRetried(Rules rules) {
+    cluster.down.add("refund");
+    cluster.run(rules.type((context, _) -> context.saga(saga -> {
+      saga.compensateWith(() -> call(context, "refund"));
+      return cluster.step(context, "charge").thenWait().call();
+    })));
+    cluster.racing.cancel();
+    cluster.racing.finish();
+    cluster.down.clear();
+    cluster.client.retryStep("w", "refund");
+    cluster.assertBooked("charge", "refund");
+    assertThat(cluster.calls).hasSize(5);
+    assertThat(cluster.racing.run().summary().status()).isEqualTo(RunStatus.CANCELLED);
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aWaitIsResumedAfterFailStepOrATimeoutButNotAfterACancellation(Rules rules) {
+    var type = rules.type((context, _) -> cluster.step(context, "charge").thenWait().call());
+    cluster.run(type);
+    cluster.racing.cancel();
+    assertRefused("", "it was cancelled");
+
+    cluster.calls.clear();
+    cluster.racing = new RacingCluster(Format.NEWEST, type);
+    cluster.client.start(type, "w", "", StartOptions.DEFAULT.withTimeout(Duration.ofSeconds(15)));
+    cluster.racing.finish();
+    cluster.client.failStep("w", "charge");
+    cluster.client.retryStep("w", "charge");
+    cluster.racing.nodes.advance(20_000);
+    assertThat(cluster.racing.run().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertRetryBooks("charge");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void allFailingBranchesKeepTheirKeys(Rules rules) {
+    cluster.run(rules.type((context, _) -> context.all(List.of(9, 2, 8), attempts ->
+        cluster.step(context, "charge").withRetry(RetryPolicy.exponential(attempts, Duration.ofMillis(attempts * 100L))).call()).toString()));
+    cluster.client.retryStep("w", "charge");
+    cluster.racing.finish();
+    assertRetryBooks("charge", "charge", "charge");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aSuccessfulSiblingIsNeverRepeated(Rules rules) {
+    cluster.run(rules.type((context, _) -> context.all(List.of("reserve", "charge", "mail"), name -> call(context, name)).toString()));
+    if (rules == Rules.THREADS) {
+      assertRefused("charge", "reserve (position 1) would run again");
+    } else {
+      assertRetryBooks("reserve", "charge", "mail");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aTotalTimeoutStartsAgain(Rules rules) {
+    cluster.run(rules.type((context, _) -> cluster.step(context, "charge").withTotalTimeout(Duration.ofSeconds(5)).call()));
+    cluster.client.retryStep("w", "charge");
+    cluster.racing.finish();
+    assertThat(cluster.calls).hasSize(4);
+    assertRetryBooks("charge");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void anUncertainAtMostOnceStepNeverRunsAgain(Rules rules) {
+    var type = rules.type((context, _) -> cluster.step(context, "charge").withDelivery(Delivery.AT_MOST_ONCE).call());
+    cluster.run(type);
+    assertRefused("charge", "at-most-once");
+
+    cluster.run(Format.SIXTH, type);
+    cluster.upgrade(type);
+    cluster.client.retryStep("w", "charge");
+    assertRefused("charge", "at-most-once");
+    assertThat(cluster.calls).hasSize(2);
+  }
+
+  @Test
+  void aRejectedStepNeedsARestartWhichDoesNotWarn() {
+    cluster.run(Rules.EDITION_2.type((context, _) -> cluster.step(context, "charge").withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class))).call()));
+    assertRefused("charge", "every attempt was rejected");
+    assertThat(cluster.client.restartPlan("w", 0).warning()).isEmpty();
+    cluster.client.restart("w", 0);
+    assertThat(cluster.warnings()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aFailureOfThePreviousFormatKeepsItsKey(Rules rules) {
+    var type = rules.type(this::checkout);
+    cluster.run(Format.SIXTH, type);
+    cluster.upgrade(type);
+    assertRetryBooks("reserve", "charge", "ship");
+  }
+
+  private WorkflowType<?, ?> calling(String name, int cents) {
+    return Rules.EDITION_2.type((context, _) -> ((ArgumentFingerprints.Recorder<String>) cluster.step(context, name)).withArguments(_ -> ArgumentFingerprints.ofTask(cents)).call());
+  }
+
+  @Test
+  void anotherNameOrArgumentGetsANewKeyAndAWarning() {
+    for (String name : List.of("charge", "debit")) {
+      cluster.calls.clear();
+      cluster.down.add("charge");
+      cluster.run(calling("charge", 1));
+      cluster.racing.deployed.deploy(calling(name, name.equals("charge") ? 2 : 1));
+      assertRetryBooks("charge", name);
+      assertThat(cluster.warnings()).singleElement().asString().contains(cluster.calls.getFirst().operationKey());
+    }
+  }
+
+  @Test
+  void aKeysAgeCountsFromItsFirstRun() {
+    cluster.run(Rules.EDITION_2.type(this::checkout));
+    cluster.racing.nodes.runtime.pass(Duration.ofHours(23).toMillis());
+    cluster.client.retryStep("w", "charge");
+    cluster.racing.finish();
+    assertThat(cluster.warnings()).isEmpty();
+    cluster.racing.nodes.runtime.pass(Duration.ofHours(2).toMillis());
+    assertRetryBooks("reserve", "charge", "ship");
+    assertThat(cluster.warnings()).singleElement().asString().contains("older than 24 hours");
+  }
+}
