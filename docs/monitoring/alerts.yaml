@@ -210,6 +210,14 @@ groups:
           summary: "More than 10% of the attempts of {{ $labels.effect }} in {{ $labels.type }} fail"
           action: "Check the service that the side effect calls. Workflows retry according to their retry policy."
 
+      - alert: RaftoralStepsWait
+        # RaftoralEffectsFail clears once the attempts stop. Every node counts the steps of the whole cluster.
+        expr: max by (cluster, type, effect) (raftoral_engine_steps_waiting) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Step {{ $labels.effect }} of {{ $labels.type }} waits for an operator in {{ $labels.cluster }}"
+          action: "Repair the service that it calls, then choose Retry all in the console, or run raftoral workflow retry-step ID. The steps keep their operation keys."
+
       - alert: RaftoralEffectHangs
         expr: raftoral_engine_effects_oldest_seconds > 900
         labels: {severity: warning}

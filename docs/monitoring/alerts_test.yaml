@@ -369,6 +369,20 @@ tests:
 
   - interval: 1m
     input_series:
+      - {series: 'raftoral_engine_steps_waiting{cluster="c", node="n1", type="Order", effect="charge"}', values: "7 0"}
+      - {series: 'raftoral_engine_steps_waiting{cluster="c", node="n2", type="Order", effect="charge"}', values: "7 0"}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: RaftoralStepsWait, exp_alerts: []}
+      - eval_time: 0m
+        alertname: RaftoralStepsWait
+        exp_alerts:
+          - exp_labels: {cluster: c, type: Order, effect: charge, severity: critical}
+            exp_annotations:
+              summary: "Step charge of Order waits for an operator in c"
+              action: "Repair the service that it calls, then choose Retry all in the console, or run raftoral workflow retry-step ID. The steps keep their operation keys."
+
+  - interval: 1m
+    input_series:
       - {series: 'raftoral_standby_lag_seconds{cluster="c", node="n1"}', values: "0+10x10"}
     alert_rule_test:
       - {eval_time: 3m, alertname: RaftoralStandbyLags, exp_alerts: []}

@@ -20,6 +20,13 @@ class ClientTest(unittest.TestCase):
         self.assertTrue(request.key)
         self.assertEqual(self.second.next("paid"), request)
 
+    def test_a_decision_about_a_step_names_the_step_and_its_request(self) -> None:
+        for route, decide in (("retry-step", self.client.retry_step), ("fail-step", self.client.fail_step)):
+            decide("a", "charge", request_id="once")
+            request = self.first.next(route)
+            self.assertEqual(request.path, f"/api/v1/runs/a/{route}")
+            self.assertEqual((request.body, request.key), ({"step": "charge"}, "once"))
+
     def test_a_rejection_is_not_repeated(self) -> None:
         self.first.script("paid", problem(404, "UNKNOWN_WORKFLOW"))
         with self.assertRaises(Rejected) as raised:

@@ -178,6 +178,14 @@ class Client:
         """Requests cancellation, which lets the workflow compensate."""
         self._post(path("runs", workflow_id, "cancel"), {"reason": reason})
 
+    def retry_step(self, workflow_id: str, step: str = "", *, request_id: str | None = None) -> None:
+        """Retries a waiting or failed step with the same operation key; by default, every such step."""
+        self._post(path("runs", workflow_id, "retry-step"), {"step": step}, request_id)
+
+    def fail_step(self, workflow_id: str, step: str, *, request_id: str | None = None) -> None:
+        """Gives up on a step that waits for a retry, so that the workflow receives its last failure."""
+        self._post(path("runs", workflow_id, "fail-step"), {"step": step}, request_id)
+
     def complete(self, token: str, value: object) -> None:
         """Delivers the result of a completion. The first response wins."""
         self._post(path("completions", token), {"value": value})

@@ -100,6 +100,19 @@ task('The warnings of a run are shown, as text', async page => {
   await page.unroute(detail);
 });
 
+task('A failed run offers to retry its step first', async page => {
+  const route = /runs\/order-41\/retry-step/;
+  await page.route(route, request => request.fulfill({ json: { done: true, command: 'raftoral workflow retry-step order-41' } }));
+  await page.goto(double.url + '#/run/order-41');
+  await page.getByRole('group', { name: 'Actions' }).getByRole('button').first().click();
+  await sees(page, 'with the same operation key');
+  const sent = page.waitForRequest(request => route.test(request.url()) && !request.url().includes('dryRun=true'));
+  await page.getByRole('button', { name: 'Retry the step' }).click();
+  assert.deepEqual((await sent).postDataJSON(), { step: '' });
+  await page.getByRole('dialog').waitFor({ state: 'hidden' });
+  await page.unroute(route);
+});
+
 task('The labels of each node are shown, as text', async page => {
   const nodes = page.getByRole('region', { name: 'Nodes' });
   await nodes.getByRole('columnheader', { name: 'Labels' }).waitFor();

@@ -21,7 +21,8 @@ export function unservedTasks(list: TaskList | null): Task[] {
 export function healthOf(cluster: Cluster, statistics: Statistics | null, tasks: TaskList | null = null): 'fine' | 'looking' | 'bad' {
   const nodes = cluster.nodes.some(node => !node.reachable || node.warnings.length > 0 || node.blockedRuns > 0);
   const runs = (statistics?.failedLately ?? 0) > 0 || (statistics?.oldestStuck ?? null) !== null;
-  if (cluster.leader === null || nodes || runs || unservedTasks(tasks).length > 0) {
+  const steps = (statistics?.attention?.waiting.length ?? 0) > 0 || (statistics?.attention?.unsettled ?? 0) > 0;
+  if (cluster.leader === null || nodes || runs || steps || unservedTasks(tasks).length > 0) {
     return 'bad';
   }
   return statistics?.index.ready === true ? 'fine' : 'looking';

@@ -3,11 +3,14 @@ import { useState } from 'preact/hooks';
 import { get, type Problem, problemOf } from '../api/client';
 import { useLoad } from '../api/load';
 import type { Run, RunPage, Statistics } from '../api/types';
-import { briefError } from '../model/text';
+import { conditionOf, type Filter, filterOf } from '../model/filter';
+import { briefError, count, counted } from '../model/text';
 import { address } from '../router';
+import { AfterTypes, useMayAct } from '../session';
 import { ListedStatus } from '../ui/status';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
+import { BatchDialog } from './batch-start';
 import { DoingBrief } from './doing';
 import { type Opened, RowActions, RunDialog } from './run-dialog';
 
@@ -17,6 +20,54 @@ const MIN_REFRESH_MS = 2_000;
 /** Returns the list filter for workflows that have failed since a time, latest first. */
 export function failedSince(since: string): { status: string[]; endedFrom: string; sort: string } {
   return { status: ['FAILED', 'TIMED_OUT'], endedFrom: since, sort: '-ended' };
+}
+
+/** Retries the step of every run that matches a filter. */
+export function RetryAll({ label, filter }: { label: string; filter: Partial<Filter> }): JSX.Element | null {
+  const [open, setOpen] = useState(false);
+  return !useMayAct() ? null : (
+    <>
+      <button type="button" class="small" onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {open && (
+        <AfterTypes>
+          <BatchDialog action="RETRY_STEP" chosen="matching" filter={{ ...filterOf(new URLSearchParams()), ...filter }} onClose={() => setOpen(false)} />
+        </AfterTypes>
+      )}
+    </>
+  );
+}
+
+export function WaitingRuns({ attention }: { attention: Statistics['attention'] }): JSX.Element | null {
+  const steps = attention?.waiting ?? [];
+  const total = steps.reduce((sum, one) => sum + one.runs, 0);
+  const where = ['#waiting!=""'];
+  return total === 0 ? null : (
+    <li>
+      <a href={address(['runs'], { where })}>{counted(total, 'run')}</a> waiting for an operator
+      {steps.slice(0, SHOWN).map(({ step, runs }) => (
+        <a key={step} class="reason" href={address(['runs'], { where: conditionOf('#waiting', step) })}>
+          <strong>{count(runs)}</strong> <Text value={step} max={80} />
+        </a>
+      ))}{' '}
+      <RetryAll label="Retry all…" filter={{ where }} />
+    </li>
+  );
+}
+
+export function UnsettledRuns({ attention }: { attention: Statistics['attention'] }): JSX.Element | null {
+  return attention === undefined || attention.unsettled === 0 ? null : (
+    <li>
+      <a href={address(['runs'], { where: '#attention!=""', earlier: 'true' })}>{counted(attention.unsettled, 'recent run')}</a> with an unknown outcome or an
+      incomplete compensation
+      {attention.latestUnsettled.map(({ workflow, run }) => (
+        <a key={run} class="reason" href={address(['run', workflow], { run: String(run) })}>
+          <Text value={workflow} max={80} />
+        </a>
+      ))}
+    </li>
+  );
 }
 
 /** Lists the runs that need attention, with their actions. */

@@ -9,6 +9,7 @@ import { AfterTypes, useTypes } from '../session';
 import { ActionDialog, type Try } from '../ui/action-dialog';
 import { type Edited, initialEdit, ValueEditor } from '../ui/value-editor';
 import { NameField, onlyName, schemaOf } from './run-actions';
+import { FAIL_EXPLAINED, RETRY_EXPLAINED } from './step';
 
 /** The selection: run numbers by workflow ID, or all runs that match the filter, including those on other pages. */
 export type Chosen = Map<string, number> | 'matching';
@@ -16,9 +17,11 @@ export type Chosen = Map<string, number> | 'matching';
 type Action = BatchStart['action'];
 
 const ACTIONS: { action: Action; label: string; explained: string; danger: boolean }[] = [
+  { action: 'RETRY_STEP', label: 'Retry step', explained: RETRY_EXPLAINED + ' Failed runs that cannot keep the key are skipped.', danger: false },
+  { action: 'FAIL_STEP', label: 'Fail step', explained: FAIL_EXPLAINED, danger: true },
   { action: 'SIGNAL', label: 'Signal', explained: 'Each run receives the same signal value.', danger: false },
   { action: 'CANCEL', label: 'Cancel', explained: 'Each workflow is notified of the cancellation at its next wait, and can run its compensations.', danger: true },
-  { action: 'RESTART', label: 'Restart', explained: 'Each workflow restarts as a new run with the same ID.', danger: true },
+  { action: 'RESTART', label: 'Restart', explained: 'Each workflow restarts as a new run with the same ID. Repeated steps get new operation keys, so they may take effect twice; Retry step keeps the key.', danger: true },
   { action: 'RETRY', label: 'Retry replicas', explained: 'Blocked replicas replay the journal.', danger: false },
   { action: 'TERMINATE', label: 'Terminate', explained: 'The runs stop immediately. No workflow code or compensation runs.', danger: true },
 ];
@@ -57,7 +60,7 @@ export function BatchBar({ chosen, filter, total, onClear }: Props): JSX.Element
   );
 }
 
-function BatchDialog({
+export function BatchDialog({
   action,
   chosen,
   filter,
@@ -73,6 +76,9 @@ function BatchDialog({
   const matching = useMemo(() => toBatchFilter(filter, Date.now()), []);
   const handlers = useTypes().find(type => type.type === filter.type)?.signals ?? [];
   const [reason, setReason] = useState('');
+  const [step, setStep] = useState('');
+  const ofStep = action === 'RETRY_STEP' || action === 'FAIL_STEP';
+  const verb = known.label + (ofStep ? ' in ' : ' ');
   const [anew, setAnew] = useState(false);
   const [signal, setSignal] = useState(onlyName(handlers));
   const [value, setValue] = useState<Edited>(initialEdit(schemaOf(handlers.find(one => one.name === signal))));
@@ -86,6 +92,7 @@ function BatchDialog({
     runs: chosen === 'matching' ? undefined : JSON.stringify([...chosen.values()]),
     filter: chosen === 'matching' ? JSON.stringify(matching) : undefined,
     reason: reason === '' ? undefined : JSON.stringify(reason),
+    step: step === '' ? undefined : JSON.stringify(step),
     position: action === 'RESTART' && anew ? '0' : undefined,
     onlyIfSafe: action === 'RESTART' && !anew ? 'true' : undefined,
     signal: action === 'SIGNAL' ? JSON.stringify(signal) : undefined,
@@ -94,11 +101,11 @@ function BatchDialog({
   const total = plan?.total;
   return (
     <ActionDialog<Batch>
-      title={known.label + ' multiple runs'}
-      confirm={total === undefined ? known.label : known.label + ' ' + counted(total, 'run')}
+      title={verb + 'multiple runs'}
+      confirm={total === undefined ? known.label : verb + counted(total, 'run')}
       danger={known.danger}
       form={JSON.stringify(fields)}
-      missing={action !== 'SIGNAL' ? '' : signal === '' ? 'Enter a signal name' : value.problem}
+      missing={action === 'FAIL_STEP' && step === '' ? 'Enter the name of the step' : action !== 'SIGNAL' ? '' : signal === '' ? 'Enter a signal name' : value.problem}
       send={({ dryRun, key }: Try) =>
         send('POST', ['batches'], jsonObject({ ...fields, asOf: asOf.current === undefined ? undefined : JSON.stringify(asOf.current) }), {
           query: { dryRun },
@@ -127,6 +134,12 @@ function BatchDialog({
         <label class="field">
           Reason (recorded with each run)
           <input type="text" value={reason} onInput={event => setReason(event.currentTarget.value)} />
+        </label>
+      )}
+      {ofStep && (
+        <label class="field">
+          Name of the step{action === 'RETRY_STEP' && ' (optional)'}
+          <input type="text" value={step} onInput={event => setStep(event.currentTarget.value)} />
         </label>
       )}
       {action === 'RESTART' && (

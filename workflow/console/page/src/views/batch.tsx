@@ -19,6 +19,8 @@ const ACTIONS: Record<Batch['action'], string> = {
   RESTART: 'Restart',
   SIGNAL: 'Signal',
   RETRY: 'Retry replicas of',
+  RETRY_STEP: 'Retry the step of',
+  FAIL_STEP: 'Fail the step of',
 };
 
 const STATES: Record<Batch['state'], string> = { PLANNED: 'Planned', RUNNING: 'Running', FINISHED: 'Finished', STOPPED: 'Stopped' };

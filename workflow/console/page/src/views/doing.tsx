@@ -37,7 +37,7 @@ export function DoingText({ doing }: { doing: Doing }): JSX.Element {
   const attempt = doing.attempt ?? 1;
   return (
     <span class={doing.kind === 'blocked' ? 'bad-text' : attempt > 1 ? 'warn-text' : ''}>
-      {WORDS[doing.kind] ?? doing.kind}
+      {doing.kind === 'retry' && (doing.nextAttemptAt ?? doing.until ?? null) === null ? 'waiting for an operator to retry' : (WORDS[doing.kind] ?? doing.kind)}
       {doing.name !== '' && ' '}
       <strong>
         <Text value={doing.name} max={80} />

@@ -12,6 +12,8 @@ const DONE: Record<string, string> = {
   cancel: 'requested cancellation',
   terminate: 'terminated the run',
   restart: 'restarted the workflow, which created this run',
+  'retry-step': 'retried a step',
+  'fail-step': 'failed a step',
 };
 
 /** Shows an operator's action on a run. */

@@ -19,7 +19,7 @@ import { StatusBadge, STATUSES } from '../ui/status';
 import { Text } from '../ui/text';
 import { Time } from '../ui/time';
 import { DoingBrief } from './doing';
-import { failedSince, RunsNeedingAttention } from './attention';
+import { failedSince, RetryAll, RunsNeedingAttention, UnsettledRuns, WaitingRuns } from './attention';
 import { usePolling } from './queues';
 
 /** Clock skew above this is highlighted, because it delays timers. Nodes warn only of much larger skew. */
@@ -124,13 +124,18 @@ function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statist
               has no worker: {count(task.waiting)} waiting, the oldest for {duration(task.oldestAgeMs)}
             </li>
           ))}
+          <WaitingRuns attention={statistics?.attention} />
+          <UnsettledRuns attention={statistics?.attention} />
           {failed > 0 && (
             <li>
               <a href={address(['runs'], failedSince(anHourAgo()))}>{counted(failed, 'workflow')}</a> failed within the last hour
               {(statistics?.failures ?? []).slice(0, SHOWN_ERRORS).map(({ failure, runs }) => (
-                <a key={failure} class="reason" href={address(['runs'], { ...failedSince(anHourAgo()), failure })}>
-                  <strong>{count(runs)}</strong> <Text value={briefError(failure)} max={200} />
-                </a>
+                <span key={failure}>
+                  <a class="reason" href={address(['runs'], { ...failedSince(anHourAgo()), failure })}>
+                    <strong>{count(runs)}</strong> <Text value={briefError(failure)} max={200} />
+                  </a>{' '}
+                  <RetryAll label="Retry these…" filter={{ status: ['FAILED', 'TIMED_OUT'], endedFrom: anHourAgo(), failure }} />
+                </span>
               ))}
             </li>
           )}

@@ -3,8 +3,9 @@ import type { Run } from '../api/types';
 import { AfterTypes, useMayAct, useMayStart } from '../session';
 import { RestartDialog } from './restart';
 import { DeleteDialog, EndDialog, type Message, MessageDialog } from './run-actions';
+import { mayRetryStep, StepDialog } from './step';
 
-export type Open = { kind: Message | 'cancel' | 'terminate' | 'delete' } | { kind: 'restart'; position: number | null };
+export type Open = { kind: Message | 'cancel' | 'terminate' | 'delete' | 'retry-step' | 'fail-step' } | { kind: 'restart'; position: number | null };
 
 /** An open dialog, and the run as it was at that time, to which the action applies. */
 export type Opened = Open & { run: Run };
@@ -14,6 +15,9 @@ export function RunDialog({ open, onClose }: { open: Opened; onClose: () => void
   switch (open.kind) {
     case 'restart':
       return <RestartDialog run={run} position={open.position} onClose={onClose} />;
+    case 'retry-step':
+    case 'fail-step':
+      return <StepDialog run={run} how={open.kind} onClose={onClose} />;
     case 'cancel':
     case 'terminate':
       return <EndDialog run={run} how={open.kind} onClose={onClose} />;
@@ -46,6 +50,7 @@ export function RowActions({ run, onOpen }: { run: Run; onOpen: (open: Opened) =
   );
   return (
     <span class="row-actions">
+      {mayAct && mayRetryStep(run) && button('Retry step', { kind: 'retry-step' })}
       {run.endedAt === null && button('Signal', { kind: 'signal' })}
       {mayAct && (run.endedAt === null ? button('Terminate', { kind: 'terminate' }, true) : button('Restart', { kind: 'restart', position: null }))}
     </span>

@@ -26,6 +26,7 @@ import { Journal } from './journal';
 import { HeaderList, RunNotes } from './notes';
 import { ReplicasView, ReplicaStrip, RetryBlocked } from './replicas';
 import { type Open, type Opened, RunDialog } from './run-dialog';
+import { mayRetryStep, waitingSteps } from './step';
 import { Subject } from './subject';
 import { TimelineView } from './timeline';
 import { Variables } from './variables';
@@ -257,6 +258,16 @@ function Head(props: { run: RunDetail; newest: boolean; blocked: boolean; onOpen
         <Copy text={run.workflow} label="Copy ID" />
         {newest && (
           <div class="actions" role="group" aria-label="Actions">
+            {mayAct && mayRetryStep(run) && (
+              <button type="button" class="primary" onClick={() => onOpen({ kind: 'retry-step' })}>
+                Retry step…
+              </button>
+            )}
+            {mayAct && waitingSteps(run).length > 0 && (
+              <button type="button" onClick={() => onOpen({ kind: 'fail-step' })}>
+                Fail step…
+              </button>
+            )}
             {open && mayStart && (
               <>
                 <button type="button" onClick={() => onOpen({ kind: 'signal' })}>
@@ -271,11 +282,7 @@ function Head(props: { run: RunDetail; newest: boolean; blocked: boolean; onOpen
               Query…
             </button>
             {mayAct && (
-              <button
-                type="button"
-                class={run.status === 'FAILED' || run.status === 'TIMED_OUT' ? 'primary' : ''}
-                onClick={() => onOpen({ kind: 'restart', position: null })}
-              >
+              <button type="button" onClick={() => onOpen({ kind: 'restart', position: null })}>
                 Restart…
               </button>
             )}

@@ -28,6 +28,8 @@ public final class ClientCommands {
         .addSubcommand(new ListCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new HistoryCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ExportCommand(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new StepCommand.RetryStep(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new StepCommand.FailStep(screen, new ConnectionOptions(environment)))
         .addSubcommand(new RestartCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new DeleteRunCommand(screen, new ConnectionOptions(environment)))
         .addSubcommand(new EraseCommand(screen, new ConnectionOptions(environment)))

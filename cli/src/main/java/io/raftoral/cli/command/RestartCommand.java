@@ -24,7 +24,8 @@ import picocli.CommandLine.Parameters;
     description = {
       "Restart a workflow from a journal position, for example after a bug fix.",
       "Starts a new run with the same ID, and ends the previous run if it is open.",
-      "Steps up to the position are kept; later steps are executed again."
+      "Steps up to the position are kept; later steps are executed again, with new operation keys.",
+      "To repeat a failed step with the same key, use retry-step."
     },
     mixinStandardHelpOptions = true)
 final class RestartCommand implements Callable<Integer> {

@@ -51,6 +51,26 @@ class BlockedRunCommandsTest {
             .peers("n1=127.0.0.1:0")
             .dataDir(data)
             .register(order.withSuspendOn(List.of(NullPointerException.class)))
+            .register(
+                WorkflowType.of(
+                        "patient",
+                        1,
+                        String.class,
+                        String.class,
+                        (context, _) ->
+                            context
+                                .sideEffect(
+                                    "charge",
+                                    String.class,
+                                    call -> {
+                                      if (fixed.add(call.operationKey())) {
+                                        throw new IllegalStateException("504");
+                                      }
+                                      return "same key";
+                                    })
+                                .thenWait()
+                                .call())
+                    .withEdition(2))
             .start();
   }
 
@@ -124,5 +144,23 @@ class BlockedRunCommandsTest {
         .contains("keep their permits");
     run("workflow", "terminate", "broken");
     await().until(() -> !run("queue", "describe", "orders").out().contains("broken"));
+  }
+
+  @Test
+  void aWaitingStepIsListedFailedAndRetried() {
+    run("workflow", "start", "patient", "p", "--input", "\"\"");
+    await()
+        .until(
+            () ->
+                run("workflow", "list", "--where", "#waiting!=")
+                    .out()
+                    .contains("waits for an operator"));
+    await().until(() -> run("workflow", "fail-step", "p", "charge").exitCode() == ExitCode.OK);
+    assertThat(run("workflow", "result", "p").exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(run("workflow", "restart", "p", "--dry-run").out()).contains("retry-step");
+
+    assertThat(run("workflow", "retry-step", "p").out())
+        .isEqualTo("p retries its failed step with the same operation key\n");
+    assertThat(run("workflow", "result", "p").out()).contains("same key");
   }
 }

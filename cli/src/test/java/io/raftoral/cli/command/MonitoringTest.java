@@ -58,7 +58,10 @@ class MonitoringTest {
           1,
           String.class,
           String.class,
-          (run, input) -> run.sideEffect("charge", String.class, call -> "receipt").call());
+          (run, input) ->
+              run.sideEffect("charge", String.class, call -> "receipt".substring(input.length()))
+                  .thenWait()
+                  .call());
 
   private static final WorkflowType<String, String> INVOICE =
       WorkflowType.of(
@@ -162,6 +165,7 @@ class MonitoringTest {
       node.client().queues().put("mail", QueueLimits.NONE);
       // No worker takes this task, so it keeps waiting and the node exports its task meters.
       var _ = node.client().start(INVOICE, "i-1", "");
+      var _ = node.client().start(ORDER, "waits", "an input that fails the charge");
       assertThat(node.client().start(ORDER, "o-1", "").result()).isEqualTo("receipt");
       await()
           .atMost(Duration.ofSeconds(60))

@@ -1,11 +1,11 @@
 package io.raftoral.transactions;
 
-import io.raftoral.workflow.RunSummary;
-import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.base.HistoryFacts;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.base.HistoryFacts;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class StepPurge {
   private static final int PAGE_SIZE = 1_000;
-private static final long LATEST = 0;
-private static final Set<RunStatus> RETRYABLE = Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT, RunStatus.CANCELLED);
+  private static final long LATEST = 0;
+  private static final Set<RunStatus> RETRYABLE =
+      Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT, RunStatus.CANCELLED);
 
   /** How long a partitioned node may still attempt a step of a finished run. */
   private static final Duration LATE_STEP_GRACE = Duration.ofHours(1);
@@ -50,7 +51,7 @@ private static final Set<RunStatus> RETRYABLE = Set.of(RunStatus.FAILED, RunStat
 
   private final Map<StepKey.Run, Set<String>> retriedKeysByRun = new HashMap<>();
 
-private record Candidate(String key, @Nullable Long runEndedMs) {}
+  private record Candidate(String key, @Nullable Long runEndedMs) {}
 
   StepPurge(TransactionScope scope, RaftoralClient client, Instant oldestBackup) {
     this.scope = scope;
@@ -106,7 +107,8 @@ private record Candidate(String key, @Nullable Long runEndedMs) {}
         return deleted;
       }
       last = page.getLast().key();
-      endTimesByRun.clear();retriedKeysByRun.clear();
+      endTimesByRun.clear();
+      retriedKeysByRun.clear();
     }
   }
 
@@ -144,43 +146,61 @@ private record Candidate(String key, @Nullable Long runEndedMs) {}
 
   private @Nullable Long runEndMs(StepKey.Run run) {
     RunSummary found = find(run.workflowId(), run.number());
-if (found == null) { return System.currentTimeMillis(); }
-Instant endedAt = found.endedAt();
-return endedAt == null ? null : endedAt.toEpochMilli();
-}
-
-private boolean isNeededByRetry(String key) {
- return retriedKeysByRun.computeIfAbsent(Objects.requireNonNull(StepKey.run(key)), this::retriedKeys).contains(key);
-}
-
-/**
- * Returns the keys that {@link RaftoralClient#retryStep} has passed on from a run, or still may,
- * also after a restore. A step can have a row although it failed, if its commit was in doubt.
- */
-private Set<String> retriedKeys(StepKey.Run source) {
- String id = source.workflowId();
- Set<String> keys = new HashSet<>();
- RunSummary run = find(id, source.number());
- if (run == null) { run = find(id, LATEST); }
- while (run != null) {
-  boolean failed = RETRYABLE.contains(run.status());
-  RunSummary next = failed && run.successor() != 0 ? find(id, run.successor()) : null;
-  if (next == null && failed && run.successor() != 0) { next = find(id, LATEST); }
-  Instant endedAt = run.endedAt();
-  boolean retryable = failed && (next == null || next.startedAt().toEpochMilli() >= cutoffMs);
-  if (run.run() == source.number()) {
-   if (retryable) { client.history(id, run.run()).filter(entry -> entry.kind().equals("effect") && !HistoryFacts.isSuccess(entry.value())).forEach(entry -> keys.add(StepKey.of(entry.key()))); }
-  } else if ((retryable || endedAt == null || endedAt.toEpochMilli() >= cutoffMs) && client.historyDetails(id, run.run() + ".", 1) instanceof HistoryFacts facts) {
-   facts.inheritedKeys().forEach(key -> keys.add(StepKey.of(key)));
+    if (found == null) {
+      return System.currentTimeMillis();
+    }
+    Instant endedAt = found.endedAt();
+    return endedAt == null ? null : endedAt.toEpochMilli();
   }
-  run = next != null && next.run() > run.run() ? next : null;
- }
- return keys;
-}
 
-private @Nullable RunSummary find(String id, long run) {
- try { return (run == LATEST ? client.describe(id) : client.describe(id, run)).summary(); } catch (RefusedException refused) {
-      if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) { return null;
+  private boolean isNeededByRetry(String key) {
+    return retriedKeysByRun
+        .computeIfAbsent(Objects.requireNonNull(StepKey.run(key)), this::retriedKeys)
+        .contains(key);
+  }
+
+  /**
+   * Returns the keys that {@link RaftoralClient#retryStep} has passed on from a run, or still may,
+   * also after a restore. A step can have a row although it failed, if its commit was in doubt.
+   */
+  private Set<String> retriedKeys(StepKey.Run source) {
+    String id = source.workflowId();
+    Set<String> keys = new HashSet<>();
+    RunSummary run = find(id, source.number());
+    if (run == null) {
+      run = find(id, LATEST);
+    }
+    while (run != null) {
+      boolean failed = RETRYABLE.contains(run.status());
+      RunSummary next = failed && run.successor() != 0 ? find(id, run.successor()) : null;
+      if (next == null && failed && run.successor() != 0) {
+        next = find(id, LATEST);
+      }
+      Instant endedAt = run.endedAt();
+      boolean retryable = failed && (next == null || next.startedAt().toEpochMilli() >= cutoffMs);
+      if (run.run() == source.number()) {
+        if (retryable) {
+          client
+              .history(id, run.run())
+              .filter(
+                  entry -> entry.kind().equals("effect") && !HistoryFacts.isSuccess(entry.value()))
+              .forEach(entry -> keys.add(StepKey.of(entry.key())));
+        }
+      } else if ((retryable || endedAt == null || endedAt.toEpochMilli() >= cutoffMs)
+          && client.historyDetails(id, run.run() + ".", 1) instanceof HistoryFacts facts) {
+        facts.inheritedKeys().forEach(key -> keys.add(StepKey.of(key)));
+      }
+      run = next != null && next.run() > run.run() ? next : null;
+    }
+    return keys;
+  }
+
+  private @Nullable RunSummary find(String id, long run) {
+    try {
+      return (run == LATEST ? client.describe(id) : client.describe(id, run)).summary();
+    } catch (RefusedException refused) {
+      if (refused.code() == RefusedException.Code.UNKNOWN_WORKFLOW) {
+        return null;
       }
       throw refused;
     }

@@ -32,9 +32,11 @@ public interface ClientProvider {
   }
 
   /** Returns the position from which {@link RaftoralClient#retryStep} restarts a finished run. */
-static long retryPoint(RaftoralClient client, RunDescription run, String step) { return RestartPoint.forRetry(client, run, step); }
+  static long retryPoint(RaftoralClient client, RunDescription run, String step) {
+    return RestartPoint.forRetry(client, run, step);
+  }
 
-/** The calls that typed operations need beyond the public API. */
+  /** The calls that typed operations need beyond the public API. */
   interface JsonCalls {
     /**
      * Update-with-start for a specific version of a type, with the update's value and result as

@@ -49,17 +49,17 @@ final class RestartJournal {
 
     boolean retrying;
 
-/** Whether no further attempt follows. */
-boolean exhausted;
+    /** Whether no further attempt follows. */
+    boolean exhausted;
 
     /** Whether an attempt timed out or has an unknown outcome, and was not compensated. */
     boolean mayHaveSucceeded;
 
-/** Whether a failed attempt was neither rejected nor compensated. */
-boolean unsettled;
+    /** Whether a failed attempt was neither rejected nor compensated. */
+    boolean unsettled;
 
-/** The lowest restart position that keeps its first attempt. */
-long first;
+    /** The lowest restart position that keeps its first attempt. */
+    long first;
 
     /** The position at which the code received this child's failure; 0 if it did not. */
     long childFailedAt;
@@ -71,8 +71,10 @@ long first;
     @Nullable Step next;
 
     Step(HistoryEntry entry, RestartFacts facts, long position) {
-      this.facts = facts;exhausted = facts.getLastAttempt();
-      this.position = position;first = position;
+      this.facts = facts;
+      exhausted = facts.getLastAttempt();
+      this.position = position;
+      first = position;
       branch = entry.branch();
       kind = entry.kind();
       name = entry.name();
@@ -83,7 +85,8 @@ long first;
 
     void undo() {
       state = state == State.DONE ? State.UNDONE : state;
-      mayHaveSucceeded = false;unsettled = false;
+      mayHaveSucceeded = false;
+      unsettled = false;
     }
 
     RestartPlan.Step preview() {
@@ -194,9 +197,13 @@ long first;
         }
       }
       case "timer-fired" -> {
- if (facts.getLastAttempt() && lastSteps.get(branch) instanceof Step failedByOperator) { failedByOperator.retrying = false; failedByOperator.exhausted = true; }
-}
-case "timer-set" -> {
+        Step failedByOperator = facts.getLastAttempt() ? lastSteps.get(branch) : null;
+        if (failedByOperator != null) {
+          failedByOperator.retrying = false;
+          failedByOperator.exhausted = true;
+        }
+      }
+      case "timer-set" -> {
         Step last = lastSteps.get(branch);
         if (last != null) {
           last.retrying = last.state == State.FAILED && !last.exhausted;
@@ -223,7 +230,8 @@ case "timer-set" -> {
     if (step.kind.equals("child-start")) {
       children.put(step.name, step);
     } else if (step.kind.equals("effect") && !HistoryFacts.isSuccess(value)) {
-      step.state = State.FAILED;step.unsettled = !step.facts.getRejected();
+      step.state = State.FAILED;
+      step.unsettled = !step.facts.getRejected();
       step.mayHaveSucceeded = value.equals("unknown") || value.contains("TimeoutException");
       // Without the key, only the stack frames of a failure are legible.
       step.failure =
@@ -240,11 +248,11 @@ case "timer-set" -> {
     Step last = lastSteps.put(step.branch, step);
     if (last != null) {
       last.next = step;
-      if (last.state == State.FAILED
-          && !last.exhausted
-          && last.name.equals(step.name)) {
+      if (last.state == State.FAILED && !last.exhausted && last.name.equals(step.name)) {
         retriedAttempts.add(last);
-        step.mayHaveSucceeded |= last.mayHaveSucceeded;step.unsettled |= last.unsettled; step.first = last.first;
+        step.mayHaveSucceeded |= last.mayHaveSucceeded;
+        step.unsettled |= last.unsettled;
+        step.first = last.first;
         step.before = adjacent ? last.before : step.before;
       }
     }
@@ -331,5 +339,4 @@ case "timer-set" -> {
   static long[] path(String location) {
     return Arrays.stream(location.split("\\.")).mapToLong(Long::parseLong).toArray();
   }
-
 }

@@ -1,9 +1,9 @@
 package io.raftoral.workflow;
 
-import io.raftoral.workflow.base.RestartWarnings;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.RestartJournal.Step;
 import io.raftoral.workflow.RestartPlan.State;
+import io.raftoral.workflow.base.RestartWarnings;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -49,9 +49,11 @@ final class RestartPoint {
             .filter(step -> step.state == State.FAILED && isUnhandled(step))
             .max(Comparator.comparingLong(step -> step.before))
             .orElse(null);
-    position = cause == null ? journal.lastPosition : cause.before; }
+    position = cause == null ? journal.lastPosition : cause.before;
+  }
 
-private void moveBeforeSagasAndForks() { moveBeforeSagas();
+  private void moveBeforeSagasAndForks() {
+    moveBeforeSagas();
     long fork = journal.unjoinedFork;
     if (fork > 0 && fork <= position) {
       position = fork - 1;
@@ -65,7 +67,9 @@ private void moveBeforeSagasAndForks() { moveBeforeSagas();
   static long of(Stream<HistoryEntry> entries) {
     RestartJournal journal = new RestartJournal();
     entries.forEach(entry -> journal.add(entry, Map.of()));
-    RestartPoint point = new RestartPoint(journal.finish(), false); point.moveBeforeSagasAndForks(); return point.position;
+    RestartPoint point = new RestartPoint(journal.finish(), false);
+    point.moveBeforeSagasAndForks();
+    return point.position;
   }
 
   static long positionOf(RestartPlan plan) {
@@ -79,7 +83,8 @@ private void moveBeforeSagasAndForks() { moveBeforeSagas();
     RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
     RestartPoint point =
         new RestartPoint(RestartJournal.read(client, id, run), description.problem() != null);
-    point.moveBeforeSagasAndForks();point.checkCompensatingChildren(client);
+    point.moveBeforeSagasAndForks();
+    point.checkCompensatingChildren(client);
     point.checkChildren(client);
     point.checkSteps();
     point.checkParent(client, description);
@@ -93,32 +98,51 @@ private void moveBeforeSagasAndForks() { moveBeforeSagas();
 
     return new RestartPlan(
         point.position,
-        point.doubt.isEmpty() ? point.newKeyWarning(client, description.summary()) : warning + point.doubt,
+        point.doubt.isEmpty()
+            ? point.newKeyWarning(client, description.summary())
+            : warning + point.doubt,
         point.positionRequired
             || (!point.doubt.isEmpty() && client.edition(id, description.summary().run()) >= 2),
         point.steps.stream().map(Step::preview).toList());
   }
 
   /** Names a repeated step that may take effect twice; empty if there is none. */
-private String newKeyWarning(RaftoralClient client, RunSummary run) {
- String id = run.workflowId();
- Optional<Step> failure = last(step -> step.position > position && step.unsettled && step.state != State.DONE && step.state != State.COMPENSATION);
- if (failure.isPresent()) { return RestartWarnings.newKey(id, failure.get().toString()); }
- boolean mayHaveOutlastedCompensation = last(step -> step.position > position && step.facts.hasCompensation()).isPresent()
-   && (hasUnknownOutcome(client, id, run.run()) || last(step -> step.position > position && step.kind.equals("child-start") && hasUnknownOutcome(client, step.name, 0)).isPresent());
- return mayHaveOutlastedCompensation ? RestartWarnings.unknownOutcome(id) : "";
-}
+  private String newKeyWarning(RaftoralClient client, RunSummary run) {
+    String id = run.workflowId();
+    Optional<Step> failure =
+        last(
+            step ->
+                step.position > position
+                    && step.unsettled
+                    && step.state != State.DONE
+                    && step.state != State.COMPENSATION);
+    if (failure.isPresent()) {
+      return RestartWarnings.newKey(id, failure.get().toString());
+    }
+    boolean mayHaveOutlastedCompensation =
+        last(step -> step.position > position && step.facts.hasCompensation()).isPresent()
+            && (hasUnknownOutcome(client, id, run.run())
+                || last(step ->
+                        step.position > position
+                            && step.kind.equals("child-start")
+                            && hasUnknownOutcome(client, step.name, 0))
+                    .isPresent());
+    return mayHaveOutlastedCompensation ? RestartWarnings.unknownOutcome(id) : "";
+  }
 
-private static boolean hasUnknownOutcome(RaftoralClient client, String id, long run) {
- try {
-  return client.warnings(id, run == 0 ? client.describe(id).summary().run() : run).stream().anyMatch(warning -> warning.kind().equals(RunWarning.OUTCOME_UNKNOWN));
- } catch (RefusedException refused) {
-  if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) { throw refused; }
-  return false;
- }
-}
+  private static boolean hasUnknownOutcome(RaftoralClient client, String id, long run) {
+    try {
+      return client.warnings(id, run == 0 ? client.describe(id).summary().run() : run).stream()
+          .anyMatch(warning -> warning.kind().equals(RunWarning.OUTCOME_UNKNOWN));
+    } catch (RefusedException refused) {
+      if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
+        throw refused;
+      }
+      return false;
+    }
+  }
 
-/** Logs what the journal cannot confirm. As a doubt, it would refuse every correct saga. */
+  /** Logs what the journal cannot confirm. As a doubt, it would refuse every correct saga. */
   private void logAssumptions(String id) {
     List<String> undone =
         steps.stream()
@@ -150,57 +174,72 @@ private static boolean hasUnknownOutcome(RaftoralClient client, String id, long 
   }
 
   /**
- * Returns the position from which a finished run retries a step with the same operation key.
- *
- * @throws RefusedException if that would also repeat other steps, or one may have undone it
- */
-static long forRetry(RaftoralClient client, RunDescription run, String name) {
- String id = run.summary().workflowId();
- RestartPoint point = new RestartPoint(RestartJournal.read(client, id, run.summary().run()), false);
- if (point.cause == null) {
-   point.doubt(true, "no failed step has ended it");
- } else {
-   point.moveBeforeAttempts(point.cause);
-   point.checkRetriedSteps(point.cause, name);
-   point.checkInterruptedEffects();
-   point.checkChildren(client);
-   point.checkParent(client, run);
- }
- if (!point.doubt.isEmpty()) { throw new RefusedException(RefusedException.Code.BAD_REQUEST, RestartWarnings.notRetried(id, point.doubt)); }
- return point.position;
-}
+   * Returns the position from which a finished run retries a step with the same operation key.
+   *
+   * @throws RefusedException if that would also repeat other steps, or one may have undone it
+   */
+  static long forRetry(RaftoralClient client, RunDescription run, String name) {
+    String id = run.summary().workflowId();
+    RestartPoint point =
+        new RestartPoint(RestartJournal.read(client, id, run.summary().run()), false);
+    if (point.cause == null) {
+      point.doubt(true, "no failed step has ended it");
+    } else {
+      point.moveBeforeAttempts(point.cause);
+      point.checkRetriedSteps(point.cause, name);
+      point.checkInterruptedEffects();
+      point.checkChildren(client);
+      point.checkParent(client, run);
+    }
+    if (!point.doubt.isEmpty()) {
+      throw new RefusedException(
+          RefusedException.Code.BAD_REQUEST, RestartWarnings.notRetried(id, point.doubt));
+    }
+    return point.position;
+  }
 
-/** Drops as many attempts as possible, while keeping what other branches did between them. */
-private void moveBeforeAttempts(Step failure) {
- long first = failure.first;
- long last = failure.position;
- for (Step step : steps) {
-   if (step.state == State.FAILED && !step.retrying && step.path[0] == failure.path[0] && !journal.follows(failure, step) && isUnhandled(step)) {
-     first = Math.min(first, step.first);
-     last = Math.min(last, step.position);
-   }
- }
- position = first - 1;
- for (Step step : steps) {
-   if (step.state != State.FAILED && step.position < last) { position = Math.max(position, step.position); }
- }
-}
+  /** Drops as many attempts as possible, while keeping what other branches did between them. */
+  private void moveBeforeAttempts(Step failure) {
+    long first = failure.first;
+    long last = failure.position;
+    for (Step step : steps) {
+      if (step.state == State.FAILED
+          && !step.retrying
+          && step.path[0] == failure.path[0]
+          && !journal.follows(failure, step)
+          && isUnhandled(step)) {
+        first = Math.min(first, step.first);
+        last = Math.min(last, step.position);
+      }
+    }
+    position = first - 1;
+    for (Step step : steps) {
+      if (step.state != State.FAILED && step.position < last) {
+        position = Math.max(position, step.position);
+      }
+    }
+  }
 
-private void checkRetriedSteps(Step failure, String name) {
- if (!name.isEmpty() && last(step -> step.state == State.FAILED && step.position > position && step.name.equals(name)).isEmpty()) {
-   doubt(true, "it ended with " + failure + ", not with " + name);
- }
- for (Step step : steps) {
-   if (step.position <= position) { continue; }
-   if (journal.follows(step, failure) || step.state == State.COMPENSATION) {
-     doubt(true, step + " ran after " + failure + ", and may have undone it or an earlier step");
-   } else if (step.state != State.FAILED || journal.isInAnsweredUpdate(step)) {
-     doubt(true, step + " would run again");
-   }
- }
-}
+  private void checkRetriedSteps(Step failure, String name) {
+    if (!name.isEmpty()
+        && last(step ->
+                step.state == State.FAILED && step.position > position && step.name.equals(name))
+            .isEmpty()) {
+      doubt(true, "it ended with " + failure + ", not with " + name);
+    }
+    for (Step step : steps) {
+      if (step.position <= position) {
+        continue;
+      }
+      if (journal.follows(step, failure) || step.state == State.COMPENSATION) {
+        doubt(true, step + " ran after " + failure + ", and may have undone it or an earlier step");
+      } else if (step.state != State.FAILED || journal.isInAnsweredUpdate(step)) {
+        doubt(true, step + " would run again");
+      }
+    }
+  }
 
-private boolean isUnhandled(Step step) {
+  private boolean isUnhandled(Step step) {
     if (journal.isInAnsweredUpdate(step)) {
       return false;
     }
@@ -260,7 +299,7 @@ private boolean isUnhandled(Step step) {
         && journal.lastCancel <= position) {
       doubt(false, "the cancellation at position " + journal.lastCancel + " would end it again");
     }
-checkInterruptedEffects();
+    checkInterruptedEffects();
     Step kept = last(step -> step.state == State.DONE && step.position <= position).orElse(null);
     for (Step step : steps) {
       if (step.position <= position) {
@@ -285,7 +324,7 @@ checkInterruptedEffects();
     }
   }
 
-private void checkInterruptedEffects() {
+  private void checkInterruptedEffects() {
     if (journal.endedDuringEffect) {
       doubt(false, "an effect may have been in flight when the run ended, and would get a new key");
     }
@@ -298,7 +337,7 @@ private void checkInterruptedEffects() {
                 + " may have succeeded, and would get a new key");
       }
     }
-}
+  }
 
   private void checkKeptChildFailure(Step step) {
     // The code may have replaced the exception, but has not continued.
@@ -331,7 +370,10 @@ private void checkInterruptedEffects() {
       doubt(true, step + " would run again, although its failure was handled");
     }
     if (step.mayHaveSucceeded) {
-      doubt(false, step + " would run again with a new key, although it may have succeeded; retryStep keeps the key");
+      doubt(
+          false,
+          step
+              + " would run again with a new key, although it may have succeeded; retryStep keeps the key");
     }
   }
 
@@ -386,8 +428,9 @@ private void checkInterruptedEffects() {
           && EXCEPTIONAL_ENDS.contains(child.end)
           && !child.mayHaveLeftEffects()
           && client.describe(step.name).previous() == 0) {
-        step.unsettled = child.steps.stream().anyMatch(each -> each.state == State.FAILED && each.unsettled);
-step.state = State.UNDONE;
+        step.unsettled =
+            child.steps.stream().anyMatch(each -> each.state == State.FAILED && each.unsettled);
+        step.state = State.UNDONE;
       }
     }
   }

@@ -3,10 +3,12 @@ package io.raftoral.workflow;
 import java.time.Instant;
 
 /**
- * An audit record of an operation that a user performed on a run; see {@link RaftoralClient#actingFor}.
+ * An audit record of an operation that a user performed on a run; see {@link
+ * RaftoralClient#actingFor}.
  *
  * @param at the cluster time of the operation
- * @param kind {@code signal}, {@code update}, {@code cancel}, {@code terminate} or {@code restart}
+ * @param kind {@code signal}, {@code update}, {@code cancel}, {@code terminate}, {@code restart},
+ *     {@code retry-step} or {@code fail-step}
  * @param about the name of the signal or update, or the reason given; empty if there is none
  * @param by the user name that the client supplied
  */

@@ -43,14 +43,15 @@ public record RunSearch(
    */
   public static final String RELEASE = "#release";
 
-/** The built-in search attribute that names a run's first step that waits for an operator. */
-public static final String WAITING = "#waiting";
+  /** The built-in search attribute that names a run's first step that waits for an operator. */
+  public static final String WAITING = "#waiting";
 
-/**
- * The built-in search attribute of runs that may have left work half done. Its value is {@link
- * RunWarning#COMPENSATION_INCOMPLETE} if they have such a warning, or else {@link RunWarning#OUTCOME_UNKNOWN}.
- */
-public static final String ATTENTION = "#attention";
+  /**
+   * The built-in search attribute of runs that may have left work half done. Its value is {@link
+   * RunWarning#COMPENSATION_INCOMPLETE} if they have such a warning, or else {@link
+   * RunWarning#OUTCOME_UNKNOWN}.
+   */
+  public static final String ATTENTION = "#attention";
 
   /** The pseudo-attribute for grouping runs by workflow version. */
   public static final String VERSION = "version";

@@ -1,6 +1,7 @@
 package io.raftoral.console;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.raftoral.console.Values.Payload;
 import io.raftoral.console.web.Call;
 import io.raftoral.console.web.Json;
@@ -8,6 +9,7 @@ import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.console.web.Route;
 import io.raftoral.console.web.Uris;
 import io.raftoral.transport.http.HttpAnswer;
+import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LaterSignals;
@@ -15,11 +17,13 @@ import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.access.Permission;
+import io.raftoral.workflow.base.RestartWarnings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,6 +66,8 @@ final class ActionRoutes {
             .requiring(Permission.READ),
         Route.post("/runs/{id}/cancel", this::cancel).with("run"),
         Route.post("/runs/{id}/terminate", this::terminate).with("run"),
+        Route.post("/runs/{id}/retry-step", this::retryStep).with("run"),
+        Route.post("/runs/{id}/fail-step", this::failStep).with("run"),
         Route.post("/runs/{id}/restart", this::restart).with("run"),
         Route.post("/runs/{id}", this::delete).withMethod("DELETE").with("run"),
         Route.post("/runs/{id}/replicas/retry", this::retry),
@@ -245,6 +251,33 @@ final class ActionRoutes {
         call,
         command("workflow terminate", call).option("reason", reason).about(id),
         () -> clientFor(call).terminate(id, reason, call.idempotencyKey()));
+  }
+
+  private record Step(@Nullable String step) {}
+
+  private HttpAnswer retryStep(Call call) {
+    String id = call.path("id");
+    String step = Objects.requireNonNullElse(call.body(Step.class).step(), "");
+    if (call.dryRun()) {
+      RunDescription run = client.describe(id);
+      if (run.summary().status().ended()) {
+        var _ = ClientProvider.retryPoint(client, run, step);
+      }
+    }
+    Shell shell = command("workflow retry-step", call);
+    return executeUnlessDryRun(
+        call,
+        step.isEmpty() ? shell.about(id) : shell.about(id, step),
+        () -> clientFor(call).retryStep(id, step, call.idempotencyKey()));
+  }
+
+  private HttpAnswer failStep(Call call) {
+    String id = call.path("id");
+    String step = required("step", call.body(Step.class).step());
+    return executeUnlessDryRun(
+        call,
+        command("workflow fail-step", call).about(id, step),
+        () -> clientFor(call).failStep(id, step, call.idempotencyKey()));
   }
 
   private record Restart(@Nullable Long position, @Nullable Boolean dropSignals) {}
@@ -438,6 +471,12 @@ final class ActionRoutes {
       String command,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String warning,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Plan restart) {
+    /** Whether the warning concerns only operation keys, and not the position. */
+    @JsonProperty
+    @JsonInclude(JsonInclude.Include.NON_DEFAULT)
+    boolean newKeysOnly() {
+      return !warning.isEmpty() && !RestartWarnings.isDoubt(warning);
+    }
 
     /**
      * A preview of a restart.

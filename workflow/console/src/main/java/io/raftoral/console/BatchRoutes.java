@@ -68,7 +68,8 @@ final class BatchRoutes {
       @Nullable Long position,
       @Nullable String signal,
       @Nullable JsonNode value,
-      @Nullable Boolean onlyIfSafe) {}
+      @Nullable Boolean onlyIfSafe,
+      @Nullable String step) {}
 
   private HttpAnswer start(Call call) {
     Start start = call.body(Start.class);
@@ -84,7 +85,8 @@ final class BatchRoutes {
             start.position(),
             start.signal(),
             start.value(),
-            start.onlyIfSafe());
+            start.onlyIfSafe(),
+            start.step());
     String command = command(task, start);
     String user = call.caller().user();
     Instant asOf = start.asOf() == null ? Instant.now() : start.asOf();

@@ -5,6 +5,7 @@ import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.base.RestartWarnings;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,8 @@ import tools.jackson.databind.JsonNode;
  * @param position for {@code RESTART}; null to restart each run at its suggested point
  * @param signal the signal's name, for {@code SIGNAL}
  * @param value the signal's value
- * @param onlyIfSafe whether {@code RESTART} also refuses runs whose suggested point has a warning
+ * @param onlyIfSafe whether {@code RESTART} also refuses runs without a clearly safe point
+ * @param step the side effect's name, for {@code RETRY_STEP} and {@code FAIL_STEP}
  */
 record BatchTask(
     BatchAction action,
@@ -25,17 +27,21 @@ record BatchTask(
     @Nullable Long position,
     @Nullable String signal,
     @Nullable JsonNode value,
-    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean onlyIfSafe) {
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean onlyIfSafe,
+    @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String step) {
   BatchTask(
       BatchAction action,
       @Nullable String reason,
       @Nullable Long position,
       @Nullable String signal,
       @Nullable JsonNode value) {
-    this(action, reason, position, signal, value, null);
+    this(action, reason, position, signal, value, null, null);
   }
 
   BatchTask {
+    if (action == BatchAction.FAIL_STEP && (step == null || step.isEmpty())) {
+      throw ProblemException.badRequest("the body needs \"step\", the side effect's name");
+    }
     if (position != null && position < 0) {
       throw ProblemException.badRequest("position must not be negative, and is " + position);
     }
@@ -59,6 +65,8 @@ record BatchTask(
       case RESTART ->
           client.restart(
               workflow, position == null ? suggestedPosition(client, workflow) : position, key);
+      case RETRY_STEP -> client.retryStep(workflow, stepOrAll(), key);
+      case FAIL_STEP -> client.failStep(workflow, stepOrAll(), key);
       case SIGNAL -> client.signal(workflow, name(), key, json());
     }
   }
@@ -68,7 +76,7 @@ record BatchTask(
       return client.restartPoint(workflow);
     }
     RestartPlan plan = client.restartPlan(workflow, 0);
-    if (!plan.warning().isEmpty()) {
+    if (RestartWarnings.isDoubt(plan.warning())) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST, plan.warning() + ". Restart it individually");
     }
@@ -84,7 +92,8 @@ record BatchTask(
    * Returns the equivalent CLI command, with the {@code xargs} placeholder {@code {}} as the ID.
    */
   String command() {
-    Shell shell = Shell.command("workflow " + action.name().toLowerCase(Locale.ROOT));
+    Shell shell =
+        Shell.command("workflow " + action.name().toLowerCase(Locale.ROOT).replace('_', '-'));
     String command =
         switch (action) {
           case CANCEL, TERMINATE -> shell.option("reason", reasonOrDefault()).about("{}");
@@ -93,12 +102,18 @@ record BatchTask(
                   .about("{}");
           case SIGNAL -> shell.option("value", json()).about("{}", name());
           case RETRY -> shell.about("{}");
+          case RETRY_STEP, FAIL_STEP ->
+              stepOrAll().isEmpty() ? shell.about("{}") : shell.about("{}", stepOrAll());
         };
     return command.replace("'{}'", "{}");
   }
 
   private String reasonOrDefault() {
     return reason == null || reason.isBlank() ? ActionRoutes.DEFAULT_REASON : reason;
+  }
+
+  private String stepOrAll() {
+    return Objects.requireNonNullElse(step, "");
   }
 
   private String name() {
@@ -114,6 +129,8 @@ record BatchTask(
     TERMINATE,
     RESTART,
     SIGNAL,
-    RETRY
+    RETRY,
+    RETRY_STEP,
+    FAIL_STEP
   }
 }

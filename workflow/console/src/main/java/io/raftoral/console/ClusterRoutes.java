@@ -65,6 +65,7 @@ final class ClusterRoutes {
   private final ConsoleProvider.Home home;
   private final Memo<RunMatches> stuck;
   private final Memo<Failed> failed;
+  private final Memo<AttentionView> attention;
 
   /** Cached, so that a session request never waits for the nodes. */
   private volatile String peers = "";
@@ -74,6 +75,7 @@ final class ClusterRoutes {
     this.home = home;
     stuck = new Memo<>(Duration.ofSeconds(5), () -> client.search(STUCK));
     failed = new Memo<>(Duration.ofSeconds(2), this::failedLately);
+    attention = new Memo<>(Duration.ofSeconds(5), () -> AttentionView.of(client));
   }
 
   /**
@@ -119,7 +121,7 @@ final class ClusterRoutes {
 
   /** Counts of runs. */
   StatisticsView statistics() {
-    return StatisticsView.of(client.statistics(1), stuck.get(), failed.get());
+    return StatisticsView.of(client.statistics(1), stuck.get(), failed.get(), attention.get());
   }
 
   private HttpAnswer activity(Call call) {
@@ -261,6 +263,7 @@ final class ClusterRoutes {
       @Nullable Trouble oldestStuck,
       long failedLately,
       List<FailureCount> failures,
+      AttentionView attention,
       IndexView index) {
 
     /** A stuck run. */
@@ -276,7 +279,8 @@ final class ClusterRoutes {
       }
     }
 
-    static StatisticsView of(RunStatistics statistics, RunMatches stuck, Failed failed) {
+    static StatisticsView of(
+        RunStatistics statistics, RunMatches stuck, Failed failed, AttentionView attention) {
       return new StatisticsView(
           statistics.counts().stream().mapToLong(Count::runs).sum(),
           statistics.counts().stream()
@@ -293,6 +297,7 @@ final class ClusterRoutes {
               .orElse(null),
           failed.workflows(),
           failed.errors(),
+          attention,
           IndexView.of(statistics.index()));
     }
   }

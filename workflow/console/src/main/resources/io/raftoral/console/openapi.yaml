@@ -527,6 +527,53 @@ paths:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Problem"}
 
+  /runs/{id}/retry-step:
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post:
+      tags: [actions]
+      operationId: retryStep
+      summary: Retry a failed side effect or task now, with the same operation key
+      description: Ends its backoff or its wait for an operator, or restarts a failed run just before it. The status is 400 if the key cannot be kept.
+      parameters:
+        - {$ref: "#/components/parameters/idempotencyKey"}
+        - {$ref: "#/components/parameters/meantRun"}
+        - {$ref: "#/components/parameters/dryRun"}
+      requestBody:
+        required: false
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                step: {type: string, description: "The side effect's name. Defaults to all that wait, or have failed the run"}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Problem"}
+
+  /runs/{id}/fail-step:
+    parameters: [{$ref: "#/components/parameters/id"}]
+    post:
+      tags: [actions]
+      operationId: failStep
+      summary: Give up on a side effect or task that waits for a retry
+      description: The workflow code receives its last failure, and a saga compensates.
+      parameters:
+        - {$ref: "#/components/parameters/idempotencyKey"}
+        - {$ref: "#/components/parameters/meantRun"}
+        - {$ref: "#/components/parameters/dryRun"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [step]
+              properties:
+                step: {type: string, description: "The side effect's name"}
+      responses:
+        "200": {$ref: "#/components/responses/Done"}
+        default: {$ref: "#/components/responses/Problem"}
+
   /runs/{id}/restart:
     parameters: [{$ref: "#/components/parameters/id"}]
     post:
@@ -1487,6 +1534,19 @@ components:
           oneOf: [{$ref: "#/components/schemas/Trouble"}, {type: "null"}]
         failedLately: {type: integer, format: int64, description: "Workflows that failed or timed out within the last hour and still have that status"}
         failures: {type: array, items: {$ref: "#/components/schemas/FailureCount"}, description: "Their errors, most frequent first, at most 5"}
+        attention:
+          type: object
+          required: [waiting, unsettled, latestUnsettled]
+          properties:
+            waiting:
+              description: The runs that wait for an operator, by step
+              type: array
+              items: {type: object, required: [step, runs], properties: {step: {type: string}, runs: {type: integer, format: int64}}}
+            unsettled: {type: integer, format: int64, description: "Runs with an unknown outcome or an incomplete compensation that are open, or finished within three days"}
+            latestUnsettled:
+              description: At most 5 of those
+              type: array
+              items: {type: object, required: [workflow, run], properties: {workflow: {type: string}, run: {type: integer, format: int64}}}
         index: {$ref: "#/components/schemas/IndexState"}
 
     Trouble:
@@ -1635,7 +1695,7 @@ components:
                 required: [at, kind, about, by]
                 properties:
                   at: {type: string, format: date-time}
-                  kind: {type: string, description: "`signal`, `update`, `cancel`, `terminate` or `restart`"}
+                  kind: {type: string, description: "`signal`, `update`, `cancel`, `terminate`, `restart`, `retry-step` or `fail-step`"}
                   about: {type: string, description: "The name of the signal or update, or the reason; empty if there is none"}
                   by: {type: string, description: "The operator: a certificate's or token's name, or `loopback`"}
             divergences:
@@ -1922,6 +1982,7 @@ components:
         done: {type: boolean}
         command: {type: string}
         warning: {type: string, description: "Why the default position is not clearly safe"}
+        newKeysOnly: {type: boolean, description: "The warning only says that a failed step gets a new operation key, which `retry-step` would keep"}
         restart:
           type: object
           description: Only in a dry run
@@ -1981,7 +2042,7 @@ components:
       description: Give `ids` or `filter`
       required: [action]
       properties:
-        action: {type: string, enum: [CANCEL, TERMINATE, RESTART, SIGNAL, RETRY]}
+        action: {type: string, enum: [CANCEL, TERMINATE, RESTART, SIGNAL, RETRY, RETRY_STEP, FAIL_STEP]}
         ids: {type: array, maxItems: 10000, items: {type: string}}
         runs:
           description: The intended run number for each of the `ids`, in the same order. The action is rejected for a run that has been replaced
@@ -1992,7 +2053,8 @@ components:
         asOf: {type: string, format: date-time, description: "Leave out runs that started later"}
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
         position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. Defaults to the suggested point of each run"}
-        onlyIfSafe: {type: boolean, description: "For `RESTART` without a position: also refuse runs whose suggested point only has a warning"}
+        onlyIfSafe: {type: boolean, description: "For `RESTART` without a position: also refuse runs whose suggested point only has a warning, unless that is `newKeysOnly`"}
+        step: {type: string, description: "The side effect's name; required for `FAIL_STEP`, optional for `RETRY_STEP`"}
         signal: {type: string, description: "The signal's name, for `SIGNAL`"}
         value: {description: "The signal's value"}
 
@@ -2001,7 +2063,7 @@ components:
       required: [batch, action, state, total, done, refused, unknown, left, asOf, by, command]
       properties:
         batch: {type: [string, "null"], description: "Its id; null for a dry run"}
-        action: {type: string, enum: [CANCEL, TERMINATE, RESTART, SIGNAL, RETRY]}
+        action: {type: string, enum: [CANCEL, TERMINATE, RESTART, SIGNAL, RETRY, RETRY_STEP, FAIL_STEP]}
         state: {type: string, enum: [PLANNED, RUNNING, FINISHED, STOPPED]}
         total: {type: integer, description: "The number of runs in the batch"}
         done: {type: integer}

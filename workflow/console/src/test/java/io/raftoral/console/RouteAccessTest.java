@@ -82,12 +82,14 @@ class RouteAccessTest {
       GET /runs/{id}/conversation: operator reader service
       GET /runs/{id}/earlier: operator reader service
       GET /runs/{id}/journal: operator reader service
+      POST /runs/{id}/fail-step: operator
       POST /runs/{id}/queries/{name}: operator reader service
       GET /runs/{id}/replicas: operator reader service
       POST /runs/{id}/replicas/retry: operator
       POST /runs/{id}/replicas/skip: operator
       POST /runs/{id}/restart: operator
       GET /runs/{id}/result: operator reader service
+      POST /runs/{id}/retry-step: operator
       POST /runs/{id}/signals/{name}: operator service starter
       POST /runs/{id}/terminate: operator
       GET /runs/{id}/timeline: operator reader service

@@ -1,6 +1,5 @@
 package io.raftoral.simulation.laws;
 
-import io.raftoral.workflow.base.RestartWarnings;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.raftoral.simulation.junit.ClusterStepper;
@@ -19,6 +18,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.base.RestartWarnings;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.nio.file.Path;

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.base;
 
-
 /** The messages about operation keys in restarts, which clients, nodes and the console share. */
 public final class RestartWarnings {
   private static final String NEW_KEY = "restart of workflow \"";
@@ -9,21 +8,31 @@ public final class RestartWarnings {
 
   /** Returns the warning that a restart repeats a step which may have succeeded. */
   public static String newKey(String workflowId, String step) {
-    return NEW_KEY + workflowId + "\" repeats " + step + " with a new operation key, although a failed attempt may have succeeded; retryStep (raftoral workflow retry-step) keeps the key, if no other step has followed";
+    return NEW_KEY
+        + workflowId
+        + "\" repeats "
+        + step
+        + " with a new operation key, although a failed attempt may have succeeded; retryStep (raftoral workflow retry-step) keeps the key, if no other step has followed";
   }
 
   /** Returns the warning that a restart repeats a saga which may not be fully undone. */
-public static String unknownOutcome(String workflowId) {
- return NEW_KEY + workflowId + "\" repeats a saga with new operation keys, although one of its steps may have taken effect after its compensation; check the outcome-unknown warnings of the run and its children";
-}
+  public static String unknownOutcome(String workflowId) {
+    return NEW_KEY
+        + workflowId
+        + "\" repeats a saga with new operation keys, although one of its steps may have taken effect after its compensation; check the outcome-unknown warnings of the run and its children";
+  }
 
-/** Whether the warning of a restart plan says that no position is clearly safe. */
+  /** Whether the warning of a restart plan says that no position is clearly safe. */
   public static boolean isDoubt(String warning) {
     return !warning.isEmpty() && !warning.startsWith(NEW_KEY);
   }
 
-/** Returns the message that refuses to retry a step of a finished run. */
-public static String notRetried(String workflowId, String reason) {
- return "workflow \"" + workflowId + "\" was not retried: " + reason + ". Check its history; restart repeats steps with new operation keys";
-}
+  /** Returns the message that refuses to retry a step of a finished run. */
+  public static String notRetried(String workflowId, String reason) {
+    return "workflow \""
+        + workflowId
+        + "\" was not retried: "
+        + reason
+        + ". Check its history; restart repeats steps with new operation keys";
+  }
 }

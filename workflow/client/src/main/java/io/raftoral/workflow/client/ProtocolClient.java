@@ -534,14 +534,26 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   @Override
   public void retryStep(String id, String step, String requestId) {
     try {
- endBackoff(id, step, false, requestId);
-} catch (RefusedException refused) {
- if (refused.code() != RefusedException.Code.RUN_ENDED) { throw refused; }
- RunDescription latest = describe(id);
- long number = latest.summary().run();
- if (!latest.summary().status().ended() || run != Request.Command.ANY_RUN && run != number) { throw refused; }
- sendCommand(new Request.DecideStep(id, requestId, step, false, number, callerIdentity, ClientProvider.retryPoint(this, latest, step)));
-}
+      endBackoff(id, step, false, requestId);
+    } catch (RefusedException refused) {
+      if (refused.code() != RefusedException.Code.RUN_ENDED) {
+        throw refused;
+      }
+      RunDescription latest = describe(id);
+      long number = latest.summary().run();
+      if (!latest.summary().status().ended() || run != Request.Command.ANY_RUN && run != number) {
+        throw refused;
+      }
+      sendCommand(
+          new Request.DecideStep(
+              id,
+              requestId,
+              step,
+              false,
+              number,
+              callerIdentity,
+              ClientProvider.retryPoint(this, latest, step)));
+    }
   }
 
   @Override

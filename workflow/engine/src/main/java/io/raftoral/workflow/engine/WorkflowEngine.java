@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine;
 
 import io.raftoral.proto.Roster;
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
+import io.raftoral.proto.v1.WorkflowProto.WaitingStep;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.LogChecksum;
 import io.raftoral.raft.driver.StateMachine;
@@ -60,10 +61,12 @@ import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.engine.state.store.WaitingStepTable;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.Answer;
@@ -465,6 +468,20 @@ public final class WorkflowEngine implements StateMachine {
     return bound == null ? null : bound.failedHandlers();
   }
 
+  /** Counts the steps that wait for an operator in the whole cluster. Reads the store. */
+  public Map<WaitingStep, Long> waitingSteps() {
+    return WaitingStepTable.counts(reader);
+  }
+
+  private void reportWaitingSteps(Applied.Advanced advanced) {
+    for (int i = 0; i < advanced.entries().size(); i++) {
+      if (advanced.entries().get(i).outcome() instanceof Outcome.EffectDone effect
+          && effect.awaitsOperator()) {
+        latencies.stepWaits(advanced.info().type(), effect.name());
+      }
+    }
+  }
+
   /** Returns the registry of latency listeners. */
   public LatencyRecorder.Composite latencies() {
     return latencies;
@@ -819,6 +836,9 @@ public final class WorkflowEngine implements StateMachine {
     for (Applied event : events) {
       bound.applied(event);
       index.onApplied(event);
+      if (event instanceof Applied.Advanced advanced) {
+        reportWaitingSteps(advanced);
+      }
       dispatch(event);
     }
     if (!applier.recovery().equals(hold.state())) {
@@ -1014,6 +1034,7 @@ public final class WorkflowEngine implements StateMachine {
     components().scheduler.activate();
     restoreQueueAlarms();
     reader.queues(clock.nowMs()).forEach(queue -> latencies.queueSeen(queue.name()));
+    waitingSteps().keySet().forEach(step -> latencies.stepWaits(step.getType(), step.getEffect()));
     requests.onSnapshotRestored();
     waits.onSnapshotRestored();
     index.onStateReplaced();

@@ -85,6 +85,8 @@ final class LatencyTimers implements LatencyRecorder {
   private final Consumer<String> onNewQueue;
   private final Set<String> tasks = ConcurrentHashMap.newKeySet();
   private final Consumer<String> onNewTask;
+  private final Set<Tags> waitingSteps = ConcurrentHashMap.newKeySet();
+  private Consumer<Tags> onNewWaitingStep = _ -> {};
   private final Timer commands;
   private final Timer syncs;
   private final Timer pauses;
@@ -214,6 +216,28 @@ final class LatencyTimers implements LatencyRecorder {
         .tags("type", types.bounded(workflowType), "kind", warning.kind())
         .register(registry)
         .increment((double) warning.count());
+  }
+
+  @Override
+  public void stepWaits(String workflowType, String effect) {
+    Tags tags = effectTags(workflowType, effect);
+    if (waitingSteps.add(tags)) {
+      onNewWaitingStep.accept(tags);
+    }
+  }
+
+  /** Must be called before this recorder is registered. */
+  void onNewWaitingStep(Consumer<Tags> listener) {
+    onNewWaitingStep = listener;
+  }
+
+  Tags effectTags(String workflowType, String effect) {
+    String type = types.bounded(workflowType);
+    return Tags.of(
+        "type",
+        type,
+        "effect",
+        getOrCreate(effects, type, _ -> new TagValues(MAX_EFFECTS)).bounded(effect));
   }
 
   @Override

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -146,9 +147,15 @@ public final class RaftoralMetrics implements MeterBinder {
             binding.common,
             queue -> bindQueue(binding, queue),
             task -> bindTask(binding, task));
+    timers.onNewWaitingStep(tags -> bindWaitingStep(binding, timers, tags));
     node.latencies().register(registry, timers);
     cachedMeasurements.queues().keySet().forEach(timers::queueSeen);
-    node.measurements().expiredLeases().keySet().forEach(timers::taskSeen);
+    Measurements current = node.measurements();
+    current.expiredLeases().keySet().forEach(timers::taskSeen);
+    current
+        .waitingSteps()
+        .keySet()
+        .forEach(step -> timers.stepWaits(step.getType(), step.getEffect()));
   }
 
   /** Registers meters with the common tags. */
@@ -761,6 +768,23 @@ public final class RaftoralMetrics implements MeterBinder {
         "Age of the oldest waiting entry",
         tags,
         sample -> queueValue(sample, name, RaftoralMetrics::oldestSeconds));
+  }
+
+  private static void bindWaitingStep(Binding binding, LatencyTimers timers, Tags tags) {
+    binding.liveGauge(
+        "raftoral.engine.steps.waiting",
+        "",
+        "Steps in the cluster that have used their attempts and wait for an operator",
+        tags,
+        sample ->
+            sample.waitingSteps().entrySet().stream()
+                .filter(
+                    each ->
+                        timers
+                            .effectTags(each.getKey().getType(), each.getKey().getEffect())
+                            .equals(tags))
+                .mapToDouble(Map.Entry::getValue)
+                .sum());
   }
 
   private static void bindTask(Binding binding, String name) {

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.proto.v1.WorkflowProto.WaitingStep;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.RaftDriver.DriverStats;
 import io.raftoral.raft.driver.TransferStatus;
@@ -39,6 +40,7 @@ import java.util.stream.Stream;
  * @param queues the queues by name
  * @param tasks the open tasks of this node
  * @param expiredLeases how many leases of workers have expired, by task name
+ * @param waitingSteps the cluster's steps that wait for an operator
  * @param warnings the number of warnings that {@code raftoral cluster status} shows for this node
  * @param healthChecks the result of every health check
  * @param build the result of the replay check
@@ -66,6 +68,7 @@ public record Measurements(
     Map<String, QueueDescription> queues,
     TaskStatus tasks,
     Map<String, Long> expiredLeases,
+    Map<WaitingStep, Long> waitingSteps,
     int warnings,
     Map<String, Exports.Stats> exports,
     List<HealthChecks.CheckResult> healthChecks,

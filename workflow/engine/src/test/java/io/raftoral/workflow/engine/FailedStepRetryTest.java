@@ -1,24 +1,25 @@
 package io.raftoral.workflow.engine;
 
-import java.util.List;
-import java.time.Duration;
-import io.raftoral.workflow.engine.RacingCluster.Rules;
-import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.RetryPolicy;
-import io.raftoral.workflow.wire.Format;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectContext;
-import io.raftoral.workflow.WorkflowContext;
-import io.raftoral.workflow.StartOptions;
-import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.payload.ArgumentFingerprints;
+import io.raftoral.workflow.wire.Format;
+import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 /** Retrying a step of a failed run keeps its operation key, or is refused. */
 class FailedStepRetryTest {
@@ -41,7 +42,9 @@ class FailedStepRetryTest {
 
   private void assertRefused(String step, String reason) {
     long run = cluster.racing.finish().summary().run();
-    assertThatThrownBy(() -> cluster.client.retryStep("w", step)).isInstanceOf(RefusedException.class).hasMessageContaining(reason);
+    assertThatThrownBy(() -> cluster.client.retryStep("w", step))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining(reason);
     assertThat(cluster.racing.finish().summary().run()).isEqualTo(run);
   }
 
@@ -57,10 +60,12 @@ class FailedStepRetryTest {
     }
     assertRetryBooks("reserve", "charge", "ship");
 
-    List<EffectContext> charges = cluster.calls.stream().filter(call -> call.effect().equals("charge")).toList();
+    List<EffectContext> charges =
+        cluster.calls.stream().filter(call -> call.effect().equals("charge")).toList();
     assertThat(charges).map(EffectContext::idempotencyKey).hasSize(5).doesNotHaveDuplicates();
     assertThat(charges.getLast().mayHaveBegun()).isTrue();
-    assertThat(cluster.client.history("w").map(HistoryEntry::key)).contains(charges.getFirst().operationKey());
+    assertThat(cluster.client.history("w").map(HistoryEntry::key))
+        .contains(charges.getFirst().operationKey());
     assertThat(cluster.warnings()).isEmpty();
   }
 
@@ -81,13 +86,15 @@ class FailedStepRetryTest {
   @EnumSource
   void otherIterationsAndContinuationsHaveTheirOwnKeys(Rules rules) {
     cluster.down.clear();
-    cluster.run(rules.type((context, input) -> {
-      for (int month = 0; month < 3; month++) {
-        call(context, "charge");
-        context.sleep(Duration.ofSeconds(month == 0 && input.isEmpty() ? 15 : 1));
-      }
-      return input.isEmpty() ? context.continueAsNew("next") : "";
-    }));
+    cluster.run(
+        rules.type(
+            (context, input) -> {
+              for (int month = 0; month < 3; month++) {
+                call(context, "charge");
+                context.sleep(Duration.ofSeconds(month == 0 && input.isEmpty() ? 15 : 1));
+              }
+              return input.isEmpty() ? context.continueAsNew("next") : "";
+            }));
     cluster.down.add("charge");
     cluster.racing.finish();
     assertRetryBooks("charge", "charge", "charge", "charge", "charge", "charge");
@@ -96,11 +103,16 @@ class FailedStepRetryTest {
   @ParameterizedTest
   @EnumSource
   void aRefundedStepIsNotRetried(Rules rules) {
-    cluster.run(rules.type((context, _) -> context.saga(saga -> {
-      saga.compensateWith(() -> call(context, "refund"));
-      return call(context, "charge");
-    })));
-    assertRefused("charge", "may have undone it"); assertThat(cluster.client.restartPlan("w", 0).warning()).doesNotContain("retryStep");
+    cluster.run(
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(() -> call(context, "refund"));
+                      return call(context, "charge");
+                    })));
+    assertRefused("charge", "may have undone it");
+    assertThat(cluster.client.restartPlan("w", 0).warning()).doesNotContain("retryStep");
     cluster.client.restart("w", 0);
     assertThat(cluster.warnings()).noneMatch(warning -> warning.contains("retryStep"));
   }
@@ -110,9 +122,15 @@ class FailedStepRetryTest {
   void aRefundOutsideASagaCountsEvenIfItFailed(Rules rules) {
     for (String down : List.of("charge", "refund")) {
       cluster.down.add(down);
-      cluster.run(rules.type((context, _) -> {
-        try { return call(context, "charge"); } finally { call(context, "refund"); }
-      }));
+      cluster.run(
+          rules.type(
+              (context, _) -> {
+                try {
+                  return call(context, "charge");
+                } finally {
+                  call(context, "refund");
+                }
+              }));
       assertRefused("charge", "effect refund");
     }
   }
@@ -121,10 +139,14 @@ class FailedStepRetryTest {
   @EnumSource
   void theFailedRefundOfACancelledRunIsRetried(Rules rules) {
     cluster.down.add("refund");
-    cluster.run(rules.type((context, _) -> context.saga(saga -> {
-      saga.compensateWith(() -> call(context, "refund"));
-      return cluster.step(context, "charge").thenWait().call();
-    })));
+    cluster.run(
+        rules.type(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(() -> call(context, "refund"));
+                      return cluster.step(context, "charge").thenWait().call();
+                    })));
     cluster.racing.cancel();
     cluster.racing.finish();
     cluster.down.clear();
@@ -156,8 +178,20 @@ class FailedStepRetryTest {
   @ParameterizedTest
   @EnumSource
   void allFailingBranchesKeepTheirKeys(Rules rules) {
-    cluster.run(rules.type((context, _) -> context.all(List.of(9, 2, 8), attempts ->
-        cluster.step(context, "charge").withRetry(RetryPolicy.exponential(attempts, Duration.ofMillis(attempts * 100L))).call()).toString()));
+    cluster.run(
+        rules.type(
+            (context, _) ->
+                context
+                    .all(
+                        List.of(9, 2, 8),
+                        attempts ->
+                            cluster
+                                .step(context, "charge")
+                                .withRetry(
+                                    RetryPolicy.exponential(
+                                        attempts, Duration.ofMillis(attempts * 100L)))
+                                .call())
+                    .toString()));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
     assertRetryBooks("charge", "charge", "charge");
@@ -166,7 +200,12 @@ class FailedStepRetryTest {
   @ParameterizedTest
   @EnumSource
   void aSuccessfulSiblingIsNeverRepeated(Rules rules) {
-    cluster.run(rules.type((context, _) -> context.all(List.of("reserve", "charge", "mail"), name -> call(context, name)).toString()));
+    cluster.run(
+        rules.type(
+            (context, _) ->
+                context
+                    .all(List.of("reserve", "charge", "mail"), name -> call(context, name))
+                    .toString()));
     if (rules == Rules.THREADS) {
       assertRefused("charge", "reserve (position 1) would run again");
     } else {
@@ -177,7 +216,10 @@ class FailedStepRetryTest {
   @ParameterizedTest
   @EnumSource
   void aTotalTimeoutStartsAgain(Rules rules) {
-    cluster.run(rules.type((context, _) -> cluster.step(context, "charge").withTotalTimeout(Duration.ofSeconds(5)).call()));
+    cluster.run(
+        rules.type(
+            (context, _) ->
+                cluster.step(context, "charge").withTotalTimeout(Duration.ofSeconds(5)).call()));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
     assertThat(cluster.calls).hasSize(4);
@@ -187,7 +229,10 @@ class FailedStepRetryTest {
   @ParameterizedTest
   @EnumSource
   void anUncertainAtMostOnceStepNeverRunsAgain(Rules rules) {
-    var type = rules.type((context, _) -> cluster.step(context, "charge").withDelivery(Delivery.AT_MOST_ONCE).call());
+    var type =
+        rules.type(
+            (context, _) ->
+                cluster.step(context, "charge").withDelivery(Delivery.AT_MOST_ONCE).call());
     cluster.run(type);
     assertRefused("charge", "at-most-once");
 
@@ -200,7 +245,13 @@ class FailedStepRetryTest {
 
   @Test
   void aRejectedStepNeedsARestartWhichDoesNotWarn() {
-    cluster.run(Rules.EDITION_2.type((context, _) -> cluster.step(context, "charge").withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class))).call()));
+    cluster.run(
+        Rules.EDITION_2.type(
+            (context, _) ->
+                cluster
+                    .step(context, "charge")
+                    .withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class)))
+                    .call()));
     assertRefused("charge", "every attempt was rejected");
     assertThat(cluster.client.restartPlan("w", 0).warning()).isEmpty();
     cluster.client.restart("w", 0);
@@ -217,7 +268,11 @@ class FailedStepRetryTest {
   }
 
   private WorkflowType<?, ?> calling(String name, int cents) {
-    return Rules.EDITION_2.type((context, _) -> ((ArgumentFingerprints.Recorder<String>) cluster.step(context, name)).withArguments(_ -> ArgumentFingerprints.ofTask(cents)).call());
+    return Rules.EDITION_2.type(
+        (context, _) ->
+            ((ArgumentFingerprints.Recorder<String>) cluster.step(context, name))
+                .withArguments(_ -> ArgumentFingerprints.ofTask(cents))
+                .call());
   }
 
   @Test
@@ -228,7 +283,10 @@ class FailedStepRetryTest {
       cluster.run(calling("charge", 1));
       cluster.racing.deployed.deploy(calling(name, name.equals("charge") ? 2 : 1));
       assertRetryBooks("charge", name);
-      assertThat(cluster.warnings()).singleElement().asString().contains(cluster.calls.getFirst().operationKey());
+      assertThat(cluster.warnings())
+          .singleElement()
+          .asString()
+          .contains(cluster.calls.getFirst().operationKey());
     }
   }
 

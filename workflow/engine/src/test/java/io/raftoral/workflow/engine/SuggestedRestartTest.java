@@ -92,7 +92,8 @@ class SuggestedRestartTest {
     cluster.start().finish();
   }
 
-  private void assertRestartCalls(String... expected) { assertThat(client.restartPlan("w", 0).warning()).doesNotContain("no clearly safe");
+  private void assertRestartCalls(String... expected) {
+    assertThat(client.restartPlan("w", 0).warning()).doesNotContain("no clearly safe");
     ledger.clear();
     failing.clear();
     client.restart("w", client.restartPoint("w"));
@@ -727,7 +728,9 @@ class SuggestedRestartTest {
                       })));
       cluster.cancel();
       cluster.finish();
-      if (compensated) { assertThat(client.restartPlan("w", 0).warning()).contains("after its compensation"); assertThat(client.restartPoint("w")).isZero();
+      if (compensated) {
+        assertThat(client.restartPlan("w", 0).warning()).contains("after its compensation");
+        assertThat(client.restartPoint("w")).isZero();
       } else {
         assertDoubt(rules, "w", 0, "interrupted");
       }

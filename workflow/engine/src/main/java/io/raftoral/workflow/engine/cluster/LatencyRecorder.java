@@ -59,6 +59,9 @@ public interface LatencyRecorder {
   /** Reports that a queue with this name exists. Called repeatedly. */
   default void queueSeen(String name) {}
 
+  /** Reports that a step waits for an operator. */
+  default void stepWaits(String workflowType, String effect) {}
+
   /** Reports that this node has a task or a worker with this task name. */
   default void taskSeen(String name) {}
 
@@ -119,6 +122,11 @@ public interface LatencyRecorder {
     @Override
     public void runWarned(String workflowType, RunWarning warning) {
       forEachRecorder(recorder -> recorder.runWarned(workflowType, warning));
+    }
+
+    @Override
+    public void stepWaits(String workflowType, String effect) {
+      forEachRecorder(recorder -> recorder.stepWaits(workflowType, effect));
     }
 
     @Override

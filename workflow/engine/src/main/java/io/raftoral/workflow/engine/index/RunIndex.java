@@ -1,8 +1,5 @@
 package io.raftoral.workflow.engine.index;
 
-import io.raftoral.workflow.engine.state.store.WaitingStepTable;
-import java.util.Objects;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
@@ -20,15 +17,18 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.engine.state.store.WaitingStepTable;
 import io.raftoral.workflow.payload.JsonMatch;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -122,9 +122,9 @@ public final class RunIndex {
     record Downloaded(RunInfo info) implements IndexEvent {}
 
     /** One of {@link SearchableFields#OPERATOR_NAMES} may have changed. */
-record Flagged(RunInfo info) implements IndexEvent {}
+    record Flagged(RunInfo info) implements IndexEvent {}
 
-/** The state was replaced. */
+    /** The state was replaced. */
     record Replaced() implements IndexEvent {}
 
     /** A barrier: a search waits until all earlier events are in the index. */
@@ -204,8 +204,14 @@ record Flagged(RunInfo info) implements IndexEvent {}
     }
     switch (event) {
       case Applied.Started started when started.created() -> enqueueStarted(started.info());
-      case Applied.Woken woken when woken.created() -> { enqueueStarted(woken.info()); enqueueFlagged(woken.info()); }
-case Applied.Warned warned when warned.isFirst() && SearchableFields.ATTENTION_KINDS.contains(warned.warning().kind()) -> enqueueFlagged(warned.info());
+      case Applied.Woken woken when woken.created() -> {
+        enqueueStarted(woken.info());
+        enqueueFlagged(woken.info());
+      }
+      case Applied.Warned warned
+          when warned.isFirst()
+              && SearchableFields.ATTENTION_KINDS.contains(warned.warning().kind()) ->
+          enqueueFlagged(warned.info());
       case Applied.Ended ended ->
           enqueue(
               new IndexEvent.Ended(
@@ -224,10 +230,16 @@ case Applied.Warned warned when warned.isFirst() && SearchableFields.ATTENTION_K
     enqueue(new IndexEvent.Started(info.withoutLargeInput()));
   }
 
-  private void enqueueFlagged(RunInfo info) { enqueue(new IndexEvent.Flagged(info.withoutLargeInput())); }
+  private void enqueueFlagged(RunInfo info) {
+    enqueue(new IndexEvent.Flagged(info.withoutLargeInput()));
+  }
 
-private void enqueueChanges(Applied.Advanced advanced) { for (JournalEntry entry : advanced.entries()) {
-if (WaitingStepTable.isChangedBy(entry.outcome())) { enqueueFlagged(advanced.info()); } else if (!searchable.isEmpty() && entry.outcome() instanceof Outcome.Assigned assigned
+  private void enqueueChanges(Applied.Advanced advanced) {
+    for (JournalEntry entry : advanced.entries()) {
+      if (WaitingStepTable.isChangedBy(entry.outcome())) {
+        enqueueFlagged(advanced.info());
+      } else if (!searchable.isEmpty()
+          && entry.outcome() instanceof Outcome.Assigned assigned
           && assigned.result() instanceof Result.Value value
           && searchable.isSearchable(advanced.info().type(), assigned.name())) {
         enqueue(
@@ -260,9 +272,18 @@ if (WaitingStepTable.isChangedBy(entry.outcome())) { enqueueFlagged(advanced.inf
   }
 
   private RunTable.Row row(
-      RunInfo info, RunStatus status, long endedMs, String failure, String release) { return row(info, status, endedMs, failure, release, indexed(info)); }
+      RunInfo info, RunStatus status, long endedMs, String failure, String release) {
+    return row(info, status, endedMs, failure, release, indexed(info));
+  }
 
-private static RunTable.Row row(RunInfo info, RunStatus status, long endedMs, String failure, String release, Map<String, String> values) { return new RunTable.Row(
+  private static RunTable.Row row(
+      RunInfo info,
+      RunStatus status,
+      long endedMs,
+      String failure,
+      String release,
+      Map<String, String> values) {
+    return new RunTable.Row(
         info.run(),
         info.slot(),
         info.workflowId(),
@@ -271,7 +292,9 @@ private static RunTable.Row row(RunInfo info, RunStatus status, long endedMs, St
         info.origin().parent(),
         status,
         endedMs,
-        failure, values, info.version(),
+        failure,
+        values,
+        info.version(),
         release);
   }
 
@@ -403,13 +426,22 @@ private static RunTable.Row row(RunInfo info, RunStatus status, long endedMs, St
   /** Applies an event to the table. Returns whether the index must be rebuilt. */
   private boolean applyEvent(IndexEvent event) {
     switch (event) {
-      case IndexEvent.Flagged(RunInfo info) -> SearchableFields.OPERATOR_NAMES.forEach(name -> table.updateValue(info.run(), name, Objects.requireNonNullElse(searchable.value(info, name), "")));
-case IndexEvent.Ended endEvent -> { table.updateValue(endEvent.run(), RunSearch.WAITING, ""); table.recordEnd(
-              endEvent.run(),
-              endEvent.status(),
-              endEvent.atMs(),
-              endEvent.failure(),
-              endEvent.release());}
+      case IndexEvent.Flagged(RunInfo info) ->
+          SearchableFields.OPERATOR_NAMES.forEach(
+              name ->
+                  table.updateValue(
+                      info.run(),
+                      name,
+                      Objects.requireNonNullElse(searchable.value(info, name), "")));
+      case IndexEvent.Ended endEvent -> {
+        table.updateValue(endEvent.run(), RunSearch.WAITING, "");
+        table.recordEnd(
+            endEvent.run(),
+            endEvent.status(),
+            endEvent.atMs(),
+            endEvent.failure(),
+            endEvent.release());
+      }
       case IndexEvent.Assigned assigned -> {
         table.updateValue(
             assigned.run(), assigned.name(), SearchableFields.indexed(assigned.json()));
@@ -520,7 +552,7 @@ case IndexEvent.Ended endEvent -> { table.updateValue(endEvent.run(), RunSearch.
           switch (events.next()) {
             case IndexEvent.Started startEvent -> startEvent.info().run() >= firstRun;
             case IndexEvent.Flagged flagged -> flagged.info().run() >= firstRun;
-case IndexEvent.Assigned assigned -> assigned.run() >= firstRun;
+            case IndexEvent.Assigned assigned -> assigned.run() >= firstRun;
             case IndexEvent.Ended endEvent -> endEvent.run() >= firstRun;
             case IndexEvent.Removed _,
                 IndexEvent.Downloaded _,
@@ -542,9 +574,15 @@ case IndexEvent.Assigned assigned -> assigned.run() >= firstRun;
     long endedMs = head.status().ended() ? head.endedMs() : 0;
     if (budget.admits(info.startedMs(), endedMs)) {
       Map<String, String> values = indexed(info);
-if (head.requests().steps().getHasWaited()) { values.compute(RunSearch.WAITING, (name, _) -> searchable.value(info, name)); }
-if (head.needsLookup() || !head.status().ended() || !RunFeature.EXPIRY_MANIFEST.isIn(info.format())) { values.compute(RunSearch.ATTENTION, (name, _) -> searchable.value(info, name)); }
-found.append(row(info, head.status(), endedMs, failure(info, head), head.release(), values));
+      if (head.requests().steps().getHasWaited()) {
+        values.compute(RunSearch.WAITING, (name, _) -> searchable.value(info, name));
+      }
+      if (head.needsLookup()
+          || !head.status().ended()
+          || !RunFeature.EXPIRY_MANIFEST.isIn(info.format())) {
+        values.compute(RunSearch.ATTENTION, (name, _) -> searchable.value(info, name));
+      }
+      found.append(row(info, head.status(), endedMs, failure(info, head), head.release(), values));
       // The table cannot detect that a run is superseded if the later run with the same ID was
       // deleted or omitted.
       if (head.status().ended() && !reader.isNewest(info)) {

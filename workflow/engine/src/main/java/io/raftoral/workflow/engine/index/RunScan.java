@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.index;
 
-import java.util.Collection;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches.FailureCount;
@@ -14,6 +13,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -84,7 +84,7 @@ final class RunScan {
       List<Group> groups) {}
 
   private final RunTable table;
-private final Collection<int[]> textColumns;
+  private final Collection<int[]> textColumns;
   private final RunSearch search;
   private final long parent;
   private final int type;
@@ -140,7 +140,8 @@ private final Collection<int[]> textColumns;
       RunSearch search,
       long parent,
       List<Map.Entry<String, JsonMatch>> conditions) {
-    this.table = table;textColumns = table.valueColumns();
+    this.table = table;
+    textColumns = table.valueColumns();
     this.search = search;
     this.parent = parent;
     RunFilter filter = search.filter();

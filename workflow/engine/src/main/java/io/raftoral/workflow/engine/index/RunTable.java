@@ -212,7 +212,8 @@ final class RunTable {
   /** Updates a searchable value of a run. An empty string clears it. */
   void updateValue(long run, String name, String json) {
     int row = Arrays.binarySearch(runs, 0, size, run);
-    if (row >= 0 && !isDeleted(row) && !(json.isEmpty() && row >= valueColumn(name).length)) { put(row, name, json);
+    if (row >= 0 && !isDeleted(row) && !(json.isEmpty() && row >= valueColumn(name).length)) {
+      put(row, name, json);
     }
   }
 
@@ -226,7 +227,10 @@ final class RunTable {
 
   /** Returns the columns of all declared names. */
   Collection<int[]> valueColumns() {
-    return values.entrySet().stream().filter(each -> !SearchableFields.OPERATOR_NAMES.contains(each.getKey())).map(Map.Entry::getValue).toList();
+    return values.entrySet().stream()
+        .filter(each -> !SearchableFields.OPERATOR_NAMES.contains(each.getKey()))
+        .map(Map.Entry::getValue)
+        .toList();
   }
 
   ValueDictionary valueDictionary() {

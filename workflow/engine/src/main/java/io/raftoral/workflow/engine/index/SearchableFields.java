@@ -1,12 +1,12 @@
 package io.raftoral.workflow.engine.index;
 
-import io.raftoral.workflow.engine.state.store.WaitingStepTable;
-import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.engine.state.store.WaitingStepTable;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.SearchValues;
 import io.raftoral.workflow.payload.ValueReference;
@@ -24,10 +24,11 @@ import org.jspecify.annotations.Nullable;
  * inputs, so they need no extra replicated state. Thread-safe.
  */
 public final class SearchableFields {
-/** The built-in values that find runs which need an operator. */
-static final List<String> OPERATOR_NAMES = List.of(RunSearch.WAITING, RunSearch.ATTENTION);
+  /** The built-in values that find runs which need an operator. */
+  static final List<String> OPERATOR_NAMES = List.of(RunSearch.WAITING, RunSearch.ATTENTION);
 
-static final List<String> ATTENTION_KINDS = List.of(RunWarning.COMPENSATION_INCOMPLETE, RunWarning.OUTCOME_UNKNOWN);
+  static final List<String> ATTENTION_KINDS =
+      List.of(RunWarning.COMPENSATION_INCOMPLETE, RunWarning.OUTCOME_UNKNOWN);
 
   private final StateReader reader;
   private final Function<String, List<String>> names;
@@ -68,11 +69,13 @@ static final List<String> ATTENTION_KINDS = List.of(RunWarning.COMPENSATION_INCO
   }
 
   /**
-   * Whether any type declares the name as searchable, or it is built in. A
-   * condition on such a name matches only runs of the declaring types.
+   * Whether any type declares the name as searchable, or it is built in. A condition on such a name
+   * matches only runs of the declaring types.
    */
   public boolean isSearchable(String name) {
-    return name.equals(RunSearch.RELEASE) || OPERATOR_NAMES.contains(name) || allNames.contains(name);
+    return name.equals(RunSearch.RELEASE)
+        || OPERATOR_NAMES.contains(name)
+        || allNames.contains(name);
   }
 
   /** Whether the type declares the name as searchable. */
@@ -197,14 +200,18 @@ static final List<String> ATTENTION_KINDS = List.of(RunWarning.COMPENSATION_INCO
 
   /** Returns one searchable value as JSON; null if the run has none of that name. */
   public @Nullable String value(RunInfo info, String name) {
-if (name.equals(RunSearch.WAITING)) {
- String step = WaitingStepTable.first(reader, info.run());
- return step.isEmpty() ? null : SearchValues.ofText(step);
-}
-if (name.equals(RunSearch.ATTENTION)) {
- List<String> kinds = reader.warnings(info).stream().map(RunWarning::kind).toList();
- return ATTENTION_KINDS.stream().filter(kinds::contains).findFirst().map(SearchValues::ofText).orElse(null);
-}
+    if (name.equals(RunSearch.WAITING)) {
+      String step = WaitingStepTable.first(reader, info.run());
+      return step.isEmpty() ? null : SearchValues.ofText(step);
+    }
+    if (name.equals(RunSearch.ATTENTION)) {
+      List<String> kinds = reader.warnings(info).stream().map(RunWarning::kind).toList();
+      return ATTENTION_KINDS.stream()
+          .filter(kinds::contains)
+          .findFirst()
+          .map(SearchValues::ofText)
+          .orElse(null);
+    }
     if (name.equals(RunSearch.RELEASE)) {
       RunHead head = reader.headOrNull(info.slot(), info.run());
       return head == null || head.release().isEmpty() ? null : SearchValues.ofText(head.release());

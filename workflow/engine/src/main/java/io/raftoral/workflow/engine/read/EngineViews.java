@@ -1,10 +1,9 @@
 package io.raftoral.workflow.engine.read;
 
-import io.raftoral.proto.v1.WorkflowProto.StepAction;
-import io.raftoral.workflow.base.HistoryFacts;
+import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.proto.v1.WorkflowProto.FailedCall;
 import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
-import io.raftoral.proto.v1.ClientProto.RestartFacts;
+import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.QueueDescription;
@@ -18,6 +17,7 @@ import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.CodeAnalysis;
+import io.raftoral.workflow.base.HistoryFacts;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.Deployments;
@@ -349,9 +349,14 @@ public final class EngineViews {
     List<HistoryEntry> entries = new ArrayList<>();
     Map<String, String> workers = new TreeMap<>();
     Map<String, RestartFacts> facts = new TreeMap<>();
-if (from.length == 0 && !info.origin().inheritedKeys().isEmpty()) {
- facts.put(HistoryFacts.WHOLE_RUN, RestartFacts.newBuilder().addAllInheritedKeys(info.origin().inheritedKeys().stream().map(InheritedKey::getKey).toList()).build());
-}
+    if (from.length == 0 && !info.origin().inheritedKeys().isEmpty()) {
+      facts.put(
+          HistoryFacts.WHOLE_RUN,
+          RestartFacts.newBuilder()
+              .addAllInheritedKeys(
+                  info.origin().inheritedKeys().stream().map(InheritedKey::getKey).toList())
+              .build());
+    }
     for (StateReader.JournalPage.BranchEntry branchEntry : page.entries()) {
       entries.add(
           new HistoryEntry(
@@ -403,15 +408,18 @@ if (from.length == 0 && !info.origin().inheritedKeys().isEmpty()) {
       ChildPolicy policy = child.start().onParentClose();
       facts.setCancelledWithParent(
           policy != ChildPolicy.ABANDON && policy != ChildPolicy.TERMINATE);
-    } else if (entry.outcome() instanceof Outcome.TimerFired fired) { facts.setLastAttempt(fired.action() == StepAction.STEP_ACTION_FAIL);
-} else if (entry.outcome() instanceof Outcome.Forked) {
+    } else if (entry.outcome() instanceof Outcome.TimerFired fired) {
+      facts.setLastAttempt(fired.action() == StepAction.STEP_ACTION_FAIL);
+    } else if (entry.outcome() instanceof Outcome.Forked) {
       facts.setNeedsJoin(!info.cooperative());
     } else if (entry.outcome() instanceof Outcome.EffectDone effect
         && !(effect.result() instanceof Result.Value)) {
       var type = types.find(info.type(), info.version());
       facts.setLastAttempt(effect.handling() != null && !effect.handling().allowsRetry());
-      facts.setRejected(effect.failureKind() == FailedCall.Kind.KIND_REJECTED && entry.tag().notes().getInheritedKey().isEmpty());
-facts.setUnmarkedSagas(
+      facts.setRejected(
+          effect.failureKind() == FailedCall.Kind.KIND_REJECTED
+              && entry.tag().notes().getInheritedKey().isEmpty());
+      facts.setUnmarkedSagas(
           !info.rules().hasCorrections()
               && (type == null || CodeAnalysis.of(type).mayCompensate()));
     }
@@ -430,9 +438,13 @@ facts.setUnmarkedSagas(
    */
   private String idempotencyKey(RunInfo info, StateReader.JournalPage.BranchEntry branchEntry) {
     // The key of a first attempt is also the operation key, which the operator looks for.
-String inherited = branchEntry.entry().tag().notes().getInheritedKey();
-if (!inherited.isEmpty() && branchEntry.entry().outcome() instanceof Outcome.EffectDone effect && effect.attempt() == 1) { return inherited; }
-RunInfo executingRun = info;
+    String inherited = branchEntry.entry().tag().notes().getInheritedKey();
+    if (!inherited.isEmpty()
+        && branchEntry.entry().outcome() instanceof Outcome.EffectDone effect
+        && effect.attempt() == 1) {
+      return inherited;
+    }
+    RunInfo executingRun = info;
     boolean copiedByRestart = branchEntry.entry().author().incarnation() == 0;
     if (copiedByRestart && branchEntry.entry().timeMs() >= info.startedMs()) {
       // The run was restarted in an older format, which does not record the entry's original time.

@@ -149,7 +149,9 @@ final class Commands {
           throw RequestErrors.badRequest("name the step that should fail");
         }
         requireFormatOrFailFast(FormatFeature.STEP_RETRIES, step.shown());
-        yield step.fail() || step.position() == Request.DecideStep.OPEN_RUN || isKnown(step) ? StepCommands.endBackoffs(reader, step, storedRequester(step.by()), clock.nowMs()) : restarts.retry(step, runs);
+        yield step.fail() || step.position() == Request.DecideStep.OPEN_RUN || isKnown(step)
+            ? StepCommands.endBackoffs(reader, step, storedRequester(step.by()), clock.nowMs())
+            : restarts.retry(step, runs);
       }
       case Request.ChangeExporter change -> {
         checkName("the name of an exporter", change.name());
@@ -216,11 +218,11 @@ final class Commands {
   }
 
   private boolean isKnown(Request.Command request) {
- RunInfo run = reader.info(request.workflowId());
- return run != null && reader.request(run, request.requestId()).known();
-}
+    RunInfo run = reader.info(request.workflowId());
+    return run != null && reader.request(run, request.requestId()).known();
+  }
 
-private Command signal(Request.Signal signal, Runs runs) {
+  private Command signal(Request.Signal signal, Runs runs) {
     String id = signal.workflowId();
     RunInfo.checkId(id);
     checkName("the name of a signal or update", signal.name());

@@ -1,9 +1,8 @@
 package io.raftoral.workflow.engine.request;
 
-import java.util.HashSet;
-import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.proto.v1.WorkflowProto.FailedCall;
+import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -14,10 +13,9 @@ import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.WarningCodec;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -44,22 +42,22 @@ final class FailedSteps {
     /** The position of the timer of its current backoff; 0 if it is not in one. */
     long timer;
 
-/** The position of the entry that ended the call; the maximum if none has. */
-long end;
+    /** The position of the entry that ended the call; the maximum if none has. */
+    long end;
 
-/** The position of the branch's previous side effect; 0 if there is none. */
-long previous;
+    /** The position of the branch's previous side effect; 0 if there is none. */
+    long previous;
 
-/** Whether any attempt may have succeeded. */
-boolean mayHaveSucceeded;
+    /** Whether any attempt may have succeeded. */
+    boolean mayHaveSucceeded;
 
-boolean hasTotalTimeout;
+    boolean hasTotalTimeout;
 
-/** Whether its branch had received a message before. */
-boolean followsMessage;
+    /** Whether its branch had received a message before. */
+    boolean followsMessage;
 
-/** The position of the last value that the branch generated before; 0 if there is none. */
-long lastGenerated;
+    /** The position of the last value that the branch generated before; 0 if there is none. */
+    long lastGenerated;
 
     private Call(BranchPath journal, BranchPath branch, JournalEntry first) {
       this.journal = journal;
@@ -77,18 +75,21 @@ long lastGenerated;
     }
 
     /** Whether a restart from {@code restartPosition} drops this position of the call's journal. */
-boolean drops(long restartPosition, long position) {
- return (journal.path().isEmpty() ? position : journal.path().getFirst().position()) > restartPosition;
-}
+    boolean drops(long restartPosition, long position) {
+      return (journal.path().isEmpty() ? position : journal.path().getFirst().position())
+          > restartPosition;
+    }
 
-/** The journal's next position when the first attempt started. */
-long firstPosition() {
- FailedCall recorded = recorded();
- if (recorded != null) { return recorded.getFirstPosition(); }
- return first.tag().keyPosition() == 0 ? first.position() : first.tag().keyPosition();
-}
+    /** The journal's next position when the first attempt started. */
+    long firstPosition() {
+      FailedCall recorded = recorded();
+      if (recorded != null) {
+        return recorded.getFirstPosition();
+      }
+      return first.tag().keyPosition() == 0 ? first.position() : first.tag().keyPosition();
+    }
 
-/** Null before format 7. */
+    /** Null before format 7. */
     @Nullable FailedCall recorded() {
       Outcome.FailureHandling handling = lastAttempt().handling();
       return handling == null ? null : handling.call();
@@ -97,21 +98,29 @@ long firstPosition() {
 
   private static final class BranchState {
     /** The call that may have further attempts. */
-@Nullable Call retrying;
+    @Nullable Call retrying;
 
-    
+    long lastEffect;
+    boolean hasMessages;
 
-long lastEffect;
-boolean hasMessages;
+    /** The positions of the last two times, UUIDs or computed values. */
+    long generated;
 
-/** The positions of the last two times, UUIDs or computed values. */
-long generated;
+    long generatedBefore;
 
-long generatedBefore;
+    void setTimer(long position) {
+      if (retrying != null) {
+        retrying.timer = position;
+      }
+    }
 
-void setTimer(long position) { if (retrying != null) { retrying.timer = position; } }
-
-void endCall(long position) { if (retrying != null) { retrying.timer = 0; retrying.end = position; retrying = null; } }
+    void endCall(long position) {
+      if (retrying != null) {
+        retrying.timer = 0;
+        retrying.end = position;
+        retrying = null;
+      }
+    }
   }
 
   /** In the order of their first attempts. */
@@ -120,8 +129,8 @@ void endCall(long position) { if (retrying != null) { retrying.timer = 0; retryi
   private final RunInfo run;
   private final Map<BranchPath, BranchState> branches = new HashMap<>();
 
-/** The locations at which the compensations that have run were registered. */
-private final Set<String> compensations = new HashSet<>();
+  /** The locations at which the compensations that have run were registered. */
+  private final Set<String> compensations = new HashSet<>();
 
   FailedSteps(StateReader reader, RunInfo run) {
     this.run = run;
@@ -136,70 +145,103 @@ private final Set<String> compensations = new HashSet<>();
   private void add(BranchPath journal, JournalEntry entry) {
     BranchPath path = run.cooperative() ? entry.tag().branch() : journal;
     BranchState branch = branches.computeIfAbsent(path, _ -> new BranchState());
-if (entry.tag().notes().hasCompensation() && (entry.outcome() instanceof Outcome.EffectDone effect ? effect.result() instanceof Result.Value : entry.outcome() instanceof Outcome.ChildStarted || entry.outcome() instanceof Outcome.MessageSent)) {
- compensations.add(entry.tag().notes().getCompensation().getRegistered());
-}
+    if (entry.tag().notes().hasCompensation()
+        && (entry.outcome() instanceof Outcome.EffectDone effect
+            ? effect.result() instanceof Result.Value
+            : entry.outcome() instanceof Outcome.ChildStarted
+                || entry.outcome() instanceof Outcome.MessageSent)) {
+      compensations.add(entry.tag().notes().getCompensation().getRegistered());
+    }
     switch (entry.outcome()) {
       case Outcome.EffectDone attempt ->
           addAttempt(branch, new Call(journal, path, entry), attempt);
       case Outcome.TimerSet _ -> branch.setTimer(entry.position());
-case Outcome.TimerFired fired when fired.action() != StepAction.STEP_ACTION_FAIL -> branch.setTimer(0);
-case Outcome.TimerFired _, Outcome.Cancelled _, Outcome.BranchEnded _, Outcome.LimitReached _ -> branch.endCall(entry.position());
-case Outcome.Received _ -> branch.hasMessages = true;
-case Outcome.TimeRead _, Outcome.UuidDrawn _, Outcome.Computed _ -> { branch.generatedBefore = branch.generated; branch.generated = entry.position(); }
-default -> {}
+      case Outcome.TimerFired fired when fired.action() != StepAction.STEP_ACTION_FAIL ->
+          branch.setTimer(0);
+      case Outcome.TimerFired _,
+          Outcome.Cancelled _,
+          Outcome.BranchEnded _,
+          Outcome.LimitReached _ ->
+          branch.endCall(entry.position());
+      case Outcome.Received _ -> branch.hasMessages = true;
+      case Outcome.TimeRead _, Outcome.UuidDrawn _, Outcome.Computed _ -> {
+        branch.generatedBefore = branch.generated;
+        branch.generated = entry.position();
+      }
+      default -> {}
     }
   }
 
   private void addAttempt(BranchState branch, Call newCall, Outcome.EffectDone attempt) {
     Call call = attempt.attempt() > 1 && branch.retrying != null ? branch.retrying : newCall;
-branch.endCall(newCall.first.position() - 1);
+    branch.endCall(newCall.first.position() - 1);
     call.last = newCall.first;
-if (call == newCall) {
- FailedCall recorded = call.recorded();
- call.hasTotalTimeout = recorded == null ? attempt.handling() != null && attempt.handling().deadlineMs() != Outcome.FailureHandling.NO_DEADLINE : recorded.getHasTotalTimeout();
- // A total timeout reads the clock itself.
- call.lastGenerated = call.hasTotalTimeout ? branch.generatedBefore : branch.generated;
- call.previous = branch.lastEffect;
- call.followsMessage = branch.hasMessages;
-}
-branch.lastEffect = call.last.position();
-    
+    if (call == newCall) {
+      FailedCall recorded = call.recorded();
+      call.hasTotalTimeout =
+          recorded == null
+              ? attempt.handling() != null
+                  && attempt.handling().deadlineMs() != Outcome.FailureHandling.NO_DEADLINE
+              : recorded.getHasTotalTimeout();
+      // A total timeout reads the clock itself.
+      call.lastGenerated = call.hasTotalTimeout ? branch.generatedBefore : branch.generated;
+      call.previous = branch.lastEffect;
+      call.followsMessage = branch.hasMessages;
+    }
+    branch.lastEffect = call.last.position();
+
     if (attempt.result() instanceof Result.Value) {
       calls.remove(call);
       return;
     }
     calls.add(call);
-call.mayHaveSucceeded |= attempt.failureKind() != FailedCall.Kind.KIND_REJECTED || inheritedKey(call).isPresent();
+    call.mayHaveSucceeded |=
+        attempt.failureKind() != FailedCall.Kind.KIND_REJECTED || inheritedKey(call).isPresent();
     if (attempt.result() instanceof Result.Failure
         && (attempt.handling() == null || attempt.handling().allowsRetry())) {
-      branch.retrying = call; call.end = Long.MAX_VALUE; } else { call.end = call.last.position(); }
+      branch.retrying = call;
+      call.end = Long.MAX_VALUE;
+    } else {
+      call.end = call.last.position();
+    }
   }
 
   /** When a call's operation key was first used. */
   long firstUsedMs(Call call) {
-    return inheritedKey(call).map(InheritedKey::getFirstUsedMs).orElse(call.first.timeMs()); }
+    return inheritedKey(call).map(InheritedKey::getFirstUsedMs).orElse(call.first.timeMs());
+  }
 
-private Optional<InheritedKey> inheritedKey(Call call) {
- FailedCall recorded = call.recorded();
- return run.origin().inheritedKeys().stream().filter(key -> recorded != null && key.getKey().equals(recorded.getOperationKey())).findAny();
-}
+  private Optional<InheritedKey> inheritedKey(Call call) {
+    FailedCall recorded = call.recorded();
+    return run.origin().inheritedKeys().stream()
+        .filter(key -> recorded != null && key.getKey().equals(recorded.getOperationKey()))
+        .findAny();
+  }
 
-/** Whether the run ended before it recorded an attempt with a key that it had inherited. */
-boolean isUnused(InheritedKey key) {
- BranchPath path = BranchPath.ofLabel(key.getBranch()).withoutPositionsAfter(key.getRestartPosition());
- return branches.entrySet().stream().noneMatch(each -> each.getValue().lastEffect >= key.getFromPosition() && each.getKey().withoutPositionsAfter(key.getRestartPosition()).equals(path));
-}
+  /** Whether the run ended before it recorded an attempt with a key that it had inherited. */
+  boolean isUnused(InheritedKey key) {
+    BranchPath path =
+        BranchPath.ofLabel(key.getBranch()).withoutPositionsAfter(key.getRestartPosition());
+    return branches.entrySet().stream()
+        .noneMatch(
+            each ->
+                each.getValue().lastEffect >= key.getFromPosition()
+                    && each.getKey().withoutPositionsAfter(key.getRestartPosition()).equals(path));
+  }
 
-/** Whether a compensation has run that was registered just before the call, or its branch. */
-boolean isCompensated(Call call) {
- String branch = call.branch.label();
- return compensations.stream().anyMatch(registered -> {
-   String label = registered.substring(0, registered.lastIndexOf('.') + 1);
-   long position = Long.parseLong(registered.substring(label.length()));
-   return label.equals(branch) ? position >= call.previous && position < call.first.position() : branch.startsWith(label);
- });
-}
+  /** Whether a compensation has run that was registered just before the call, or its branch. */
+  boolean isCompensated(Call call) {
+    String branch = call.branch.label();
+    return compensations.stream()
+        .anyMatch(
+            registered -> {
+              String label = registered.substring(0, registered.lastIndexOf('.') + 1);
+              long position = Long.parseLong(registered.substring(label.length()));
+              return label.equals(branch)
+                  ? position >= call.previous && position < call.first.position()
+                  : branch.startsWith(label);
+            });
+  }
 
   /** Returns the warning about retrying a call whose key the called service may have forgotten. */
   Optional<WorkflowProto.RunWarning> expiryWarning(Call call, long nowMs) {

@@ -1,21 +1,21 @@
 package io.raftoral.workflow.engine.request;
 
-import io.raftoral.workflow.base.RestartWarnings;
+import io.raftoral.proto.v1.WorkflowProto.FailedCall;
 import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.proto.v1.WorkflowProto.RestartKeys;
-import io.raftoral.proto.v1.WorkflowProto.FailedCall;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.base.RestartWarnings;
+import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.engine.state.store.StateReader;
-import io.raftoral.workflow.engine.lifecycle.Runs;
-import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.engine.state.model.Outcome;
-import java.util.HexFormat;
 
 /**
  * Determines what a restart does to the operation keys of the failed steps that it repeats
@@ -33,14 +33,29 @@ final class KeyInheritance {
     this.source = source;
     this.position = position;
     failed = new FailedSteps(reader, source);
-    calls = failed.calls.stream().filter(call -> call.mayHaveSucceeded && call.drops(position, call.end)).toList();
+    calls =
+        failed.calls.stream()
+            .filter(call -> call.mayHaveSucceeded && call.drops(position, call.end))
+            .toList();
   }
 
   /** Returns the warnings of an ordinary restart. */
   RestartKeys newKeys() {
     RestartKeys.Builder keys = RestartKeys.newBuilder();
-    calls.stream().filter(call -> !failed.isCompensated(call)).map(FailedSteps.Call::name).distinct().limit(StepCommands.MAX_NAMED_STEPS)
-        .forEach(name -> keys.addWarnings(FailedSteps.warning("the restart repeats step " + name + " with a new operation key, although its failed attempts in run " + source.run() + " may have succeeded; check that it does not take effect twice. Unlike restart, retryStep keeps the key")));
+    calls.stream()
+        .filter(call -> !failed.isCompensated(call))
+        .map(FailedSteps.Call::name)
+        .distinct()
+        .limit(StepCommands.MAX_NAMED_STEPS)
+        .forEach(
+            name ->
+                keys.addWarnings(
+                    FailedSteps.warning(
+                        "the restart repeats step "
+                            + name
+                            + " with a new operation key, although its failed attempts in run "
+                            + source.run()
+                            + " may have succeeded; check that it does not take effect twice. Unlike restart, retryStep keeps the key")));
     return keys.build();
   }
 
@@ -50,13 +65,17 @@ final class KeyInheritance {
    * @throws RefusedException if a key cannot be kept
    */
   RestartKeys sameKeys(String step, RunHead head, Runs runs, long nowMs) {
-    if (!List.of(RunStatus.FAILED, RunStatus.TIMED_OUT, RunStatus.CANCELLED).contains(head.status())) {
+    if (!List.of(RunStatus.FAILED, RunStatus.TIMED_OUT, RunStatus.CANCELLED)
+        .contains(head.status())) {
       throw refusal("its status is " + head.status());
     }
     if (calls.stream().noneMatch(call -> step.isEmpty() || call.name().equals(step))) {
-      throw refusal("every attempt was rejected (notOn, notExecutedOn), and the service may have stored that response under the key");
+      throw refusal(
+          "every attempt was rejected (notOn, notExecutedOn), and the service may have stored that response under the key");
     }
-    boolean cancelled = head.status() == RunStatus.CANCELLED || head.requests().cancelReason() != null && !head.requests().timedOut();
+    boolean cancelled =
+        head.status() == RunStatus.CANCELLED
+            || head.requests().cancelReason() != null && !head.requests().timedOut();
     Map<BranchPath, InheritedKey> keys = new TreeMap<>();
     for (FailedSteps.Call call : calls) {
       if (cancelled && !call.first.tag().notes().hasCompensation()) {
@@ -66,15 +85,28 @@ final class KeyInheritance {
     }
     for (InheritedKey key : source.origin().inheritedKeys()) {
       if (failed.isUnused(key)) {
-        add(keys, key.toBuilder().setRestartPosition(position).setFromPosition(Math.min(key.getFromPosition(), position + 1)).build());
+        add(
+            keys,
+            key.toBuilder()
+                .setRestartPosition(position)
+                .setFromPosition(Math.min(key.getFromPosition(), position + 1))
+                .build());
       }
     }
-    return RestartKeys.newBuilder().addAllInherited(keys.values())
-        .addAllWarnings(calls.stream().flatMap(call -> failed.expiryWarning(call, nowMs).stream()).distinct().limit(StepCommands.MAX_NAMED_STEPS).toList()).build();
+    return RestartKeys.newBuilder()
+        .addAllInherited(keys.values())
+        .addAllWarnings(
+            calls.stream()
+                .flatMap(call -> failed.expiryWarning(call, nowMs).stream())
+                .distinct()
+                .limit(StepCommands.MAX_NAMED_STEPS)
+                .toList())
+        .build();
   }
 
   private void add(Map<BranchPath, InheritedKey> keys, InheritedKey key) {
-    if (keys.put(BranchPath.ofLabel(key.getBranch()).withoutPositionsAfter(position), key) != null) {
+    if (keys.put(BranchPath.ofLabel(key.getBranch()).withoutPositionsAfter(position), key)
+        != null) {
       throw refusal("the branch of step " + key.getEffect() + " would resume with another step");
     }
   }
@@ -90,22 +122,43 @@ final class KeyInheritance {
       throw refusal("the times, IDs or computed values before " + step + " would change");
     }
     if (call.hasTotalTimeout && !call.drops(position, call.first.position())) {
-      throw refusal("the total timeout of " + step + " cannot start again, because other steps ran between its attempts");
+      throw refusal(
+          "the total timeout of "
+              + step
+              + " cannot start again, because other steps ran between its attempts");
     }
-    // With threads, a message during the first attempt moves its outcome away from the key's position.
-    if (recorded == null && (call.last.author().incarnation() == 0 || !source.cooperative() && call.followsMessage)) {
+    // With threads, a message during the first attempt moves its outcome away from the key's
+    // position.
+    if (recorded == null
+        && (call.last.author().incarnation() == 0
+            || !source.cooperative() && call.followsMessage)) {
       throw refusal("an older release has not recorded the key of " + step);
     }
-    return InheritedKey.newBuilder().setBranch(call.branch.label()).setRestartPosition(position)
-        .setFromPosition(call.journal.equals(BranchPath.MAIN) ? Math.min(call.firstPosition(), position + 1) : 1)
-        .setEffect(call.name()).setArguments(HexFormat.of().formatHex(arguments))
-        .setKey(recorded == null ? runs.operationKey(source, call.branch, call.firstPosition()) : recorded.getOperationKey())
-        .setFirstUsedMs(failed.firstUsedMs(call)).build();
+    return InheritedKey.newBuilder()
+        .setBranch(call.branch.label())
+        .setRestartPosition(position)
+        .setFromPosition(
+            call.journal.equals(BranchPath.MAIN) ? Math.min(call.firstPosition(), position + 1) : 1)
+        .setEffect(call.name())
+        .setArguments(HexFormat.of().formatHex(arguments))
+        .setKey(
+            recorded == null
+                ? runs.operationKey(source, call.branch, call.firstPosition())
+                : recorded.getOperationKey())
+        .setFirstUsedMs(failed.firstUsedMs(call))
+        .build();
   }
 
   /** Returns the positions of the main journal at which the calls' total timeouts started. */
   List<Long> timeoutStarts() {
-    return calls.stream().filter(call -> call.hasTotalTimeout && call.journal.equals(BranchPath.MAIN) && call.drops(position, call.first.position())).map(call -> call.firstPosition() - 1).toList();
+    return failed.calls.stream()
+        .filter(
+            call ->
+                call.hasTotalTimeout
+                    && call.journal.equals(BranchPath.MAIN)
+                    && call.drops(position, call.first.position()))
+        .map(call -> call.firstPosition() - 1)
+        .toList();
   }
 
   private RefusedException refusal(String reason) {

@@ -1,7 +1,5 @@
 package io.raftoral.workflow.engine.request;
 
-import io.raftoral.workflow.engine.lifecycle.Runs;
-import java.util.function.BiFunction;
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.proto.v1.WorkflowProto.RestartKeys;
@@ -9,6 +7,7 @@ import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.cluster.GroupClock;
+import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.replica.Reencryption;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -27,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
 
 /**
  * Builds the log commands that restart a workflow from a journal position. May be called on any
@@ -116,15 +116,21 @@ final class RestartCommands {
     }
 
     /** Gives a repeated step its whole total timeout again, if the start of that was copied. */
-void restartTimeout(long position, long nowMs) {
- List<ByteString> main = outcomes.getOrDefault(BranchPath.MAIN, List.of());
- int index = (int) position - 1;
- if (index >= 0 && index < main.size() && OutcomeCodec.decode(main.get(index)) instanceof Outcome.TimeRead) {
-  main.set(index, ByteString.copyFrom(OutcomeCodec.encode(new Outcome.TimeRead(nowMs), OutcomeCodec.decodeTag(main.get(index)))));
- }
-}
+    void restartTimeout(long position, long nowMs) {
+      List<ByteString> main = outcomes.getOrDefault(BranchPath.MAIN, List.of());
+      int index = (int) position - 1;
+      if (index >= 0
+          && index < main.size()
+          && OutcomeCodec.decode(main.get(index)) instanceof Outcome.TimeRead) {
+        main.set(
+            index,
+            ByteString.copyFrom(
+                OutcomeCodec.encode(
+                    new Outcome.TimeRead(nowMs), OutcomeCodec.decodeTag(main.get(index)))));
+      }
+    }
 
-private void addBytes(RunInfo source, int more) {
+    private void addBytes(RunInfo source, int more) {
       bytes += more;
       if (bytes > MAX_BYTES) {
         throw new LimitExceededException(
@@ -154,14 +160,27 @@ private void addBytes(RunInfo source, int more) {
   }
 
   /** Restarts a failed run so that its failed steps keep their operation keys. */
-Command retry(Request.DecideStep request, Runs runs) {
- return restart(new Request.Restart(request.workflowId(), request.position(), 0, request.requestId(), request.run(), request.by(), false),
-   (keys, head) -> keys.sameKeys(request.step(), head, runs, clock.nowMs()));
-}
+  Command retry(Request.DecideStep request, Runs runs) {
+    return restart(
+        new Request.Restart(
+            request.workflowId(),
+            request.position(),
+            0,
+            request.requestId(),
+            request.run(),
+            request.by(),
+            false),
+        (keys, head) -> keys.sameKeys(request.step(), head, runs, clock.nowMs()));
+  }
 
-Command restart(Request.Restart request) { return restart(request, (keys, _) -> keys.newKeys()); }
+  Command restart(Request.Restart request) {
+    return restart(request, (keys, _) -> keys.newKeys());
+  }
 
-private Command restart(Request.Restart request, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) { try { return command(request, chooseKeys);
+  private Command restart(
+      Request.Restart request, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
+    try {
+      return command(request, chooseKeys);
     } catch (PayloadException codecOutage) {
       throw new RefusedException(
           RefusedException.Code.UNAVAILABLE,
@@ -169,7 +188,8 @@ private Command restart(Request.Restart request, BiFunction<KeyInheritance, RunH
     }
   }
 
-  private Command command(Request.Restart request, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
+  private Command command(
+      Request.Restart request, BiFunction<KeyInheritance, RunHead, RestartKeys> chooseKeys) {
     String id = request.workflowId();
     long position = request.position();
     RunInfo source = reader.info(id);
@@ -211,13 +231,13 @@ private Command restart(Request.Restart request, BiFunction<KeyInheritance, RunH
       copy.add(source, pendingSignal);
     }
     RestartKeys keys = RestartKeys.getDefaultInstance();
-if (!isDuplicate && FormatFeature.STEP_RETRIES.isIn(commands.format())) {
- KeyInheritance inheritance = new KeyInheritance(reader, source, position);
- keys = chooseKeys.apply(inheritance, head);
- keys.getInheritedList().forEach(key -> copy.addBytes(source, key.getSerializedSize()));
- inheritance.timeoutStarts().forEach(start -> copy.restartTimeout(start, clock.nowMs()));
-}
-boolean replacesInputs = FormatFeature.REENCRYPTION.isIn(commands.format());
+    if (!isDuplicate && FormatFeature.STEP_RETRIES.isIn(commands.format())) {
+      KeyInheritance inheritance = new KeyInheritance(reader, source, position);
+      keys = chooseKeys.apply(inheritance, head);
+      keys.getInheritedList().forEach(key -> copy.addBytes(source, key.getSerializedSize()));
+      inheritance.timeoutStarts().forEach(start -> copy.restartTimeout(start, clock.nowMs()));
+    }
+    boolean replacesInputs = FormatFeature.REENCRYPTION.isIn(commands.format());
     byte[] input = replacesInputs ? copy.replacementOfInput(source.input()) : Reencrypted.UNCHANGED;
     byte[] startInput =
         replacesInputs && source.origin().startInput() != null
@@ -234,7 +254,8 @@ boolean replacesInputs = FormatFeature.REENCRYPTION.isIn(commands.format());
         request.requestId(),
         commands.storedRequester(request.by()),
         input,
-        startInput, keys);
+        startInput,
+        keys);
   }
 
   /**

@@ -35,13 +35,14 @@ public final class WaitingStepTable {
   }
 
   /** Whether an outcome starts a wait for an operator, or is one of its usual ends. */
-public static boolean isChangedBy(Outcome outcome) {
- return outcome instanceof Outcome.EffectDone effect && effect.awaitsOperator()
-  || outcome instanceof Outcome.TimerFired fired && fired.action() != StepAction.STEP_ACTION_NONE
-  || outcome instanceof Outcome.Cancelled;
-}
+  public static boolean isChangedBy(Outcome outcome) {
+    return outcome instanceof Outcome.EffectDone effect && effect.awaitsOperator()
+        || outcome instanceof Outcome.TimerFired fired
+            && fired.action() != StepAction.STEP_ACTION_NONE
+        || outcome instanceof Outcome.Cancelled;
+  }
 
-/** Whether a branch that has this outcome no longer waits for an operator. */
+  /** Whether a branch that has this outcome no longer waits for an operator. */
   private static boolean mayEndWait(Outcome outcome) {
     return outcome instanceof Outcome.TimerFired
         || outcome instanceof Outcome.EffectDone

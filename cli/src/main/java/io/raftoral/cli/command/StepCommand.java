@@ -1,0 +1,113 @@
+package io.raftoral.cli.command;
+
+import io.raftoral.cli.text.Screen;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralException;
+import io.raftoral.workflow.RunWarning;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code workflow retry-step} and {@code fail-step}. */
+abstract class StepCommand implements Callable<Integer> {
+  private final Screen screen;
+
+  @Mixin private final ConnectionOptions client;
+
+  @Parameters(index = "0", paramLabel = "ID", description = "The workflow ID.")
+  private String id = "";
+
+  @Mixin private final TargetRunOptions run = new TargetRunOptions();
+
+  private StepCommand(Screen screen, ConnectionOptions client) {
+    this.screen = screen;
+    this.client = client;
+  }
+
+  @Command(
+      name = "retry-step",
+      description = {
+        "Retry a failed side effect or task now, with the same operation key.",
+        "Ends its backoff or its wait for an operator, or restarts a failed run just before it."
+      },
+      mixinStandardHelpOptions = true)
+  static final class RetryStep extends StepCommand {
+    @Parameters(
+        index = "1",
+        arity = "0..1",
+        paramLabel = "STEP",
+        description =
+            "The name of the side effect (default: all that wait, or have failed the run).")
+    private String step = "";
+
+    RetryStep(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String decide(RaftoralClient cluster, String id, String requestId) {
+      cluster.retryStep(id, step, requestId);
+      return "retries "
+          + (step.isEmpty() ? "its failed step" : step)
+          + " with the same operation key";
+    }
+  }
+
+  @Command(
+      name = "fail-step",
+      description = {
+        "Give up on a side effect or task that waits for a retry.",
+        "The workflow code receives its last failure, and a saga compensates."
+      },
+      mixinStandardHelpOptions = true)
+  static final class FailStep extends StepCommand {
+    @Parameters(index = "1", paramLabel = "STEP", description = "The name of the side effect.")
+    private String step = "";
+
+    FailStep(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String decide(RaftoralClient cluster, String id, String requestId) {
+      cluster.failStep(id, step, requestId);
+      return "receives the last failure of " + step;
+    }
+  }
+
+  /** Sends the request, and returns a description of the result. */
+  abstract String decide(RaftoralClient cluster, String id, String requestId);
+
+  @Override
+  public Integer call() {
+    try (RaftoralClient cluster = client.connect()) {
+      String outcome = decide(run.of(cluster), id, run.requestId());
+      BlockedNotice blocked = BlockedNotice.of(cluster, id);
+      if (client.json()) {
+        screen.line(
+            Json.text(blocked.addTo(Json.object().put("workflow", id).put("accepted", true))));
+      } else {
+        screen.line(id + " " + outcome);
+        keyWarnings(cluster).forEach(warning -> screen.line("Warning: " + warning));
+        blocked.print(
+            screen,
+            "The request is recorded, but takes effect only when the run's code can execute.");
+      }
+    }
+    return ExitCode.OK;
+  }
+
+  private List<String> keyWarnings(RaftoralClient cluster) {
+    try {
+      return cluster.warnings(id, cluster.describe(id).summary().run()).stream()
+          .filter(warning -> warning.kind().equals(RunWarning.OPERATION_KEY))
+          .map(RunWarning::message)
+          .toList();
+    } catch (RaftoralException unavailable) {
+      // The request has succeeded, which the exit code must say.
+      return List.of("the run's warnings could not be read: " + unavailable.getMessage());
+    }
+  }
+}

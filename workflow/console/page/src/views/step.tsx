@@ -1,0 +1,66 @@
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import { send } from '../api/client';
+import type { Doing, Done, Run, RunDetail } from '../api/types';
+import { useExpectedRun } from '../session';
+import { ActionDialog, type Try } from '../ui/action-dialog';
+import { announce } from '../ui/announce';
+import { Text } from '../ui/text';
+import { ConflictNotice } from './conflict';
+
+export const RETRY_EXPLAINED =
+  'The step runs again with the same operation key, so a service that deduplicates by that key applies it once. Some services forget keys after 24 hours.';
+export const FAIL_EXPLAINED = "The workflow receives the step's last failure, and a saga compensates. A failed compensation is skipped.";
+
+/** Returns the names of the steps that are in a backoff, or wait for an operator. */
+export function waitingSteps(run: Run): string[] {
+  const doing: (Doing | null | undefined)[] = 'doing' in run ? (run as RunDetail).doing : [run.activity];
+  return run.endedAt === null ? [...new Set(doing.flatMap(one => (one?.kind === 'retry' ? [one.name] : [])))] : [];
+}
+
+/** Whether the run may have a step to retry. For a finished run, only the server knows. */
+export function mayRetryStep(run: Run): boolean {
+  const incomplete = (run as Partial<RunDetail>).warnings?.some(one => one.kind === 'compensation-incomplete') === true;
+  return run.status === 'FAILED' || run.status === 'TIMED_OUT' || (run.status === 'CANCELLED' && incomplete) || waitingSteps(run).length > 0;
+}
+
+export function StepDialog({ run, how, onClose }: { run: Run; how: 'retry-step' | 'fail-step'; onClose: () => void }): JSX.Element {
+  const steps = waitingSteps(run);
+  const [step, setStep] = useState(steps[0] ?? '');
+  const meant = useExpectedRun();
+  const retry = how === 'retry-step';
+  return (
+    <ActionDialog<Done>
+      title={
+        <>
+          {retry ? 'Retry' : 'Fail'} <Text value={step === '' ? 'the failed step' : step} max={60} /> of <Text value={run.workflow} max={60} />
+        </>
+      }
+      confirm={retry ? 'Retry the step' : 'Fail the step'}
+      danger={!retry}
+      form={step}
+      send={({ dryRun, key }: Try) => send('POST', ['runs', run.workflow, how], JSON.stringify({ step }), { query: { dryRun, run: meant(run) }, key })}
+      onDone={() => {
+        announce(retry ? 'The step is being retried' : 'The step has failed');
+        onClose();
+      }}
+      onClose={onClose}
+      meanwhile={<ConflictNotice run={run} onClose={onClose} />}
+    >
+      <p>{retry ? RETRY_EXPLAINED : FAIL_EXPLAINED}</p>
+      {run.endedAt !== null && <p class="muted">This creates a new run with the same ID. Earlier steps are not executed again.</p>}
+      {steps.length > 1 && (
+        <label class="field">
+          Step
+          <select value={step} onChange={event => setStep(event.currentTarget.value)}>
+            {steps.map(name => (
+              <option key={name} value={name}>
+                {name}
+              </option>
+            ))}
+          </select>
+        </label>
+      )}
+    </ActionDialog>
+  );
+}

@@ -1,0 +1,173 @@
+package io.raftoral.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.TaskType;
+import io.raftoral.workflow.Worker;
+import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Retry;
+import io.raftoral.workflow.annotation.SideEffect;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+class StepRoutesTest {
+  private static final TaskType<String, String> DEBIT =
+      TaskType.of("debit", String.class, String.class).withRetry(RetryPolicy.NONE);
+
+  public interface Bank {
+    String book(EffectContext call);
+  }
+
+  @DistributedWorkflow(edition = 2)
+  public static class Order {
+    private final Bank bank;
+
+    public Order(Bank bank) {
+      this.bank = bank;
+    }
+
+    public String run(String kind) {
+      return switch (kind) {
+        case "waiting task" -> Workflow.task(DEBIT, "").thenWait().call();
+        case "failing task" -> Workflow.task(DEBIT, "").call();
+        default ->
+            Workflow.saga(
+                saga -> {
+                  saga.compensateWith(this::refund);
+                  return charge();
+                });
+      };
+    }
+
+    @SideEffect(retry = @Retry(attempts = 1, thenWait = true))
+    String charge() {
+      return bank.book(Workflow.effect());
+    }
+
+    @SideEffect
+    void refund() {
+      bank.book(Workflow.effect());
+    }
+  }
+
+  private final Set<String> keys = ConcurrentHashMap.newKeySet();
+  private volatile boolean down = true;
+  private TestConsole console;
+  private RaftoralNode node;
+
+  private String book(EffectContext call) {
+    keys.add(call.operationKey());
+    if (down) {
+      throw new IllegalStateException("504");
+    }
+    return "receipt";
+  }
+
+  @BeforeEach
+  void startNode(@TempDir Path data) {
+    node =
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(data)
+            .register(Order.class, (Bank) this::book)
+            .start();
+    console = TestConsole.beside(node, node.client());
+  }
+
+  @AfterEach
+  void stopNode() {
+    console.close();
+  }
+
+  private void awaitWaiting(String... steps) {
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(
+            () ->
+                assertThat(AttentionView.of(node.client()).waiting())
+                    .map(AttentionView.Waiting::step)
+                    .containsExactlyInAnyOrder(steps));
+  }
+
+  private void failOrder(String id) {
+    var order = node.client().start(Order::run, id, "");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                console.post("/runs/" + id + "/fail-step", "{\"step\": \"charge\"}").status()
+                    == 200);
+    assertThatThrownBy(order::result).hasMessageContaining("504");
+  }
+
+  @Test
+  void effectsAndTasksKeepTheirKeysWhetherTheyWaitOrHaveFailed() {
+    try (Worker _ = node.client().worker().handle(DEBIT, (_, call) -> book(call)).start()) {
+      var _ = node.client().start(Order::run, "a", "");
+      awaitWaiting("charge");
+      var _ = node.client().start(Order::run, "b", "waiting task");
+      assertThatThrownBy(node.client().start(Order::run, "c", "failing task")::result)
+          .hasMessageContaining("504");
+      awaitWaiting("charge", "debit");
+      assertThat(
+              console
+                  .post("/runs/c/restart?dryRun=true", null)
+                  .json()
+                  .get("newKeysOnly")
+                  .asBoolean())
+          .isTrue();
+      down = false;
+
+      assertThat(
+              console
+                  .post(
+                      "/batches",
+                      "{\"action\": \"RETRY_STEP\", \"filter\": {\"where\": [\"#waiting!=\"]}}")
+                  .json()
+                  .get("total")
+                  .asInt())
+          .isEqualTo(2);
+      assertThat(console.post("/runs/c/retry-step", null).json().get("command").asString())
+          .endsWith("workflow retry-step c");
+
+      for (String id : List.of("a", "b", "c")) {
+        assertThat(node.client().handle(id, String.class).result()).isEqualTo("receipt");
+      }
+      assertThat(keys).hasSize(3);
+      awaitWaiting();
+    }
+  }
+
+  @Test
+  void finishedRunsWithAFailedCompensationNeedAttention() {
+    failOrder("before-the-index");
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> AttentionView.of(node.client()).unsettled() == 1);
+    failOrder("after");
+
+    assertThat(console.get("/statistics").json().get("attention").findValuesAsString("workflow"))
+        .containsExactly("after", "before-the-index");
+    assertThat(console.get("/runs?text=compensation").json().get("runs")).isEmpty();
+    assertThat(console.post("/runs/after/retry-step?dryRun=true", "{\"step\": \"charge\"}").body())
+        .contains("it ended with effect refund");
+    assertThat(console.post("/runs/after/fail-step", null).status()).isEqualTo(400);
+  }
+}
