@@ -48,8 +48,12 @@ final class DensePlans {
         || profile == Profile.SWARM && seed % 20 == 14) {
       return membershipPlan(seed, random, profile, nodes);
     }
+    if (profile == Profile.OPERATIONS && seed % 6 == 3
+        || profile == Profile.WORKFLOW && seed % 12 == 10) {
+      return workflowPlan(seed, random, Profile.WAKEUPS, nodes);
+    }
     return switch (profile) {
-      case OPERATIONS -> workflowPlan(seed, random, profile, nodes);
+      case OPERATIONS, WAKEUPS -> workflowPlan(seed, random, profile, nodes);
       case WORKFLOW ->
           seed % 3 == 2
               ? workflowPlan(seed, random, Profile.OPERATIONS, nodes)
@@ -170,6 +174,9 @@ final class DensePlans {
                 PlanGenerator.Kind.SLOW_APPLY,
                 PlanGenerator.Kind.DISK_SLOW)));
     Workload workload = Workload.DEFAULT.withWorkflows((int) random.between(3, 7)).withQuestions(1);
+    if (profile == Profile.WAKEUPS) {
+      return plan.build(seed, profile, workload.withWorkflows((int) random.between(8, 14)), 0);
+    }
     if (profile != Profile.OPERATIONS) {
       return plan.build(
           seed,

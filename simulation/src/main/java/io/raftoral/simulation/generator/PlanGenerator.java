@@ -95,6 +95,14 @@ public final class PlanGenerator {
    * @param nodes the number of voters, or 0 to derive it from the seed
    */
   public static SimPlan generate(long seed, Profile profile, int nodes) {
+    SimPlan plan = generateInEdition1(seed, profile, nodes);
+    return plan.workload().workflows() == 0
+        ? plan
+        : plan.withWorkload(
+            plan.workload().withEdition(SimRandom.named(seed, "plan.edition").pick(1, 2)));
+  }
+
+  private static SimPlan generateInEdition1(long seed, Profile profile, int nodes) {
     if (profile == Profile.BOOTSTRAP) {
       // Each scenario chooses its own hosts and faults.
       return new SimPlan(
@@ -150,6 +158,7 @@ public final class PlanGenerator {
               OWNERS,
               QUEUES,
               OPERATIONS,
+              WAKEUPS,
               SERVER ->
               0;
         };
@@ -369,7 +378,7 @@ public final class PlanGenerator {
           kinds.addAll(
               List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SLOW_APPLY));
       case UPGRADE -> kinds.addAll(List.of(Kind.CRASH, Kind.TRANSFER, Kind.RECONFIGURE));
-      case BOOTSTRAP, OWNERS, QUEUES, OPERATIONS, SERVER ->
+      case BOOTSTRAP, OWNERS, QUEUES, OPERATIONS, WAKEUPS, SERVER ->
           throw new IllegalArgumentException("these plans have scenarios alone");
     }
     return kinds;
@@ -390,6 +399,7 @@ public final class PlanGenerator {
           OWNERS,
           QUEUES,
           OPERATIONS,
+          WAKEUPS,
           SERVER ->
           0;
     };

@@ -461,6 +461,10 @@ public enum PlantedBug {
       "a wait misses an event that arrives in a snapshot",
       Profile.OPERATIONS,
       new Skips("io.raftoral.workflow.engine.read.Waits", "onSnapshotRestored")),
+  SNAPSHOT_WAKES_NO_READS(
+      "a read barrier keeps waiting for an index that arrives in a snapshot",
+      Profile.OPERATIONS,
+      new CallAnswers(Names.ENGINE + "WorkflowEngine", "restore", "publishAppliedState", 0)),
   LOST_REQUEST_NOT_REPORTED(
       "a request whose entry was overwritten gets no response",
       Profile.OPERATIONS,
@@ -538,10 +542,31 @@ public enum PlantedBug {
       "replay ignores the recorded concurrency limit of a fork",
       new CallAnswers(Names.OPERATION + "CooperativeFork", "run", "atOnce", 0)),
 
+  // Editions.
+  CANCELLED_CODE_CONTINUES(
+      "edition 2 code that catches its cancellation can start further steps",
+      Profile.WAKEUPS,
+      new Skips(Names.REPLICA + "BranchScope", "refuseIfCancelled")),
+  EDITION_1_AWAITS_HANDLERS(
+      "an edition 1 run waits for its handlers",
+      Profile.WAKEUPS,
+      new CallAnswers(Names.OPERATION + "HandlerBranches", "finishHandlers", "isEdition2", 1)),
+  EDITION_2_STARTS_TOO_EARLY(
+      "edition 2 code gets an edition 1 run in a new cluster",
+      new Returns(Names.CLUSTER + "EditionRollout", "isPending", 0)),
+
   // The memory budget.
   EVICTED_RUN_MISSES_ITS_TIMER(
       "an evicted run is not loaded when its timer is due",
       new Skips(Names.REPLICA + "Residency", "setAlarm")),
+  EVICTED_RUN_OUTLIVES_ITS_TIMEOUT(
+      "an evicted run is not loaded at its deadline",
+      Profile.WAKEUPS,
+      new CallAnswers(Names.REPLICA + "Residency", "trySuspend", "deadlineMs", Long.MAX_VALUE)),
+  EVICTED_RUN_MISSES_ITS_CHILD(
+      "an evicted run is not loaded when its child ends",
+      Profile.WAKEUPS,
+      new CallAnswers(Names.REPLICA + "RunHost", "onChildEnded", "resume", 0)),
   FINISHED_RUN_KEEPS_MEMORY(
       "a run that has ended stays charged to the budget",
       new CallAnswers(Names.REPLICA + "RunHost", "markClosed", "close", 0)),
@@ -932,6 +957,14 @@ public enum PlantedBug {
       "a local read ignores its minimum sequence number",
       Profile.SERVER,
       new Returns(Names.SERVER + "StateMachineAdapter", "appliedSequence", Long.MAX_VALUE)),
+  SERVER_SNAPSHOT_WAKES_NO_READS(
+      "a read keeps waiting for an index that arrives in a snapshot",
+      Profile.SERVER,
+      new CallAnswers(Names.SERVER + "StateMachineAdapter", "restore", "publish", 0)),
+  SERVER_UNCONFIRMED_READ_NOT_RETRIED(
+      "a read that no leader confirmed waits for its timeout",
+      Profile.SERVER,
+      new Skips(Names.SERVER + "ReadQueue$PendingRead", "failed")),
   SERVER_READS_NEVER_EXPIRE(
       "reads are neither retried nor expired",
       Profile.SERVER,

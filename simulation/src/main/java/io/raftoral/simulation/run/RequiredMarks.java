@@ -67,6 +67,12 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
                   Mark.QUEUE_PASSED_PRIORITY_OVER,
                   Mark.QUEUE_DELETED,
                   Mark.DEADLINES_CHECKED);
+          case WAKEUPS ->
+              common(
+                  Mark.RUN_TIMED_OUT,
+                  Mark.RUN_WOKEN,
+                  Mark.RUN_SUSPENDED_FOR_MEMORY,
+                  Mark.DEADLINES_CHECKED);
           case OPERATIONS ->
               common(
                   Mark.RUN_DELETED,
@@ -85,6 +91,10 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
                   Mark.QUEUE_DELETED,
                   Mark.DEADLINES_CHECKED);
         };
+    if (marks.contains(Mark.DEADLINES_CHECKED)) {
+      // The profile runs workflows.
+      marks.addAll(List.of(Mark.EDITION_1_RUN, Mark.EDITION_2_RUN));
+    }
     if (profile == Profile.WORKFLOW) {
       // Its queues are too short; the queues profile requires these marks.
       marks.remove(Mark.QUEUE_PURGED);

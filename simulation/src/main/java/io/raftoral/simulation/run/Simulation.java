@@ -18,6 +18,7 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.OperationsWorkload;
 import io.raftoral.simulation.workload.RandomWorkflows;
 import io.raftoral.simulation.workload.ReferenceState;
+import io.raftoral.simulation.workload.WakeupWorkload;
 import io.raftoral.simulation.world.World;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -115,16 +116,10 @@ public final class Simulation {
     if (plan.profile() == SimPlan.Profile.OPERATIONS) {
       return new OperationsWorkload(world, nodes, marks, plan.workload(), reference, threads);
     }
-    return new RandomWorkflows(
-        world,
-        nodes,
-        marks,
-        reference,
-        leasesHold,
-        plan.workload().retentionMs(),
-        threads,
-        plan.profile(),
-        plan.workload().owners());
+    if (plan.profile() == SimPlan.Profile.WAKEUPS) {
+      return new WakeupWorkload(world, nodes, marks, plan, reference, threads);
+    }
+    return new RandomWorkflows(world, nodes, marks, reference, leasesHold, threads, plan);
   }
 
   private RunResult runBootstrapScenario() {

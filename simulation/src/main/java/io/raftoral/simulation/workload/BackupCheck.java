@@ -29,6 +29,7 @@ final class BackupCheck {
   private static final long REPLAY_TIMEOUT_MS = 60_000;
 
   private final int node;
+  private final int edition;
   private final WorkflowCluster cluster;
   private final ReferenceState reference;
   private final Marks marks;
@@ -46,7 +47,9 @@ final class BackupCheck {
       WorkflowCluster cluster,
       ReferenceState reference,
       Marks marks,
-      ValueStorage values) {
+      ValueStorage values,
+      int edition) {
+    this.edition = edition;
     this.node = node;
     this.cluster = cluster;
     this.reference = reference;
@@ -93,7 +96,8 @@ final class BackupCheck {
     EngineConfig config =
         EngineConfig.of("sim", "replay", 1).withEnvelopes(values.withoutOutages());
     WorkflowEngine engine =
-        new WorkflowEngine(config, List.of(type), store, runtime, NodeListener.NONE, _ -> 1);
+        new WorkflowEngine(
+            config, List.of(type.withEdition(edition)), store, runtime, NodeListener.NONE, _ -> 1);
     engine.setOrigin("backup");
     watches.checkRestored(engine);
     JournalReplays replays = engine.bindForReplay();

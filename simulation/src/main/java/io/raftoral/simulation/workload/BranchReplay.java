@@ -86,11 +86,7 @@ final class BranchReplay {
           HistoryEntry event = cursor.await(targetUpdateCount, "timer-fired");
           cursor.see(event == null || !cursor.fired(event, deadlineMs));
         }
-        case 'W' -> {
-          HistoryEntry unexpectedEntry = cursor.await(cursor.updates() + 1);
-          require(
-              unexpectedEntry == null, "it waited for an update, and " + unexpectedEntry + " came");
-        }
+        case 'W' -> cursor.awaitUpdate();
         case 'q' -> cursor.see(!cursor.take("version").value().equals("0"));
         case 'v' -> cursor.see(cursor.take("version").value());
         case '!' -> throw new Program.Declined();

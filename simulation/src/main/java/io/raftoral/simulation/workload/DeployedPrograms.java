@@ -33,7 +33,13 @@ final class DeployedPrograms {
 
   private DeployedPrograms() {}
 
-  static List<WorkflowType<?, ?>> build(boolean isNew, Observer observer) {
+  static List<WorkflowType<?, ?>> build(boolean isNew, int edition, Observer observer) {
+    return types(isNew, observer).stream()
+        .<WorkflowType<?, ?>>map(type -> type.withEdition(edition))
+        .toList();
+  }
+
+  private static List<WorkflowType<?, ?>> types(boolean isNew, Observer observer) {
     WorkflowType<String, String> parent = type(PARENT, 1, DeployedPrograms::parent);
     return isNew
         ? List.of(

@@ -63,6 +63,8 @@ final class DeploymentWorkload {
   private final World world;
   private final WorkflowCluster cluster;
   private final SimRandom random;
+  private final int oldEdition;
+  private final int newEdition;
 
   /** The nodes whose next process has the new build. */
   private final Set<Integer> nodesWithNewBuild = new TreeSet<>();
@@ -78,7 +80,9 @@ final class DeploymentWorkload {
   private boolean rollingForward = true;
   private boolean healed;
 
-  DeploymentWorkload(World world, WorkflowCluster cluster) {
+  DeploymentWorkload(World world, WorkflowCluster cluster, int edition) {
+    newEdition = edition;
+    oldEdition = world.random("old edition").pick(1, edition);
     this.world = world;
     this.cluster = cluster;
     random = world.random("deployments");
@@ -150,6 +154,7 @@ final class DeploymentWorkload {
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
     return DeployedPrograms.build(
         nodesWithNewBuild.contains(node),
+        nodesWithNewBuild.contains(node) ? newEdition : oldEdition,
         new DeployedPrograms.Observer() {
           @Override
           public void call(String workflowId, String effect) throws InterruptedException {

@@ -84,9 +84,10 @@ final class EffectLedger {
    * @param calls in order
    * @param answers what they returned, as {@code run/place/value}
    */
-  record Seen(List<Call> calls, Set<String> answers, Set<Long> cooperativeRuns) {
-    Seen(Set<Long> cooperativeRuns) {
-      this(new ArrayList<>(), new HashSet<>(), cooperativeRuns);
+  record Seen(
+      List<Call> calls, Set<String> answers, Set<Long> cooperativeRuns, Set<Long> edition2Runs) {
+    Seen(Set<Long> cooperativeRuns, Set<Long> edition2Runs) {
+      this(new ArrayList<>(), new HashSet<>(), cooperativeRuns, edition2Runs);
     }
 
     /** Whether the service has returned {@code value} to the effect that began at {@code place}. */
@@ -213,7 +214,8 @@ final class EffectLedger {
 
   /** Returns a workflow's calls to the service. */
   Seen seen(String workflowId) {
-    return byWorkflow.computeIfAbsent(workflowId, id -> new Seen(journals.cooperativeRuns()));
+    return byWorkflow.computeIfAbsent(
+        workflowId, id -> new Seen(journals.cooperativeRuns(), journals.edition2Runs()));
   }
 
   /**

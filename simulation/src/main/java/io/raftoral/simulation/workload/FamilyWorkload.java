@@ -143,7 +143,10 @@ final class FamilyWorkload {
   }
 
   private static boolean hasCompensated(WorkflowContext context, String child) {
-    return context.poll(RELEASED, String.class).filter(child::equals).isPresent();
+    return context
+        .shielded(() -> context.poll(RELEASED, String.class))
+        .filter(child::equals)
+        .isPresent();
   }
 
   private static void require(boolean condition, String otherwise) {

@@ -49,6 +49,7 @@ final class JournalChecks {
   private final Set<Proposed> proposed = new HashSet<>();
 
   private final Set<Long> cooperativeRuns = new HashSet<>();
+  private final Set<Long> edition2Runs = new HashSet<>();
   private long positions;
   private long newestProgram;
 
@@ -80,6 +81,10 @@ final class JournalChecks {
     return cooperativeRuns;
   }
 
+  Set<Long> edition2Runs() {
+    return edition2Runs;
+  }
+
   boolean isNewestProgramCooperative() {
     return cooperativeRuns.contains(newestProgram);
   }
@@ -88,6 +93,9 @@ final class JournalChecks {
   void runWritten(long run, byte[] info) {
     try {
       WorkflowProto.RunInfo parsed = WorkflowProto.RunInfo.parseFrom(info);
+      if (parsed.getEdition() == 2) {
+        edition2Runs.add(run);
+      }
       if (parsed.getCooperative()) {
         cooperativeRuns.add(run);
       }

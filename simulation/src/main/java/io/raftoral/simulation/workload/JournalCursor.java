@@ -45,6 +45,9 @@ final class JournalCursor {
   private long latestMs;
   private long updates;
 
+  /** The waits for an update without a timeout that the program has yet to start. */
+  private long updateWaitsAhead;
+
   /** The entries that record the end of a handler, which {@code journalLength()} omits. */
   private long handlerEnds;
 
@@ -194,7 +197,9 @@ final class JournalCursor {
       cancellable();
       String kind = next().kind();
       if (isReceived(next())) {
-        return takeSignal();
+        HistoryEntry signal = takeSignal();
+        resumeAfterMessage();
+        return signal;
       }
       if (awaited.contains(kind) && !kind.equals("signal")) {
         nothingToHandle();
@@ -205,7 +210,34 @@ final class JournalCursor {
       }
       handled();
     }
+    resumeAfterMessage();
     return null;
+  }
+
+  /** Only edition 2 may handle further messages between an awaited one and the code after it. */
+  private void resumeAfterMessage() {
+    if (journals.isEdition2()) {
+      resume();
+    }
+  }
+
+  private void resume() {
+    // A wait for an update records only its messages, which would be mistaken for overtaking ones.
+    // The run cannot end here if such a wait is ahead.
+    if (!journals.isEdition2() || updateWaitsAhead == 0) {
+      var _ = handleOvertakingMessages();
+    }
+  }
+
+  void expectUpdateWaits(long count) {
+    updateWaitsAhead = count;
+  }
+
+  /** Replays a wait for the next update, without a timeout. */
+  void awaitUpdate() {
+    updateWaitsAhead--;
+    HistoryEntry unexpected = await(updates + 1);
+    require(unexpected == null, "it waited for an update, and " + unexpected + " came");
   }
 
   /** Replays a wait that defers cancellation. */
@@ -225,7 +257,7 @@ final class JournalCursor {
   /** Reads an event after which the code resumes. */
   HistoryEntry takeEvent(String kind) {
     HistoryEntry event = take(kind);
-    var _ = handleOvertakingMessages();
+    resume();
     return event;
   }
 

@@ -22,6 +22,8 @@ final class Journals {
   /** Whether the run is cooperative, so that its branches share one sequence of positions. */
   private final boolean shared;
 
+  private final boolean edition2;
+
   private final Map<String, Integer> cursors = new HashMap<>();
   private final Map<EffectLedger.Place, Long> expectedInputs = new HashMap<>();
   private final Map<EffectLedger.Place, EffectLedger.Place> effectStarts = new HashMap<>();
@@ -37,7 +39,8 @@ final class Journals {
    */
   record PassedOver(String branch, long position, long known, String requestId) {}
 
-  Journals(List<HistoryEntry> all, boolean shared) {
+  Journals(List<HistoryEntry> all, boolean shared, boolean edition2) {
+    this.edition2 = edition2;
     this.shared = shared;
     long count = 0;
     for (HistoryEntry entry : all) {
@@ -74,6 +77,10 @@ final class Journals {
     List<HistoryEntry> journal = entries.getOrDefault(place.branch(), List.of());
     return journal.stream()
         .anyMatch(entry -> entry.position() == place.position() && STOPS.contains(entry.kind()));
+  }
+
+  boolean isEdition2() {
+    return edition2;
   }
 
   boolean isShared() {

@@ -82,7 +82,7 @@ final class LongTaskProgram {
         throw new IllegalStateException("task " + kind + " has the result of another one");
       }
     } catch (WorkflowCancelledException cancelled) {
-      var _ = context.sideEffect(COMPENSATION, Long.class, _ -> 0L).call();
+      var _ = context.shielded(() -> context.sideEffect(COMPENSATION, Long.class, _ -> 0L).call());
       throw cancelled;
     } catch (OutcomeUnknownException unknown) {
       if (kind != Kind.ONCE && kind != Kind.DECLINED) {

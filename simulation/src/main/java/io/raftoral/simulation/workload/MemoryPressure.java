@@ -31,18 +31,26 @@ final class MemoryPressure {
   private final Marks marks;
   private final Invariant.Report report;
   private final boolean scarce;
+  private final Long[] smallBudgets;
 
   /** Creates the check. If {@code allowed}, a third of all seeds get a small budget. */
   MemoryPressure(World world, Marks marks, Invariant.Report report, boolean allowed) {
+    this(world, marks, report, allowed ? 1.0 / 3 : 0, 20_000L, 30_000L, 60_000L);
+  }
+
+  /** Creates the check. With the given probability, each process gets one of the small budgets. */
+  MemoryPressure(
+      World world, Marks marks, Invariant.Report report, double chance, Long... smallBudgets) {
+    this.smallBudgets = smallBudgets;
     this.world = world;
     this.marks = marks;
     this.report = report;
-    scarce = allowed && world.random("memory").chance(1.0 / 3);
+    scarce = world.random("memory").chance(chance);
   }
 
   /** Returns the budget of the process with this number. */
   long budgetBytes(long process) {
-    return scarce ? world.random("memory." + process).pick(20_000L, 30_000L, 60_000L) : AMPLE_BYTES;
+    return scarce ? world.random("memory." + process).pick(smallBudgets) : AMPLE_BYTES;
   }
 
   /** Checks an engine that has applied entries. */

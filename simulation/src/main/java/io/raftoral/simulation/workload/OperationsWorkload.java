@@ -71,6 +71,7 @@ public final class OperationsWorkload implements EngineWorkload {
   private double divergenceChance;
   private final boolean everyNode;
   private final long retentionMs;
+  private final int edition;
   private double thinkNanos;
   private final Set<String> atMostOnceKeys = new HashSet<>();
   private long processes;
@@ -124,6 +125,7 @@ public final class OperationsWorkload implements EngineWorkload {
     everyNode =
         workload.owners() == null ? randomEveryNode : workload.owners() == OwnerPolicy.EVERY_NODE;
     retentionMs = workload.retentionMs();
+    edition = workload.edition();
     thinkNanos = random.pick(60, 100, 200) * 1e6;
     later(POLL_NANOS, this::poll);
     later(POLL_NANOS, this::sendBurst);
@@ -201,7 +203,7 @@ public final class OperationsWorkload implements EngineWorkload {
         process.backup = null;
       }
     } else if (random.chance(backupChance) && engine.status().appliedIndex() > 0) {
-      process.backup = new BackupCheck(node, engine, cluster, reference, marks, values);
+      process.backup = new BackupCheck(node, engine, cluster, reference, marks, values, edition);
     }
   }
 
@@ -432,7 +434,7 @@ public final class OperationsWorkload implements EngineWorkload {
     DivergenceFaults divergences =
         new DivergenceFaults(node, cluster, reference, () -> random.chance(divergenceChance));
     running.put(node, new NodeProcess(runtime, divergences));
-    return List.of(
+    WorkflowType<?, ?> type =
         OperatedWorkflow.type(
             effect -> {
               if (effect.effect().equals(OperatedWorkflow.Action.EFFECT_ONCE.name())
@@ -448,7 +450,8 @@ public final class OperationsWorkload implements EngineWorkload {
                       * NANOS_PER_MS);
               return values.pad(effect.idempotencyKey());
             },
-            divergences::shouldDiverge));
+            divergences::shouldDiverge);
+    return reference.editions().register(List.of(type.withEdition(edition)));
   }
 
   @Override

@@ -73,11 +73,17 @@ final class ProgramCheck {
   private final ExternalInputs inputs;
   private final Journals journals;
 
-  private ProgramCheck(Finished run, String program, ExternalInputs inputs, boolean cooperative) {
+  private ProgramCheck(
+      Finished run, String program, ExternalInputs inputs, EffectLedger.Seen seen) {
     this.run = run;
     this.program = program;
     this.inputs = inputs;
-    this.journals = new Journals(run.journal(), cooperative);
+    long number = run.summary().run();
+    this.journals =
+        new Journals(
+            run.journal(),
+            seen.cooperativeRuns().contains(number),
+            seen.edition2Runs().contains(number));
   }
 
   /**
@@ -91,9 +97,7 @@ final class ProgramCheck {
   /** Describes a violation in a finished run, or returns null. */
   static @Nullable String check(
       Finished run, String program, ExternalInputs inputs, EffectLedger.Seen serviceCalls) {
-    ProgramCheck check =
-        new ProgramCheck(
-            run, program, inputs, serviceCalls.cooperativeRuns().contains(run.summary().run()));
+    ProgramCheck check = new ProgramCheck(run, program, inputs, serviceCalls);
     try {
       require(
           run.input().equals(program) || program.endsWith("~" + run.input()),
@@ -123,6 +127,7 @@ final class ProgramCheck {
       // A cooperative run that starts with pending messages records when it handles them.
       HistoryEntry first = journals.peek("");
       if (main.isShared() && first != null && first.name().equals("handle messages first")) {
+        require(!journals.isEdition2(), "edition 2 handles messages before its first step");
         main.take("compute");
       }
       kind = end(main);
@@ -152,6 +157,7 @@ final class ProgramCheck {
 
   /** Interprets the program, and returns the kind of its final entry. */
   private String end(JournalCursor main) {
+    main.expectUpdateWaits(run.input().chars().filter(step -> step == 'W').count());
     try {
       long result = new BranchReplay(main).run(run.input());
       main.handleRemainingMessages();

@@ -70,7 +70,7 @@ public final class RandomWorkflows implements EngineWorkload {
    * The lease time that an effect needs to start. It must be less than the shortest lease of any
    * plan, or no effect would ever start.
    */
-  private static final long LEASE_MARGIN_MS = 20;
+  static final long LEASE_MARGIN_MS = 20;
 
   /**
    * The state that the clients of random workflows share.
@@ -126,7 +126,7 @@ public final class RandomWorkflows implements EngineWorkload {
   /** Whether this is the {@code queues} profile. */
   private final boolean isQueuesProfile;
 
-  /** Whether the plan asks for owners or queues, which a group in an older format cannot have. */
+  /** Whether the plan asks for edition 2, owners or queues, which older formats lack. */
   private final boolean needsNewestFormat;
 
   private final NodeCapabilities capabilities;
@@ -158,8 +158,6 @@ public final class RandomWorkflows implements EngineWorkload {
    * Creates the workload without starting it.
    *
    * @param leasesHold whether clocks are good enough for leases to be trusted
-   * @param retentionMs how long finished runs are kept, or 0 for forever
-   * @param fixedOwnerPolicy the owner policy of all processes, null if the seed decides
    */
   public RandomWorkflows(
       World world,
@@ -167,15 +165,18 @@ public final class RandomWorkflows implements EngineWorkload {
       Marks marks,
       ReferenceState reference,
       boolean leasesHold,
-      long retentionMs,
       EngineThreads.Kind threads,
-      Profile profile,
-      @Nullable OwnerPolicy fixedOwnerPolicy) {
+      SimPlan plan) {
+    Profile profile = plan.profile();
+    OwnerPolicy fixedOwnerPolicy = plan.workload().owners();
+    int edition = plan.workload().edition();
     this.isOwnersProfile = profile == Profile.OWNERS;
     this.isQueuesProfile = profile == Profile.QUEUES;
-    this.deployments = profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster) : null;
+    this.deployments =
+        profile == Profile.DEPLOY ? new DeploymentWorkload(world, cluster, edition) : null;
     this.needsNewestFormat =
-        deployments != null
+        edition == 2
+            || deployments != null
             || isOwnersProfile
             || isQueuesProfile
             || fixedOwnerPolicy == OwnerPolicy.EVERY_NODE;
@@ -203,9 +204,9 @@ public final class RandomWorkflows implements EngineWorkload {
         new PoisonEffects(
             world, cluster, marks, !isOwnersProfile && !isQueuesProfile && deployments == null);
     this.hasSlowEffects = isOwnersProfile || !isQueuesProfile && policy.chance(0.3);
-    this.retentionMs = retentionMs;
+    this.retentionMs = plan.workload().retentionMs();
     this.finishedRuns = new FinishedRunLedger(cluster::violated, retentionMs);
-    this.upgrade = new RollingUpgrade(world, cluster, marks);
+    this.upgrade = new RollingUpgrade(world, cluster, marks, edition);
     this.scheduleModel = new ScheduleModel(cluster::violated, marks);
     this.shared =
         new WorkloadContext(
@@ -587,13 +588,18 @@ public final class RandomWorkflows implements EngineWorkload {
             ? Scheduling.COOPERATIVE
             : Scheduling.THREADS;
     List<WorkflowType<?, ?>> types = new ArrayList<>();
+    int edition = upgrade.edition(node);
     for (WorkflowType<?, ?> type : programTypes(node, runtime)) {
-      types.add(type.name().equals(Program.TYPE) ? type.withScheduling(scheduling) : type);
+      if (type.name().equals(Program.TYPE)) {
+        types.add(edition == 2 ? type.withEdition(2) : type.withScheduling(scheduling));
+      } else {
+        types.add(type);
+      }
     }
     if (deployments == null) {
-      types.addAll(sharedState.types(node, runtime));
+      types.addAll(sharedState.types(node, runtime, edition));
     }
-    return types;
+    return reference.editions().register(types);
   }
 
   private List<WorkflowType<?, ?>> programTypes(int node, SimRuntime runtime) {

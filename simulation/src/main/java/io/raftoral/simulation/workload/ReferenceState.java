@@ -76,6 +76,7 @@ public final class ReferenceState implements ReferenceModel {
   private final WorkflowCluster cluster;
   private final SimRandom random;
   private final RunRules runs;
+  private final EditionRules editions;
   private final ScheduleRules schedules;
   private final QueueRules queues;
 
@@ -97,7 +98,8 @@ public final class ReferenceState implements ReferenceModel {
   public ReferenceState(World world, WorkflowCluster cluster, Marks marks, ConfState members) {
     this.cluster = cluster;
     random = world.random("reference state");
-    runs = new RunRules(this::require, marks);
+    editions = new EditionRules(this::require, marks);
+    runs = new RunRules(this::require, marks, editions);
     schedules = new ScheduleRules(this::require, marks, runs);
     queues = new QueueRules(this::require, marks, runs);
     current.applier.bootstrap(members);
@@ -132,6 +134,10 @@ public final class ReferenceState implements ReferenceModel {
 
   long digestAt(long index) {
     return digests.get((int) index - 1);
+  }
+
+  EditionRules editions() {
+    return editions;
   }
 
   RunRules runs() {

@@ -13,6 +13,7 @@ import io.raftoral.simulation.world.World.EventKind;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.model.Command.NodeTypes;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.IntFunction;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,14 +87,20 @@ final class RollingUpgrade {
   /** The nodes whose announcement was current at the last poll. */
   private final Set<Integer> upToDateNodes = new TreeSet<>();
 
+  private final int edition;
+
   private int requests;
 
-  RollingUpgrade(World world, WorkflowCluster cluster, Marks marks) {
+  RollingUpgrade(World world, WorkflowCluster cluster, Marks marks, int edition) {
+    this.edition = edition;
     this.world = world;
     this.cluster = cluster;
     this.marks = marks;
     this.random = world.random("announcements");
-    this.olderRelease = OLDER.get((int) world.random("older release").between(0, OLDER.size() - 1));
+    SimRandom releases = world.random("older release");
+    Release drawn = OLDER.get((int) releases.between(0, OLDER.size() - 1));
+    // Most older releases cannot leave open runs of edition 2.
+    this.olderRelease = edition == 2 && releases.chance(0.5) ? OLDER.getLast() : drawn;
   }
 
   /** Schedules each node's restart with the next release, at a random time. */
@@ -129,6 +137,18 @@ final class RollingUpgrade {
       nodesOnOlderRelease.remove(node);
     }
     return runsOlderRelease ? olderRelease.format() : Format.NEWEST;
+  }
+
+  /**
+   * Returns the edition that a node's new process declares. If the older release has no editions,
+   * the code migrates with the upgrade, unless a member has never been up.
+   */
+  int edition(int node) {
+    return !isPlanned()
+            || FormatFeature.EDITIONS.isIn(olderRelease.format())
+            || hasNext(node) && isKnown()
+        ? edition
+        : 1;
   }
 
   /** A node is about to apply these entries. */
@@ -255,6 +275,11 @@ final class RollingUpgrade {
     if (engine.views().nodes().contains(announcement)) {
       announcedNodes.add(node);
       upToDateNodes.add(node);
+      if (edition == 2 && IntStream.rangeClosed(1, cluster.nodes()).anyMatch(cluster::isRetired)) {
+        // As a production node does. Edition 2 would otherwise wait for a member that was lost
+        // before it announced its format.
+        var _ = engine.raiseFormatIfNew();
+      }
       return;
     }
     upToDateNodes.remove(node);

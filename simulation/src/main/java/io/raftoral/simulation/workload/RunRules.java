@@ -84,6 +84,7 @@ final class RunRules {
 
   private final ReferenceState.Rule rule;
   private final Marks marks;
+  private final EditionRules editions;
   private final Map<Long, Run> stored = new TreeMap<>();
   private final Map<Long, Run> open = new TreeMap<>();
   private final Map<String, Run> newest = new HashMap<>();
@@ -104,7 +105,8 @@ final class RunRules {
   private Consumer<Request.ChangeExporter> exporterListener = _ -> {};
   private Consumer<Run> deletionListener = _ -> {};
 
-  RunRules(ReferenceState.Rule rule, Marks marks) {
+  RunRules(ReferenceState.Rule rule, Marks marks, EditionRules editions) {
+    this.editions = editions;
     this.rule = rule;
     this.marks = marks;
   }
@@ -325,6 +327,9 @@ final class RunRules {
               signal.requestId());
       case Command.Restart restart when accepted ->
           recordAcceptedRequest(step, restart.workflowId(), restart.requestId());
+      case Command.DecideStep(_, var request) when accepted ->
+          notified.add(
+              recordAcceptedRequest(step, request.getWorkflowId(), request.getRequestId()));
       case Command.ChangeExporter change when accepted -> {
         marks.hit(Mark.EXPORTER_CHANGED);
         exporterListener.accept(change.request());
@@ -435,6 +440,7 @@ final class RunRules {
 
   private void onCreated(Step step, Run run, @Nullable Run before) {
     countActivity(step, 1, 0, 0, 0);
+    editions.checkNewRun(step, run.info);
     RunInfo.Origin origin = run.info.origin();
     run.changedMs = step.meta().clockMs();
     rule.require(

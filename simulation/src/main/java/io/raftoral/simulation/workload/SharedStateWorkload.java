@@ -59,15 +59,15 @@ final class SharedStateWorkload {
 
   /**
    * Returns the workflow types for a new process. Version 2 declares another scheduler and is used
-   * only for restarts, to check that a restarted run keeps its original scheduler.
+   * only for restarts, to check that a restarted run keeps its original scheduler and edition.
    */
-  List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
+  List<WorkflowType<?, ?>> types(int node, SimRuntime runtime, int edition) {
     SharedStateProgram.Environment environment = new NodeEnvironment(node, runtime);
     WorkflowCode<Long, Long> code =
         (context, input) -> new SharedStateProgram(context, environment, input).run();
+    WorkflowType<Long, Long> first = WorkflowType.of(TYPE, 1, Long.class, Long.class, code);
     return List.of(
-        WorkflowType.of(TYPE, 1, Long.class, Long.class, code)
-            .withScheduling(Scheduling.COOPERATIVE),
+        edition == 2 ? first.withEdition(2) : first.withScheduling(Scheduling.COOPERATIVE),
         WorkflowType.of(TYPE, 2, Long.class, Long.class, code).withScheduling(Scheduling.THREADS));
   }
 

@@ -89,6 +89,14 @@ class PlantedBugTest {
   }
 
   @Test
+  void lostWakeupsAreFoundSoon() {
+    try (WorkerJvm worker = new WorkerJvm(Profile.SERVER)) {
+      assertThat(PlantedBug.SERVER_SNAPSHOT_WAKES_NO_READS.find(worker, 40)).isNotNull();
+      assertThat(PlantedBug.EVICTED_RUN_OUTLIVES_ITS_TIMEOUT.find(worker, 60)).isNotNull();
+    }
+  }
+
+  @Test
   void logThatIsReleasedTooEarlyOrNeverIsFound() {
     try (WorkerJvm worker = new WorkerJvm(Profile.DISK)) {
       for (PlantedBug bug :

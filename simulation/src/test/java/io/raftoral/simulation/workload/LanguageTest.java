@@ -57,13 +57,13 @@ class LanguageTest {
           SharedStateProgram.class,
           CompletionWorkload.class,
           FamilyWorkload.class,
+          WaitingWorkflow.class,
           RandomWorkflows.class,
           EffectLedger.class);
 
   /** The methods that programs do not call, each with the reason. */
   private static final Map<String, String> EXCLUDED =
       Map.ofEntries(
-          Map.entry("WorkflowContext.onUpdate/4", "its default calls the one with a validator"),
           Map.entry("WorkflowContext.sleepUntil/1", "its default sleeps for the remaining time"),
           Map.entry("Effect.name/0", "only returns the caller's argument"),
           Map.entry(

@@ -31,11 +31,33 @@ class ProgramCheckTest {
         new Finished(summary, program, List.of(journal)),
         program,
         new ExternalInputs(stopped, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING),
-        new EffectLedger.Seen(Set.of()));
+        new EffectLedger.Seen(Set.of(), Set.of()));
   }
 
   private static HistoryEntry entry(long position, String kind, String value) {
     return new HistoryEntry("", position, TIME, kind, "", value, 1);
+  }
+
+  @Test
+  void onlyEdition2HandlesAQueuedMessageBeforeItResumesFromAReceive() {
+    long handled = Program.see(0, "7");
+    Finished run =
+        new Finished(
+            new RunSummary("w1", 1, Program.TYPE, 1, RunStatus.COMPLETED, TIME, TIME, 5),
+            "S",
+            List.of(
+                new HistoryEntry("", 1, TIME, "signal", Program.SIGNAL, "1", 1),
+                new HistoryEntry("", 2, TIME, "signal", Program.NOTE, "7", 1),
+                entry(3, "assign", "" + handled),
+                entry(4, "timer-fired", TIME.toString()),
+                entry(5, "completed", "" + Program.see(handled, "1"))));
+    ExternalInputs inputs =
+        new ExternalInputs(false, false, Map.of(), Origin.NONE, ProgramCheck.Sent.NOTHING);
+
+    assertThat(ProgramCheck.check(run, "S", inputs, new EffectLedger.Seen(Set.of(1L), Set.of(1L))))
+        .isNull();
+    assertThat(ProgramCheck.check(run, "S", inputs, new EffectLedger.Seen(Set.of(1L), Set.of())))
+        .contains("position 2 holds \"signal\"");
   }
 
   @Test
@@ -103,7 +125,7 @@ class ProgramCheckTest {
         new Finished(summary, "ta", List.of(journal)),
         "ta",
         inputs,
-        new EffectLedger.Seen(Set.of()));
+        new EffectLedger.Seen(Set.of(), Set.of()));
   }
 
   @Test
@@ -142,7 +164,7 @@ class ProgramCheckTest {
                 new Finished(summary, "x", List.of(journal)),
                 "x",
                 inputs,
-                new EffectLedger.Seen(Set.of())))
+                new EffectLedger.Seen(Set.of(), Set.of())))
         .isNull();
   }
 
@@ -174,7 +196,10 @@ class ProgramCheckTest {
     ExternalInputs inputs =
         new ExternalInputs(false, false, Map.of(), Origin.NONE, new ProgramCheck.Sent(order, "w1"));
     return ProgramCheck.check(
-        new Finished(summary, program, journal), program, inputs, new EffectLedger.Seen(Set.of()));
+        new Finished(summary, program, journal),
+        program,
+        inputs,
+        new EffectLedger.Seen(Set.of(), Set.of()));
   }
 
   @Test

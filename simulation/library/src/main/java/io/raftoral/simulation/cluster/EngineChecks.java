@@ -1,11 +1,15 @@
 package io.raftoral.simulation.cluster;
 
+import io.raftoral.simulation.check.Invariant;
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.workflow.ReferenceModel;
 import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The checks that apply to every workload of the workflow engine: the {@link ReferenceModel} and
@@ -27,6 +31,11 @@ final class EngineChecks {
   /** When an engine last had a legitimate reason to delay runs. */
   private long lastAllowedDelayMs;
 
+  private record IndexWait(WorkflowEngine engine, long index, CompletableFuture<?> reached) {}
+
+  /** By node: a wait for the next entry, like that of a read barrier. */
+  private final Map<Integer, IndexWait> indexWaits = new HashMap<>();
+
   EngineChecks(SimCluster cluster, ReferenceModel reference) {
     this.cluster = cluster;
     this.reference = reference;
@@ -38,6 +47,24 @@ final class EngineChecks {
                     fault instanceof Fault.ClockJump
                         || fault instanceof Fault.ClockRate
                         || fault instanceof Fault.Suspend);
+  }
+
+  /** Checks that an entry or a snapshot has ended the waits for it, before the next one can. */
+  void onAdvanced(int node, long index) {
+    WorkflowEngine engine = new ClusterControl(cluster).engine(node);
+    if (engine == null) {
+      return;
+    }
+    IndexWait wait =
+        indexWaits.put(
+            node, new IndexWait(engine, index + 1, engine.waits().awaitIndex(index + 1)));
+    if (wait != null && wait.engine == engine && wait.index <= index && !wait.reached.isDone()) {
+      cluster.violated(
+          Invariant.TIMELY,
+          node,
+          "a read to stop waiting once its node has applied index " + wait.index,
+          "it still waits at index " + index);
+    }
   }
 
   void sample() {

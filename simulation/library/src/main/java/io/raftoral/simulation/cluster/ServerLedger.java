@@ -135,6 +135,12 @@ final class ServerLedger {
         command);
   }
 
+  /** Whether the log has applied a command at or before an index. */
+  boolean isAppliedBy(KvCommand command, long index) {
+    List<Long> appliedAt = Objects.requireNonNull(submissions.get(command)).appliedAt;
+    return !appliedAt.isEmpty() && ServerRegisters.indexOf(appliedAt.getFirst()) <= index;
+  }
+
   /** Returns the highest sequence number that any server has applied. */
   long newestSequence() {
     return newestContext.sequence();

@@ -79,6 +79,10 @@ final class ServerRegisters implements ContextAwareStateMachine {
     return sequence >> 16;
   }
 
+  static long firstSequenceOf(long index) {
+    return index << 16;
+  }
+
   /**
    * Returns a digest of the state after a log entry; 0 while an on-disk state is ahead of that
    * entry.

@@ -14,7 +14,9 @@ import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.simulation.world.World;
 import io.raftoral.simulation.world.World.EventKind;
 import java.nio.ByteBuffer;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
@@ -43,6 +45,10 @@ final class ServerRequests {
   private final int node;
   private final long session;
   private final SimRemoteClient remote;
+
+  /** The pending commands that have no request ID, and are therefore submitted only once. */
+  private final Set<KvCommand> unanswered = new LinkedHashSet<>();
+
   private int pending;
 
   ServerRequests(
@@ -157,7 +163,32 @@ final class ServerRequests {
     CompletableFuture<byte[]> result =
         replica.submit(id.getBytes(UTF_8), command.encode(hasId ? cluster.valueBytes() : 0));
     whenDone(result, (bytes, failure) -> workload.ledger.completed(node, command, bytes, failure));
+    if (!hasId) {
+      unanswered.add(command);
+      whenDone(result, (_, _) -> unanswered.remove(command));
+    }
     return watch(result);
+  }
+
+  /**
+   * Starts a read that waits for an index which the server is about to reach. Returns a check that
+   * this read and the commands up to that index have ended. Without it, the next entry or a timeout
+   * would hide a lost wake-up.
+   */
+  Runnable expectCompletionAt(long index) {
+    CompletableFuture<byte[]> read =
+        replica.readLocal(new byte[Integer.BYTES], ServerRegisters.firstSequenceOf(index));
+    return () -> {
+      List<KvCommand> late =
+          unanswered.stream().filter(each -> workload.ledger.isAppliedBy(each, index)).toList();
+      if (!read.isDone() || !late.isEmpty()) {
+        cluster.violated(
+            Invariant.TIMELY,
+            node,
+            "requests to end once their server has applied index " + index,
+            "still pending: " + (late.isEmpty() ? "a read" : late));
+      }
+    };
   }
 
   private CompletableFuture<byte[]> checkRead(CompletableFuture<byte[]> read) {
@@ -213,8 +244,22 @@ final class ServerRequests {
                 "a healthy cluster to complete every request",
                 failure.toString());
           }
+          checkResumed(tookMs);
         });
     return request;
+  }
+
+  /** Checks that a request, even one that began during a fault, has not outlasted the recovery. */
+  private void checkResumed(long tookMs) {
+    long healthyMs = Math.min(tookMs, cluster.health().responsiveMs());
+    if (healthyMs
+        > 2 * cluster.electionTimeoutMs() + cluster.health().latencyBoundNanos() / 1_000_000) {
+      cluster.violated(
+          Invariant.TIMELY,
+          node,
+          "a pending request to end soon after the cluster has recovered",
+          "one has waited for " + healthyMs + " ms on a healthy cluster");
+    }
   }
 
   private void checkEnded(CompletableFuture<byte[]> request, long dueNanos, int stepsLeft) {

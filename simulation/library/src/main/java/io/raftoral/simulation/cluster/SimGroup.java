@@ -240,6 +240,7 @@ final class SimGroup implements EngineMachine.Observer {
     EngineChecks checks = cluster.engineChecks();
     if (checks != null) {
       checks.reference.onApplied(node.id, entry, digest);
+      checks.onAdvanced(node.id, entry.index());
     }
     if (configuration != null) {
       cluster.trace(TraceLine.Kind.APPLY, node.id, configuration);
@@ -250,6 +251,10 @@ final class SimGroup implements EngineMachine.Observer {
   public void restored(SnapshotMetadata snapshot, long digest) {
     cluster.checks().restored(node.id, id, snapshot, digest);
     cluster.trace(TraceLine.Kind.SNAPSHOT, node.id, snapshot);
+    EngineChecks checks = cluster.engineChecks();
+    if (checks != null) {
+      checks.onAdvanced(node.id, snapshot.index());
+    }
     node.installedSnapshot();
   }
 

@@ -45,6 +45,9 @@ import org.jspecify.annotations.Nullable;
  * the cluster's checks.
  */
 final class SimServerReplica implements ReplicaHost {
+  /** Checking the wake-ups of every batch would triple the tasks of the apply thread. */
+  private static final double CHECKED_BATCH_CHANCE = 0.02;
+
   final ServerRequests requests;
 
   private final SimCluster cluster;
@@ -270,6 +273,7 @@ final class SimServerReplica implements ReplicaHost {
 
   private final class ReportingMachine implements StateMachine {
     private final StateMachine adapter;
+    private long stagedIndex;
 
     ReportingMachine(StateMachine adapter) {
       this.adapter = adapter;
@@ -288,16 +292,27 @@ final class SimServerReplica implements ReplicaHost {
     @Override
     public void apply(List<Committed> batch) {
       cluster.configs().applying(node.id, batch);
-      adapter.apply(batch);
       long last = batch.getLast().index();
+      if (random.chance(CHECKED_BATCH_CHANCE)) {
+        advanceAndCheck(last, () -> adapter.apply(batch));
+      } else {
+        adapter.apply(batch);
+      }
       batch.forEach(
           entry -> simGroup.applied(entry, entry.index() == last ? registers.digestAt(last) : 0));
     }
 
     @Override
     public void restore(SnapshotStaging staging) {
-      adapter.restore(staging);
+      advanceAndCheck(stagedIndex, () -> adapter.restore(staging));
       simGroup.restored(applied(), registers.digestAt(applied().index()));
+    }
+
+    private void advanceAndCheck(long index, Runnable advance) {
+      Runnable check = requests.expectCompletionAt(index);
+      advance.run();
+      // The reads that were woken are ahead in this queue.
+      process.runApply(SimCluster.GROUP, check);
     }
 
     @Override
@@ -328,6 +343,7 @@ final class SimServerReplica implements ReplicaHost {
 
     @Override
     public SnapshotStaging stage(SnapshotMetadata metadata) {
+      stagedIndex = metadata.index();
       return adapter.stage(metadata);
     }
 

@@ -213,6 +213,7 @@ public record SimPlan(
    * @param questions the number of liveness probes after healing; 0 for all
    * @param queued the number of additional workflows that are started in a queue
    * @param owners which nodes own workflows; null to derive that from the seed
+   * @param edition the edition of the workflow code; 1 if a saved plan has none
    */
   public record Workload(
       int clients,
@@ -226,10 +227,18 @@ public record SimPlan(
       @JsonSetter(nulls = Nulls.AS_EMPTY) long retentionMs,
       @JsonSetter(nulls = Nulls.AS_EMPTY) int questions,
       @JsonSetter(nulls = Nulls.AS_EMPTY) int queued,
-      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable OwnerPolicy owners) {
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable OwnerPolicy owners,
+      @JsonSetter(nulls = Nulls.AS_EMPTY) int edition) {
 
     /** A few clients that keep the cluster busy. */
     public static final Workload DEFAULT = new Workload(4, 2_000, 60, 4, 40, 16, 0, 0);
+
+    public Workload {
+      if (edition < 0 || edition > 2) {
+        throw new IllegalArgumentException("edition must be 1 or 2, but is " + edition);
+      }
+      edition = Math.max(1, edition);
+    }
 
     /** Creates a workload that keeps finished runs forever. */
     public Workload(
@@ -253,7 +262,8 @@ public record SimPlan(
           0,
           0,
           0,
-          null);
+          null,
+          1);
     }
 
     /** Returns a copy with other numbers of clients and operations. */
@@ -270,7 +280,8 @@ public record SimPlan(
           retentionMs,
           questions,
           queued,
-          owners);
+          owners,
+          edition);
     }
 
     public Workload withWorkflows(int newWorkflows) {
@@ -286,7 +297,8 @@ public record SimPlan(
           retentionMs,
           questions,
           queued,
-          owners);
+          owners,
+          edition);
     }
 
     public Workload withSchedules(int newSchedules) {
@@ -302,7 +314,8 @@ public record SimPlan(
           retentionMs,
           questions,
           queued,
-          owners);
+          owners,
+          edition);
     }
 
     /** Returns a copy with another retention; 0 keeps finished runs forever. */
@@ -319,7 +332,8 @@ public record SimPlan(
           newRetentionMs,
           questions,
           queued,
-          owners);
+          owners,
+          edition);
     }
 
     /** Returns a copy with another number of liveness probes; 0 runs all. */
@@ -336,7 +350,8 @@ public record SimPlan(
           retentionMs,
           newQuestions,
           queued,
-          owners);
+          owners,
+          edition);
     }
 
     public Workload withQueued(int newQueued) {
@@ -352,7 +367,25 @@ public record SimPlan(
           retentionMs,
           questions,
           newQueued,
-          owners);
+          owners,
+          edition);
+    }
+
+    public Workload withEdition(int newEdition) {
+      return new Workload(
+          clients,
+          operations,
+          thinkMs,
+          keys,
+          readPercent,
+          valueBytes,
+          workflows,
+          schedules,
+          retentionMs,
+          questions,
+          queued,
+          owners,
+          newEdition);
     }
 
     /** Returns a copy with a fixed owner policy. */
@@ -369,7 +402,8 @@ public record SimPlan(
           retentionMs,
           questions,
           queued,
-          newOwners);
+          newOwners,
+          edition);
     }
   }
 
@@ -420,6 +454,8 @@ public record SimPlan(
      * and queues.
      */
     OPERATIONS,
+    /** Loaded, evicted and sleeping runs that each wait for one event, with no other traffic. */
+    WAKEUPS,
     /** Partial rollouts and rollbacks of workflow code, with crashes and partitions. */
     DEPLOY,
     /**
