@@ -111,7 +111,10 @@ final class Candidate implements Role {
         return; // The response ended this candidacy.
       }
     }
-    if (core.membership().agree(id -> ballots.getOrDefault(id, false))) {
+    // This node's own ballot arrives once its writes are durable. A leader that had not stored its
+    // term could win it again after a crash, and append other entries at the same indexes.
+    if (ballots.containsKey(core.id())
+        && core.membership().agree(id -> ballots.getOrDefault(id, false))) {
       if (preVote && satisfiesBootstrapPolicy()) {
         core.elections().campaign(false);
       } else if (!preVote && satisfiesBootstrapPolicy()) {

@@ -33,6 +33,8 @@ public final class RawNode {
   /** The value of {@link #leaseStartTick()} when this node has no lease. */
   public static final long NO_LEASE = -1;
 
+  private static final long MAX_EARLY_APPLY_BYTES = 8L << 20;
+
   private final RaftCore core;
   private final boolean asyncStorage;
   private HardState lastHardState;
@@ -214,6 +216,31 @@ public final class RawNode {
    */
   public void waiveLease() {
     core.elections().waiveLease();
+  }
+
+  /**
+   * Hands out committed entries without waiting until they are durable on this node, so that its
+   * slow disk does not delay them. They are still durable on a quorum. This has no effect without
+   * {@link RaftConfig#asyncStorage()}.
+   *
+   * <p>The caller must not compact the log beyond its last durable entry. After a crash, the state
+   * may be ahead of the log; the caller must then reset the log to the state's position, as if it
+   * had installed a snapshot.
+   *
+   * <p>Membership changes and the first entry of each term still wait. So do entries beyond half of
+   * {@link RaftConfig#maxInFlightMessages()} or {@link RaftConfig#maxInFlightBytes()}, or beyond 8
+   * MiB.
+   */
+  public void enableEarlyApply() {
+    // A follower whose disk hangs must stop applying before the leader stops sending. Otherwise it
+    // would appear to itself to be up to date.
+    RaftConfig config = core.config();
+    long windowBytes = config.maxInFlightBytes() == 0 ? Long.MAX_VALUE : config.maxInFlightBytes();
+    core.log()
+        .enableEarlyApply(
+            core::term,
+            config.maxInFlightMessages() / 2,
+            Math.min(MAX_EARLY_APPLY_BYTES, windowBytes / 2));
   }
 
   /**

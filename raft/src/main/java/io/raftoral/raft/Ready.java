@@ -39,7 +39,8 @@ import org.jspecify.annotations.Nullable;
  *     null
  * @param mustSync whether step 2 must be synced to disk; false if only the commit index changed or
  *     there is nothing to write
- * @param committedEntries the entries to apply, in order; they are durable on this node by step 4
+ * @param committedEntries the entries to apply, in order; they are durable on this node by step 4,
+ *     unless {@link RawNode#enableEarlyApply()} was called
  * @param readStates the reads that may be served once their index is applied
  */
 public record Ready(

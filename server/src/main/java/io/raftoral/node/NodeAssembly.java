@@ -53,6 +53,9 @@ public final class NodeAssembly {
   /** Ticks between heartbeats: a tenth of the election timeout, so that a few may be lost. */
   static final int HEARTBEAT_TICKS = 5;
 
+  /** Enough that a follower keeps receiving and applying entries during a slow log sync. */
+  private static final int MAX_APPENDS_IN_FLIGHT = 4096;
+
   private static final Logger log = QueuedLog.of(NodeAssembly.class);
 
   /** The open components, newest first. */
@@ -169,8 +172,10 @@ public final class NodeAssembly {
 
   /** Returns the group configuration of a production node, with default compaction thresholds. */
   public static GroupConfig groupConfig(Identity identity, RandomGenerator random) {
+    RaftConfig defaults = RaftConfig.defaults(identity.nodeId());
     RaftConfig raft =
-        RaftConfig.defaults(identity.nodeId())
+        defaults
+            .withMaxInFlight(MAX_APPENDS_IN_FLIGHT, defaults.maxInFlightBytes())
             .withTicks(ELECTION_TICKS, HEARTBEAT_TICKS)
             .withLeaderLease(true)
             .withMaxSizePerMessageBytes(GroupConfig.MESSAGE_BYTES);

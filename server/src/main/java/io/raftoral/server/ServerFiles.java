@@ -48,6 +48,8 @@ final class ServerFiles implements SnapshotStore {
     }
     directory = Files.createDirectories(DataDirectory.serverPath(data.path()));
     Directories.sync(data.path());
+    // The log may be reset to a snapshot that a killed process has renamed but not made durable.
+    Directories.sync(directory);
     snapshot = directory.resolve(SNAPSHOT);
     roster = directory.resolve("roster");
     try (DirectoryStream<Path> leftovers = Files.newDirectoryStream(directory, "*.tmp")) {

@@ -323,6 +323,9 @@ final class StateMachineAdapter implements StateMachine {
     return CommandApplier.indexOf(appliedSequence);
   }
 
+/** An on-disk state that is ahead of the log could not be backed up until a leader resends the entries, and there may never be one again. */
+@Override public boolean allowsEarlyApply() { return !onDisk; }
+
   @Override
   public void founded(ConfState members) {
     applied = new SnapshotMetadata(0, 0, members);

@@ -2,8 +2,7 @@ package io.raftoral.raft.driver;
 
 /**
  * Decides whether queued commands are proposed immediately or delayed to form a larger batch. A
- * replication <em>round</em> lasts until its entries are committed and durable on the leader, which
- * can then apply them.
+ * replication <em>round</em> lasts until its entries are committed and the leader can apply them.
  *
  * <p><b>During a round.</b> An entry costs each node one sync, and a disk performs syncs
  * sequentially. If network latency to a majority is low compared with a sync, a command sent during
@@ -167,6 +166,11 @@ final class BatchPacer {
   void ended(long round) {
     if (timedRound > 0 && round >= timedRound) {
       endedNanos = host.nanoTime();
+      if (written < timedRound) {
+        // The followers were faster than the local write, which takes at least as long as the
+        // round.
+        writeNanos = smoothed(writeNanos, endedNanos - begunNanos);
+      }
       recordRoundDuration(endedNanos - begunNanos);
       timedRound = 0;
     }

@@ -125,6 +125,9 @@ final class GroupLoop {
             persistence,
             config.random(),
             config.tracer());
+    if (machine.allowsEarlyApply()) {
+      core.enableEarlyApply();
+    }
     this.handle = new GroupHandle(this, driver, core.status());
     this.commitNotifications = new CommitNotifications(driver.host);
     this.proposals = new Proposals(driver, core, commitNotifications, handle.proposals);
@@ -364,6 +367,7 @@ final class GroupLoop {
 
   /** Handles the completion of the oldest write in flight, which is now durable. */
   void written() {
+    boolean awaitedByCompaction = compaction.appliedIndex() > persistence.lastIndex();
     Persistence.Part part = persistence.written();
     if (!part.write.entries().isEmpty()) {
       proposals.rounds.written(part.write.entries().getLast().index());
@@ -371,6 +375,9 @@ final class GroupLoop {
     driver.send(id, part.messages);
     if (part.number > 0) {
       core.persisted(part.number);
+    }
+    if (awaitedByCompaction) {
+      compact();
     }
   }
 
@@ -387,7 +394,8 @@ final class GroupLoop {
   }
 
   private void compact() {
-    long to = compaction.compactTo(sender.heldFrom());
+    // Entries that were applied early may not be in the stored log yet.
+    long to = compaction.compactTo(Math.min(sender.heldFrom(), persistence.lastIndex()));
     if (to > 0) {
       driver.compact(id, to);
     }

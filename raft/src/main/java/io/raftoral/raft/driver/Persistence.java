@@ -51,10 +51,11 @@ import org.jspecify.annotations.Nullable;
  *   <li>If the state is ahead of the stored commit index, the index is raised, because applied
  *       entries were committed.
  *   <li>If the log ends before the state or has a different entry at its index, the node crashed
- *       between installing a snapshot and the following log write. The first write then resets the
- *       log to the state's index. Until it completes, this class shows the core the log as if it
- *       had been reset. The core's votes and acknowledgements wait for later writes, so they never
- *       promise more than is on disk.
+ *       between installing a snapshot and the following log write, or after {@linkplain
+ *       StateMachine#allowsEarlyApply applying early}. The first write then resets the log to the
+ *       state's index. Until it completes, this class shows the core the log as if it had been
+ *       reset. The core's votes and acknowledgements wait for later writes, so they never promise
+ *       more than is on disk.
  *   <li>If the log begins after the state, entries are lost and recovery is impossible.
  * </ul>
  */
@@ -159,9 +160,7 @@ final class Persistence implements LogStorage {
     this.newest = hardState;
   }
 
-  /**
-   * Entries are durable before they are applied, so an index beyond the log is from another log.
-   */
+  /** An index beyond the log is from another log, or its entry was applied early and then lost. */
   private static long indexIfInLog(GroupLog log, long index) {
     return index <= log.lastIndex() ? index : 0;
   }

@@ -21,8 +21,8 @@ public interface StateMachine {
    * SnapshotMetadata#EMPTY}.
    *
    * <p>The driver calls this once, before the loop starts. If the log ends before this index, the
-   * node crashed between installing a snapshot and the log write that follows it. The driver then
-   * resets the log to this index.
+   * node crashed between installing a snapshot and the log write that follows it, or after
+   * {@linkplain #allowsEarlyApply applying early}. The driver then resets the log to this index.
    */
   SnapshotMetadata applied();
 
@@ -34,6 +34,20 @@ public interface StateMachine {
    */
   default long previouslyAppliedIndex() {
     return 0;
+  }
+
+  /**
+   * Returns whether {@link #apply} may receive entries that are durable on a quorum but not yet on
+   * this node, which masks a slow log disk. The default is false. It is called once, before the
+   * loop starts.
+   *
+   * <p>A crash can then leave the state ahead of the log. The driver recovers from that, but needs
+   * a leader to replay the log up to {@link #previouslyAppliedIndex()}.
+   *
+   * @see io.raftoral.raft.RawNode#enableEarlyApply()
+   */
+  default boolean allowsEarlyApply() {
+    return false;
   }
 
   /**

@@ -5,6 +5,7 @@ import io.raftoral.raft.message.Snapshot;
 import io.raftoral.raft.message.SnapshotMetadata;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: {@code applied <= applying <= committed <= last}. Entries are handed out to be
  * applied only when they are committed <em>and</em> durable on this node. With synchronous storage,
- * it is enough that the same Ready makes them durable first.
+ * it is enough that the same Ready makes them durable first. {@link #enableEarlyApply} relaxes
+ * this.
  */
 public final class RaftLog {
   private static final String LOST_ENTRIES_ADVICE =
@@ -52,6 +54,13 @@ public final class RaftLog {
   private final long maxApplyingBytes;
   private long lastApplying;
   private boolean pausesApplying;
+
+  // The committed entries that may be applied although they are not durable here.
+  private final InFlights early = new InFlights();
+  private long lastEarly;
+  private int maxEarlyEntries;
+  private long maxEarlyBytes;
+  private LongSupplier currentTerm = () -> 0;
 
   /**
    * Creates a log that continues from the contents of {@code storage}.
@@ -364,8 +373,53 @@ public final class RaftLog {
     return next;
   }
 
+  /**
+   * Hands out committed entries before they are durable on this node, up to the given number and
+   * size; see {@link io.raftoral.raft.RawNode#enableEarlyApply()}.
+   *
+   * @param term supplies the node's current term
+   */
+  public void enableEarlyApply(LongSupplier term, int maxEntries, long maxBytes) {
+    currentTerm = term;
+    maxEarlyEntries = maxEntries;
+    maxEarlyBytes = maxBytes;
+  }
+
   private long appliable() {
-    return appliesOnlyDurable ? Math.min(committed, unstable.offset() - 1) : committed;
+    long durable = unstable.offset() - 1;
+    if (!appliesOnlyDurable || committed <= durable) {
+      return committed;
+    }
+    if (maxEarlyEntries == 0 || !isOfCurrentTerm(durable)) {
+      return durable;
+    }
+    early.freeUpTo(durable);
+    lastEarly = Math.max(lastEarly, durable);
+    while (lastEarly < committed) {
+      Entry next = unstable.get(lastEarly + 1);
+      if (changesMembership(next) || exceedsEarlyLimits(next)) {
+        break;
+      }
+      early.add(++lastEarly, next.sizeBytes());
+    }
+    return lastEarly;
+  }
+
+  /**
+   * If the last durable entry is of the current term, the stored log is a prefix of the leader's.
+   * Otherwise it may have a stale entry at an index that is about to be applied, which a restart
+   * could take for committed.
+   */
+  private boolean isOfCurrentTerm(long index) {
+    return term(index) == currentTerm.getAsLong();
+  }
+
+  private static boolean changesMembership(Entry entry) {
+    return entry instanceof Entry.Membership;
+  }
+
+  private boolean exceedsEarlyLimits(Entry next) {
+    return early.count() >= maxEarlyEntries || early.bytes() + next.sizeBytes() > maxEarlyBytes;
   }
 
   /**

@@ -150,4 +150,15 @@ class BatchPacerTest {
     endRoundUnderLoad(500_000, 10, 3);
     assertThat(pacer.shouldDelay(3)).isFalse();
   }
+
+  @Test
+  void batchesCommandsWhenRoundsEndBeforeTheLocalWrite() {
+    for (int i = 0; i < 100; i++) {
+      pacer.proposed(++index, 1);
+      clock.nanos += 300_000;
+      pacer.ended(index);
+    }
+    pacer.proposed(++index, 1);
+    assertThat(pacer.shouldDelay(1)).isTrue();
+  }
 }

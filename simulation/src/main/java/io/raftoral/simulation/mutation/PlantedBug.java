@@ -860,6 +860,36 @@ public enum PlantedBug {
   READ_AT_NO_INDEX(
       "a read waits for nothing that the leader has committed",
       new CallAnswers(Names.RAFT + "Reads", "ask", "committed", 0)),
+  LEADER_COUNTS_UNSYNCED_COPY(
+      "a leader counts its own copy of an entry before it is durable",
+      EarlyApplyPatches.leaderAcknowledgesAtOnce()),
+  ACKNOWLEDGED_WHEN_APPLIED(
+      "a follower acknowledges the entries that it applies, even if they are not durable",
+      EarlyApplyPatches.followerAcknowledgesAppliedEntries()),
+  EARLY_APPLY_IN_ANY_TERM(
+      "entries are applied early while the stored log may have a stale tail",
+      new Returns(Names.LOG, "isOfCurrentTerm", 1)),
+  EARLY_APPLY_OF_MEMBERSHIP(
+      "a membership change is applied before it is in the stored log",
+      Profile.MEMBERSHIP,
+      new Returns(Names.LOG, "changesMembership", 0)),
+  EARLY_APPLY_UNBOUNDED(
+      "any number of entries is applied ahead of the disk",
+      new Returns(Names.LOG, "exceedsEarlyLimits", 0)),
+  EARLY_APPLY_IGNORES_SIZE(
+      "entries of any size are applied ahead of the disk",
+      new CallAnswers(Names.LOG, "exceedsEarlyLimits", "bytes", 0)),
+  COMPACTION_PAST_DURABLE_LOG(
+      "entries are compacted before they are in the stored log",
+      new CallGivesFirst(Names.DRIVER + "GroupLoop", "compact", "min", 0)),
+  SHORT_LOG_KEPT(
+      "recovery keeps a log that ends before the state",
+      Profile.CRASH,
+      new ComparesEqual(Names.DRIVER + "Persistence", "<init>", 3),
+      new ComparesEqual(Names.DRIVER + "Persistence", "<init>", 2)),
+  ELECTED_BEFORE_OWN_VOTE_IS_DURABLE(
+      "a node leads a term that it has not stored",
+      new CallAnswers(Names.RAFT + "Candidate", "count", "containsKey", 1)),
   COMPACTION_PAST_DURABLE_STATE(
       "the log is compacted up to the snapshot, whatever of the state is durable",
       new CallGivesFirst(Names.DRIVER + "Compaction", "compactTo", "min", 0)),

@@ -43,6 +43,12 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
 
   private static final int INLINE_BACKOFF_FACTOR = 20;
 
+  /**
+   * While syncs take longer than this, the worker performs them. The submitting thread must stay
+   * free to receive the commits that other nodes' disks make possible.
+   */
+  private static final long SLOW_SYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
   private final Path directory;
   private final LogBackend backend;
   private final GroupCommitLog log;
@@ -55,6 +61,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
   /** Inline writes are disabled until this time. */
   private volatile long inlineDisabledUntilNanos = System.nanoTime();
 
+  private volatile boolean lastSyncWasSlow;
   private volatile boolean stopping;
 
   private DiskLogStore(
@@ -203,7 +210,9 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
 
   /** Called when the queue becomes non-empty. */
   private void wake() {
-    if (System.nanoTime() - inlineDisabledUntilNanos < 0 || !LentThread.takes(inlineWriteTask)) {
+    if (lastSyncWasSlow
+        || System.nanoTime() - inlineDisabledUntilNanos < 0
+        || !LentThread.takes(inlineWriteTask)) {
       LockSupport.unpark(worker);
     }
   }
@@ -269,12 +278,17 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
    */
   private boolean writeAndUnlock() {
     LentThread lent = LentThread.current();
+    long beginNanos = System.nanoTime();
     try {
       if (!log.appendWaiting()) {
         runIdleWork();
         return false;
       }
+      boolean syncs = log.syncIsDue();
       log.sync();
+      if (syncs) {
+        lastSyncWasSlow = System.nanoTime() - beginNanos > SLOW_SYNC_NANOS;
+      }
       if (!log.hasWaiting()) {
         lent.lend();
       }

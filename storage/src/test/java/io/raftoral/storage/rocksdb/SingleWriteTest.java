@@ -49,6 +49,8 @@ class SingleWriteTest {
   /** The threads that have sent acknowledgements of entries. */
   private final Queue<Thread> acknowledgingThreads = new ConcurrentLinkedQueue<>();
 
+  private volatile long extraSyncNanos;
+
   /** A test body that uses the node's driver and group. */
   @FunctionalInterface
   private interface TestBody {
@@ -57,7 +59,12 @@ class SingleWriteTest {
 
   private void withNode(LogLayout layout, List<Long> members, TestBody body) throws Exception {
     try (DiskLogStore log = DiskLogStore.open(directory, layout)) {
-      log.onSync(nanos -> syncingThreadNames.add(Thread.currentThread().getName()));
+      log.onSync(
+          nanos -> {
+            syncingThreadNames.add(Thread.currentThread().getName());
+            long endNanos = System.nanoTime() + extraSyncNanos;
+            await(() -> System.nanoTime() - endNanos >= 0);
+          });
       DriverConfig config = DriverConfig.defaults(1);
       DriverThread host = new DriverThread("n1", config, 1, cause -> {});
       RaftDriver driver = new RaftDriver(config, log, this::sent, host);
@@ -110,6 +117,36 @@ class SingleWriteTest {
                 return acknowledgedOnThisThread
                     && syncingThreadNames.contains(Thread.currentThread().getName());
               });
+        });
+  }
+
+  @Test
+  void aFollowerWithASlowDiskKeepsTheReceivingThreadFree() throws Exception {
+    extraSyncNanos = TimeUnit.MILLISECONDS.toNanos(20);
+    withNode(
+        LogLayout.ROCKSDB,
+        List.of(1L, LEADER, 3L),
+        (driver, group) -> {
+          for (int index = 1; index <= 10; index++) {
+            int next = index;
+            syncingThreadNames.clear();
+            LentThread.current().lend();
+            driver.received(
+                1,
+                new Message.AppendRequest(
+                    LEADER,
+                    1,
+                    1,
+                    next - 1,
+                    next == 1 ? 0 : 1,
+                    0,
+                    List.of(Entry.Normal.blank(1, next))));
+            LentThread.current().giveBack();
+            await(() -> acknowledgingThreads.size() == next);
+            if (index > 1) {
+              assertThat(syncingThreadNames).containsExactly("raftoral-log");
+            }
+          }
         });
   }
 

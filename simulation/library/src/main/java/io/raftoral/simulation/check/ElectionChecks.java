@@ -135,6 +135,13 @@ final class ElectionChecks {
   void elected(int node, TraceEvent event) {
     long term = event.term();
     scope.mark(Mark.LEADER_ELECTED);
+    if (scope.media(node).hardState().term() < term) {
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
+          "term " + term + " durable before the node leads it",
+          "on its disk: " + scope.media(node).hardState());
+    }
     ConfState configuration = scope.inForce(node);
     if (!configuration.votersOutgoing().isEmpty()) {
       scope.mark(Mark.ELECTED_BY_JOINT_CONFIGURATION);

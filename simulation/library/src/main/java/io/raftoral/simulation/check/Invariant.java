@@ -35,6 +35,9 @@ public enum Invariant {
   ONE_CHANGE(
       Kind.SAFETY, "a restarted node has at most one membership change above its commit index"),
   COMPACTION(Kind.SAFETY, "the log is never compacted past what is durable in the state"),
+  EARLY_APPLY(
+      Kind.SAFETY,
+      "a node applies only a bounded number of commands ahead of its disk, all of the term in which its stored log ends"),
   RAFT_RULES(
       Kind.SAFETY, "each decision of a Raft node follows from the messages that it has received"),
   COMMANDS(Kind.SAFETY, "each command changes runs, schedules and queues as documented"),

@@ -92,6 +92,11 @@ public final class ClusterControl {
     cluster.network().cut(from, to, on);
   }
 
+  /** Adds a delay to each sync of a node's log. */
+  public void slowDisk(int node, long syncMs) {
+    cluster.node(node).disk.slowDown(syncMs * 1_000_000);
+  }
+
   /** Restores all links. */
   public void restoreLinks() {
     cluster.network().heal();

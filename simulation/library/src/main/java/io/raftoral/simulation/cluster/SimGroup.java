@@ -40,6 +40,7 @@ final class SimGroup implements EngineMachine.Observer {
   private final @Nullable SimServerReplica server;
 
   final LogHoldCheck logHolds;
+  private final EarlyApplyCheck earlyApply;
 
   /** Pending apply tasks. */
   final ArrayDeque<Runnable> applying = new ArrayDeque<>();
@@ -85,6 +86,11 @@ final class SimGroup implements EngineMachine.Observer {
     this.machine = server == null ? machine(generation, host) : server.machine();
     LogImage log = node.disk.media(id);
     SnapshotMetadata state = machine.applied();
+    this.earlyApply =
+        new EarlyApplyCheck(cluster, config.raft(), log, state, machine.allowsEarlyApply());
+    if (state.index() > log.lastIndex()) {
+      cluster.marks().hit(Mark.STATE_AHEAD_OF_LOG_ON_RESTART);
+    }
     if (state.index() < log.hardState().commit()) {
       cluster.marks().hit(Mark.STATE_BEHIND_LOG_ON_RESTART);
     }
@@ -147,6 +153,11 @@ final class SimGroup implements EngineMachine.Observer {
 
   int node() {
     return node.id;
+  }
+
+  /** Whether this process waits for its own disk, like release 0.6.0. Every third one does. */
+  boolean isRolledBack() {
+    return node.incarnation % 3 == 2;
   }
 
   Group handle() {
@@ -236,6 +247,7 @@ final class SimGroup implements EngineMachine.Observer {
     ConfState configuration =
         entry instanceof Committed.Configuration change ? change.confState() : null;
     world.note(digest);
+    earlyApply.applied(entry);
     cluster.checks().applied(node.id, id, entry.index(), entry.term(), digest, configuration);
     EngineChecks checks = cluster.engineChecks();
     if (checks != null) {

@@ -64,6 +64,11 @@ final class SimRegisterReplica implements StateMachine {
     return proposals + reads;
   }
 
+  @Override
+  public boolean allowsEarlyApply() {
+    return !group.isRolledBack();
+  }
+
   void request(History.Call call, SimClient.Answer answer) {
     if (call.input() instanceof Input.Read) {
       read(call, answer);

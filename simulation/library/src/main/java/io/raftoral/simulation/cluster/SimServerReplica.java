@@ -290,6 +290,11 @@ final class SimServerReplica implements ReplicaHost {
     }
 
     @Override
+    public boolean allowsEarlyApply() {
+      return adapter.allowsEarlyApply() && !simGroup.isRolledBack();
+    }
+
+    @Override
     public void apply(List<Committed> batch) {
       cluster.configs().applying(node.id, batch);
       long last = batch.getLast().index();

@@ -143,7 +143,9 @@ final class SimulatedServer {
     return () -> parts.forEach(Runnable::run);
   }
 
-  /** Begins a graceful shutdown, which transfers the leadership. */
+  void slowDisk(Duration sync) { disk.slowDown(sync.toNanos()); }
+
+/** Begins a graceful shutdown, which transfers the leadership. */
   void leave() {
     Objects.requireNonNull(process).driver.leave();
   }

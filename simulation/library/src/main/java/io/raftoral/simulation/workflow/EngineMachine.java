@@ -12,7 +12,9 @@ import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.simulation.world.SimRandom;
 import io.raftoral.storage.table.TableStateStore;
 import io.raftoral.workflow.engine.WorkflowEngine;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
+import io.raftoral.workflow.wire.Format;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +50,7 @@ public final class EngineMachine implements StateMachine {
 
   private final int node;
   private final EngineSetup setup;
+  private final EngineConfig config;
   private final WorkflowEngine engine;
   private final SimRuntime runtime;
   private final ObservedState state;
@@ -83,9 +86,10 @@ public final class EngineMachine implements StateMachine {
       runtime.trustClocks();
     }
     runtime.watchEffects((effect, returned) -> setup.atEffect(node, runtime, effect, returned));
+    this.config = setup.config(node, random);
     this.engine =
         new WorkflowEngine(
-            setup.config(node, random),
+            config,
             setup.types(node, runtime),
             store,
             runtime,
@@ -139,6 +143,12 @@ public final class EngineMachine implements StateMachine {
   @Override
   public @Nullable LogChecksum checksum() {
     return engine.checksum();
+  }
+
+  /** Releases up to 0.6.0 wait for their own disk. */
+  @Override
+  public boolean allowsEarlyApply() {
+    return engine.allowsEarlyApply() && config.format() > Format.SIXTH;
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.raftoral.simulation.server;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.Arrays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.proto.v1.ServerProto;
@@ -15,7 +17,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** Tests that one server's wrong clock, backlog or small heap does not harm the cluster. */
+/** Tests that one server's wrong clock, slow disk, backlog or small heap does not harm the cluster. */
 class DegradedServerProperties {
   private static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
 
@@ -105,4 +107,59 @@ class DegradedServerProperties {
     cluster.advance(1_000);
     assertThat(cluster.await(server.submit(a, a))).as("the ID was evicted").isEqualTo("a,no ID,a,");
   }
+
+@Property(tries = 6, seed = "1")
+void slowDiskDoesNotDelayTheCommandsOfItsServer(@ForAll long seed, @ForAll boolean leads) {
+VirtualServers cluster = new VirtualServers(seed, 3);
+cluster.network.lossless = true;
+cluster.all.forEach(server -> server.keepEntries = 10_000);
+cluster.start();
+SimulatedServer slow = leads ? cluster.leader() : follower(cluster);
+long healthyNanos = medianLatencyNanos(cluster, slow);
+slow.slowDisk(Duration.ofMillis(300));
+
+// A slow leader needs both followers instead of the faster one, and the jitter is high here.
+assertThat(medianLatencyNanos(cluster, slow)).isLessThan(2 * healthyNanos);
+String acknowledged = cluster.submit(slow, "last");
+cluster.all.forEach(server -> server.crash(true));
+cluster.start();
+assertThat(cluster.read(slow)).isEqualTo(acknowledged);
+assertThat(cluster.stopped).isEmpty();
+}
+
+@Property
+void serverWhoseDiskHangsStopsServingAtTheLimitOfEarlyApply(@ForAll boolean leads) {
+VirtualServers cluster = new VirtualServers(1, 3);
+cluster.network.lossless = true;
+cluster.all.forEach(server -> server.snapshotEntries = 10_000);
+cluster.start();
+SimulatedServer leader = cluster.leader();
+SimulatedServer hung = leads ? leader : follower(cluster);
+hung.slowDisk(Duration.ofDays(1));
+for (int i = 0; i < 2_100; i++) {
+var _ = leader.replica().submit(new byte[0]);
+cluster.advance(5);
+}
+cluster.advance(7_000);
+
+assertThat(hung.replica().submit(new byte[0]).exceptionNow()).hasMessageContaining("stalled");
+assertThat(cluster.submit(cluster.leader(), "next")).endsWith("next,");
+}
+
+private static SimulatedServer follower(VirtualServers cluster) {
+return cluster.all.get((cluster.all.indexOf(cluster.leader()) + 1) % cluster.all.size());
+}
+
+private static long medianLatencyNanos(VirtualServers cluster, SimulatedServer server) {
+long[] nanos = new long[101];
+for (int i = 0; i < nanos.length; i++) {
+long startNanos = cluster.world.nowNanos();
+CompletableFuture<Long> end = server.replica().submit(new byte[0]).thenApply(_ -> cluster.world.nowNanos());
+cluster.until(end::isDone);
+nanos[i] = end.join() - startNanos;
+}
+Arrays.sort(nanos);
+System.out.println("MEDIAN " + nanos[50]);
+return nanos[nanos.length / 2];
+}
 }

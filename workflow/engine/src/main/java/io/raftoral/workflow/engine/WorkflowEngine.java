@@ -804,6 +804,11 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   @Override
+  public boolean allowsEarlyApply() {
+    return true;
+  }
+
+  @Override
   public void founded(ConfState members) {
     applier.bootstrap(members);
     onGroupChanged();
