@@ -10,10 +10,12 @@ import io.raftoral.server.internal.ClientHost;
 import io.raftoral.transport.RequestFailedException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -38,9 +40,13 @@ public final class ClientQueue {
 
   private static final int MAX_BATCH_BYTES = 1 << 20;
 
+  private static final String BACKLOG_TOO_LONG =
+      "the state machine cannot keep up: this client's earlier requests need nearly the whole request timeout; retry after a delay";
+
   private final ClientHost host;
   private final ServerSelector servers;
   private final RequestLimits limits;
+  private final ClientPace pace;
   private final boolean reads;
   private final long random;
   private final Deque<QueuedRequest> queue = new ArrayDeque<>();
@@ -61,8 +67,22 @@ public final class ClientQueue {
 
   private long attemptMs = ATTEMPT_MS;
   private long backoffMs;
+  private long sentNanos;
+  private @Nullable ReadAttempt readAttempt;
+  private long probeDueNanos;
   private Reason lastReason = Reason.UNAVAILABLE;
   private String lastProblem = "no server has responded";
+
+  private record ReadAttempt(
+      String address, List<QueuedRequest> queries, CompletableFuture<PeerResponse> response) {
+    boolean isRunning(ServerProto.ProbeResult status) {
+      return status.hasRunningQueryHash()
+          && queries.stream()
+              .anyMatch(
+                  query ->
+                      Arrays.hashCode(query.payload.toByteArray()) == status.getRunningQueryHash());
+    }
+  }
 
   private static final class QueuedRequest {
     final CompletableFuture<byte[]> future = new CompletableFuture<>();
@@ -88,6 +108,7 @@ public final class ClientQueue {
     this.host = host;
     this.servers = servers;
     this.limits = limits;
+    this.pace = new ClientPace(limits.timeout());
     this.reads = reads;
     this.random = random;
   }
@@ -101,6 +122,12 @@ public final class ClientQueue {
     if (rejection == null) {
       rejection =
           limits.checkCapacity(reads ? "reads" : "commands", queue.size(), bytes, payload.length);
+    }
+    if (rejection == null
+        && !queue.isEmpty()
+        && backoffMs == 0
+        && pace.isBacklogTooLong(queue.size(), ageNanos(queue.element()))) {
+      rejection = new NotAppliedException(Reason.OVERLOADED, BACKLOG_TOO_LONG);
     }
     if (rejection != null) {
       return CompletableFuture.failedFuture(rejection);
@@ -119,7 +146,22 @@ public final class ClientQueue {
     return request.future;
   }
 
+  private long ageNanos(QueuedRequest request) {
+    return host.nanoTime() - request.submittedNanos;
+  }
+
   private synchronized void send() {
+    failExpired();
+    // Otherwise a backlog would fill every batch with requests that time out before their results
+    // arrive.
+    failWhile(
+        request ->
+            backoffMs == 0
+                && queue.size() > batchLimit
+                && request.possiblyApplied == 0
+                && pace.isTooLate(ageNanos(request)),
+        Reason.OVERLOADED,
+        BACKLOG_TOO_LONG);
     sending = !queue.isEmpty();
     if (!sending) {
       return;
@@ -143,16 +185,49 @@ public final class ClientQueue {
       }
     }
     String address = servers.current();
+    sentNanos = host.nanoTime();
+    CompletableFuture<PeerResponse> attempt =
+        request(
+            address, batch, reads ? Math.max(attemptMs, limits.timeout().toMillis()) : attemptMs);
+    if (reads) {
+      readAttempt = new ReadAttempt(address, sent, attempt);
+      probeDueNanos = sentNanos + TimeUnit.MILLISECONDS.toNanos(attemptMs / 2);
+    }
     var ignored =
-        request(address, batch)
-            .whenComplete((response, failure) -> completed(address, sent, response, failure));
+        attempt.whenComplete((response, failure) -> completed(address, sent, response, failure));
   }
 
-  private CompletableFuture<PeerResponse> request(String address, ClientBatch.Builder batch) {
+  /**
+   * Ends an attempt to read after {@link #attemptMs}, unless its server is executing one of its
+   * queries. Unlike a command, a query that is resent runs again, and would block the next server
+   * too.
+   */
+  private void probeSlowRead(ReadAttempt attempt) {
+    long intervalMs = attemptMs / 2;
+    probeDueNanos = host.nanoTime() + TimeUnit.MILLISECONDS.toNanos(intervalMs);
+    CompletableFuture<Boolean> running =
+        servers
+            .probe(attempt.address(), intervalMs)
+            .handle((status, failure) -> failure == null && attempt.isRunning(status));
+    host.schedule(
+        intervalMs,
+        () -> {
+          if (!running.getNow(false)) {
+            attempt
+                .response()
+                .completeExceptionally(
+                    new RequestFailedException(
+                        RequestFailedException.Reason.TIMED_OUT, "timed out", true));
+          }
+        });
+  }
+
+  private CompletableFuture<PeerResponse> request(
+      String address, ClientBatch.Builder batch, long timeoutMs) {
     return host.request(
             address,
             ServerProto.PeerRequest.newBuilder().setClient(batch).build().toByteArray(),
-            attemptMs)
+            timeoutMs)
         .thenApply(PeerClient::decode);
   }
 
@@ -162,6 +237,7 @@ public final class ClientQueue {
       List<QueuedRequest> sent,
       PeerResponse response,
       @Nullable Throwable failure) {
+    readAttempt = null;
     lastReason = Reason.UNAVAILABLE;
     if (failure != null) {
       attemptFailed(address, sent, PeerClient.unwrap(failure));
@@ -253,12 +329,24 @@ public final class ClientQueue {
         case CODE_RESPONSE_FULL, CODE_UNKNOWN, CODE_UNAVAILABLE, CODE_OVERLOADED, UNRECOGNIZED -> {
           noteProblem(result);
           batchLimit = Math.max(1, i);
+          if (i > 0) {
+            recordPace(i);
+          }
           return i > 0;
         }
       }
     }
     batchLimit = Math.clamp(2L * sent.size(), batchLimit, ClientRequestHandler.MAX_BATCH_REQUESTS);
+    recordPace(sent.size());
     return true;
+  }
+
+  private void recordPace(int completed) {
+    // A retry may have been served from the session's stored results.
+    if (backoffMs == 0) {
+      pace.batchCompleted(completed, host.nanoTime() - sentNanos);
+    }
+    batchLimit = (int) Math.min(batchLimit, pace.maxBatchSize());
   }
 
   private void noteProblem(ClientResult result) {
@@ -290,12 +378,19 @@ public final class ClientQueue {
     }
   }
 
+  private void failExpired() {
+    while (!queue.isEmpty() && ageNanos(queue.element()) >= limits.timeout().toNanos()) {
+      failFirst(
+          lastReason,
+          "no result arrived within " + limits.timeout().toMillis() + " ms: " + lastProblem);
+    }
+  }
+
   private synchronized void sweep() {
-    long nowNanos = host.nanoTime();
-    failWhile(
-        request -> nowNanos - request.submittedNanos >= limits.timeout().toNanos(),
-        lastReason,
-        "no result arrived within " + limits.timeout().toMillis() + " ms: " + lastProblem);
+    failExpired();
+    if (readAttempt != null && !closed && host.nanoTime() - probeDueNanos >= 0) {
+      probeSlowRead(readAttempt);
+    }
     sweeping = !queue.isEmpty();
     if (sweeping) {
       host.schedule(SWEEP_MS, this::sweep);
@@ -309,7 +404,7 @@ public final class ClientQueue {
   public synchronized CompletableFuture<?> close() {
     boolean hasSession = !closed && session.isPresent();
     closed = true;
-    attemptMs = ATTEMPT_MS;
+    servers.close();
     failWhile(request -> true, Reason.STOPPED, "the client is closed");
     return hasSession
         ? request(
@@ -317,7 +412,8 @@ public final class ClientQueue {
                 ClientBatch.newBuilder()
                     .setKind(ClientBatch.Kind.KIND_CLOSE)
                     .setSession(session.getAsLong())
-                    .addPayloads(ByteString.EMPTY))
+                    .addPayloads(ByteString.EMPTY),
+                ATTEMPT_MS)
             .handle((response, failure) -> true)
         : CompletableFuture.completedFuture(true);
   }

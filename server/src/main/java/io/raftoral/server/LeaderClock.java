@@ -4,6 +4,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.DriverHost;
 import io.raftoral.server.ClusterClock.ClockReading;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -11,7 +12,8 @@ import org.slf4j.Logger;
 /**
  * Reads the time that a leader adds to commands. The cluster's time never goes back, so the leader
  * uses its wall clock only if the clocks of a majority of the voters have about reached it.
- * Otherwise it uses the latest time that a majority has reached. Thread-safe.
+ * Otherwise it uses the latest time that a majority has reached. It does the same if its clock is
+ * behind that time, or the next leader would make the time jump. Thread-safe.
  */
 final class LeaderClock {
   private static final Logger log = QueuedLog.of(LeaderClock.class);
@@ -29,8 +31,11 @@ final class LeaderClock {
    */
   private volatile long limitMs = UNKNOWN;
 
+  /** Like {@link #limitMs}, but for other voters that form a majority without this one. */
+  private volatile long floorMs = UNKNOWN;
+
   /** Confined to the timer. */
-  private boolean reportedAhead;
+  private boolean reportedSkew;
 
   LeaderClock(String name, DriverHost driver, PeerProbes probes) {
     this.name = name;
@@ -45,9 +50,16 @@ final class LeaderClock {
       return null;
     }
     ClockReading own = ClockReading.of(driver);
-    return aheadMs(own, limit) > TOLERANCE_MS
-        ? new ClockReading(own.monotonicMs() + limit, own.monotonicMs())
-        : own;
+    return new ClockReading(own.wallMs() - skewMs(own, limit), own.monotonicMs());
+  }
+
+  /** Returns by how much this clock is ahead (positive) or behind; 0 within the tolerance. */
+  private long skewMs(ClockReading own, long limit) {
+    long floor = floorMs;
+    if (floor != UNKNOWN && aheadMs(own, floor) < -TOLERANCE_MS) {
+      return aheadMs(own, floor);
+    }
+    return aheadMs(own, limit) > TOLERANCE_MS ? aheadMs(own, limit) : 0;
   }
 
   private static long aheadMs(ClockReading own, long limit) {
@@ -65,15 +77,18 @@ final class LeaderClock {
             .toArray();
     int needed = voters.size() / 2;
     long limit = needed == 0 ? UNLIMITED : others[others.length - needed];
+    long[] reported = Arrays.stream(others).filter(offset -> offset != UNLIMITED).toArray();
+    floorMs = reported.length > needed ? reported[reported.length - needed - 1] : UNKNOWN;
     limitMs = limit;
-    long aheadMs = limit == UNKNOWN ? 0 : aheadMs(ClockReading.of(driver), limit);
-    if (aheadMs > TOLERANCE_MS && !reportedAhead) {
+    long skewMs = limit == UNKNOWN ? 0 : skewMs(ClockReading.of(driver), limit);
+    if (skewMs != 0 && !reportedSkew) {
       log.warn(
-          "Server {}: its clock is {} s ahead of the other voters, and is not used for commands. Synchronize the clocks",
+          "Server {}: its clock is {} s {} the other voters, and is not used for commands. Synchronize the clocks",
           name,
-          aheadMs / 1000);
+          Math.abs(skewMs) / 1000,
+          skewMs > 0 ? "ahead of" : "behind");
     }
-    reportedAhead = aheadMs > TOLERANCE_MS;
+    reportedSkew = skewMs != 0;
   }
 
   private long offsetMs(long node) {

@@ -199,6 +199,9 @@ public final class ServerReplica {
             || current.leads() && format.isUndecided(raft.term()));
     format.poll(raft);
     stalls.poll(raft, intervalMs);
+    if (scheduler.takeRepeatedExportFailure()) {
+      stalls.transferIfSnapshotIsNeeded(raft);
+    }
     scheduler.poll();
     peerMemoryFull = probes.responses().anyMatch(ServerProto.ProbeResult::getRequestIdMemoryFull);
     sinceEvictionMs += intervalMs;
@@ -216,7 +219,9 @@ public final class ServerReplica {
   }
 
   ServerProto.ProbeResult probeResult() {
-    return ServerProto.ProbeResult.newBuilder()
+    ServerProto.ProbeResult.Builder result = ServerProto.ProbeResult.newBuilder();
+    state.runningQueryHash().ifPresent(result::setRunningQueryHash);
+    return result
         .setNewestFormat(ReplicatedSettings.NEWEST_FORMAT)
         .setAppliedIndex(state.applied().index())
         .setStalled(stalls.isStalled())

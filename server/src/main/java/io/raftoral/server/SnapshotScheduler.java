@@ -6,6 +6,7 @@ import io.raftoral.proto.v1.ServerProto.ProbeResult.SnapshotTurn;
 import io.raftoral.raft.driver.StateMachine;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
@@ -31,6 +32,7 @@ final class SnapshotScheduler {
   private final PeerProbes probes;
   private final NodeTimer timer;
   private final boolean staggered;
+  private final AtomicBoolean exportFailedAgain = new AtomicBoolean();
   private volatile SnapshotTurn turn = SnapshotTurn.SNAPSHOT_TURN_NONE;
 
   /** True from when a snapshot is due until it has been stored. */
@@ -56,6 +58,11 @@ final class SnapshotScheduler {
 
   SnapshotTurn turn() {
     return turn;
+  }
+
+  /** Returns true once for each failure of a follower's snapshot, from the third in a row. */
+  boolean takeRepeatedExportFailure() {
+    return exportFailedAgain.getAndSet(false);
   }
 
   void poll() {
@@ -145,6 +152,7 @@ final class SnapshotScheduler {
                   if (failure == null) {
                     opened.accept(written);
                   } else {
+                    exportFailedAgain.set(delayMs > 2 * FIRST_RETRY_MS);
                     timer.schedule(
                         delayMs, () -> export(opened, Math.min(MAX_RETRY_MS, 2 * delayMs)));
                   }

@@ -91,6 +91,32 @@ final class StallDetector {
     }
   }
 
+  /**
+   * Lets another server lead if a follower needs a snapshot that this one cannot write. If no
+   * server can, the backoff of the retries limits the rate of transfers.
+   */
+  void transferIfSnapshotIsNeeded(Status raft) {
+    long compacted = raft.firstIndex() - 1;
+    if (raft.peers().stream()
+        .noneMatch(peer -> peer.match() < compacted && probes.get(peer.node()).responsive())) {
+      return;
+    }
+    MemberChanges.successors(raft)
+        .filter(peer -> peer.match() >= compacted && canWriteSnapshot(probes.get(peer.node())))
+        .findFirst()
+        .ifPresent(
+            peer -> {
+              log.warn(
+                  "Server {} cannot write the snapshot that a follower needs, and transfers its leadership",
+                  name);
+              group.transferLeadership(peer.node(), raft.term());
+            });
+  }
+
+  private static boolean canWriteSnapshot(PeerProbes.ProbedPeer peer) {
+    return peer.responsive() && !peer.status().getStalled() && !peer.status().getSnapshotStalled();
+  }
+
   private void pollSnapshot(long intervalMs, long limitMs) {
     long current = state.snapshotProgress();
     snapshotIdleMs =

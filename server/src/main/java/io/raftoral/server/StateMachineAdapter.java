@@ -17,12 +17,14 @@ import io.raftoral.storage.Identity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.concurrent.CompletableFuture;
@@ -104,6 +106,7 @@ final class StateMachineAdapter implements StateMachine {
   private volatile boolean restoring;
   private volatile boolean exporting;
   private volatile int clientSessions;
+  private volatile OptionalInt runningQueryHash = OptionalInt.empty();
   private volatile LogChecksum checksum = LogChecksum.EMPTY;
 
   /** The snapshot thread, while it calls the application. */
@@ -236,6 +239,10 @@ final class StateMachineAdapter implements StateMachine {
     return progress.get();
   }
 
+  OptionalInt runningQueryHash() {
+    return runningQueryHash;
+  }
+
   boolean isBusy() {
     return lock.isLocked();
   }
@@ -323,8 +330,14 @@ final class StateMachineAdapter implements StateMachine {
     return CommandApplier.indexOf(appliedSequence);
   }
 
-/** An on-disk state that is ahead of the log could not be backed up until a leader resends the entries, and there may never be one again. */
-@Override public boolean allowsEarlyApply() { return !onDisk; }
+  /**
+   * An on-disk state that is ahead of the log could not be backed up until a leader resends the
+   * entries, and there may never be one again.
+   */
+  @Override
+  public boolean allowsEarlyApply() {
+    return !onDisk;
+  }
 
   @Override
   public void founded(ConfState members) {
@@ -422,12 +435,14 @@ final class StateMachineAdapter implements StateMachine {
     try {
       beforeApplicationCall();
       long startNanos = timer.nanoTime();
+      runningQueryHash = OptionalInt.of(Arrays.hashCode(query));
       try {
         return Objects.requireNonNullElse(application.query(query), EMPTY).clone();
       } catch (Exception | Error e) {
         throw new NotAppliedException(
             Reason.QUERY_FAILED, applicationName() + ".query threw " + e, e);
       } finally {
+        runningQueryHash = OptionalInt.empty();
         queryTime.record(timer.nanoTime() - startNanos);
       }
     } finally {

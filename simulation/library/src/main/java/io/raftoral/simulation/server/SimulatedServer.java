@@ -143,9 +143,11 @@ final class SimulatedServer {
     return () -> parts.forEach(Runnable::run);
   }
 
-  void slowDisk(Duration sync) { disk.slowDown(sync.toNanos()); }
+  void slowDisk(Duration sync) {
+    disk.slowDown(sync.toNanos());
+  }
 
-/** Begins a graceful shutdown, which transfers the leadership. */
+  /** Begins a graceful shutdown, which transfers the leadership. */
   void leave() {
     Objects.requireNonNull(process).driver.leave();
   }
@@ -160,6 +162,11 @@ final class SimulatedServer {
   /** Called by a state machine: keeps its thread busy for some virtual time. */
   void spend(Duration time) {
     spentNanos += time.toNanos();
+  }
+
+  /** Returns the virtual time that the current task has spent. */
+  Duration spent() {
+    return Duration.ofNanos(spentNanos);
   }
 
   void throwIfFailed() {

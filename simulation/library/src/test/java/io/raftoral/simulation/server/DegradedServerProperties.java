@@ -1,7 +1,5 @@
 package io.raftoral.simulation.server;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.Arrays;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.proto.v1.ServerProto;
@@ -11,13 +9,17 @@ import io.raftoral.server.ServerReplica;
 import io.raftoral.server.internal.ReplicaOptions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** Tests that one server's wrong clock, slow disk, backlog or small heap does not harm the cluster. */
+/**
+ * Tests that one server's wrong clock, slow disk, backlog or small heap does not harm the cluster.
+ */
 class DegradedServerProperties {
   private static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
 
@@ -108,58 +110,99 @@ class DegradedServerProperties {
     assertThat(cluster.await(server.submit(a, a))).as("the ID was evicted").isEqualTo("a,no ID,a,");
   }
 
-@Property(tries = 6, seed = "1")
-void slowDiskDoesNotDelayTheCommandsOfItsServer(@ForAll long seed, @ForAll boolean leads) {
-VirtualServers cluster = new VirtualServers(seed, 3);
-cluster.network.lossless = true;
-cluster.all.forEach(server -> server.keepEntries = 10_000);
-cluster.start();
-SimulatedServer slow = leads ? cluster.leader() : follower(cluster);
-long healthyNanos = medianLatencyNanos(cluster, slow);
-slow.slowDisk(Duration.ofMillis(300));
+  @Property(tries = 6, seed = "1")
+  void slowDiskDoesNotDelayTheCommandsOfItsServer(@ForAll long seed, @ForAll boolean leads) {
+    VirtualServers cluster = new VirtualServers(seed, 3);
+    cluster.network.lossless = true;
+    cluster.all.forEach(server -> server.keepEntries = 10_000);
+    cluster.start();
+    SimulatedServer slow = leads ? cluster.leader() : follower(cluster);
+    long healthyNanos = medianLatencyNanos(cluster, slow);
+    slow.slowDisk(Duration.ofMillis(300));
 
-// A slow leader needs both followers instead of the faster one, and the jitter is high here.
-assertThat(medianLatencyNanos(cluster, slow)).isLessThan(2 * healthyNanos);
-String acknowledged = cluster.submit(slow, "last");
-cluster.all.forEach(server -> server.crash(true));
-cluster.start();
-assertThat(cluster.read(slow)).isEqualTo(acknowledged);
-assertThat(cluster.stopped).isEmpty();
-}
+    // A slow leader needs both followers instead of the faster one, and the jitter is high here.
+    assertThat(medianLatencyNanos(cluster, slow)).isLessThan(2 * healthyNanos);
+    String acknowledged = cluster.submit(slow, "last");
+    cluster.all.forEach(server -> server.crash(true));
+    cluster.start();
+    assertThat(cluster.read(slow)).isEqualTo(acknowledged);
+    assertThat(cluster.stopped).isEmpty();
+  }
 
-@Property
-void serverWhoseDiskHangsStopsServingAtTheLimitOfEarlyApply(@ForAll boolean leads) {
-VirtualServers cluster = new VirtualServers(1, 3);
-cluster.network.lossless = true;
-cluster.all.forEach(server -> server.snapshotEntries = 10_000);
-cluster.start();
-SimulatedServer leader = cluster.leader();
-SimulatedServer hung = leads ? leader : follower(cluster);
-hung.slowDisk(Duration.ofDays(1));
-for (int i = 0; i < 2_100; i++) {
-var _ = leader.replica().submit(new byte[0]);
-cluster.advance(5);
-}
-cluster.advance(7_000);
+  @Property
+  void serverWhoseDiskHangsStopsServingAtTheLimitOfEarlyApply(@ForAll boolean leads) {
+    VirtualServers cluster = new VirtualServers(1, 3);
+    cluster.network.lossless = true;
+    cluster.all.forEach(server -> server.snapshotEntries = 10_000);
+    cluster.start();
+    SimulatedServer leader = cluster.leader();
+    SimulatedServer hung = leads ? leader : follower(cluster);
+    hung.slowDisk(Duration.ofDays(1));
+    for (int i = 0; i < 2_100; i++) {
+      var _ = leader.replica().submit(new byte[0]);
+      cluster.advance(5);
+    }
+    cluster.advance(7_000);
 
-assertThat(hung.replica().submit(new byte[0]).exceptionNow()).hasMessageContaining("stalled");
-assertThat(cluster.submit(cluster.leader(), "next")).endsWith("next,");
-}
+    assertThat(hung.replica().submit(new byte[0]).exceptionNow()).hasMessageContaining("stalled");
+    assertThat(cluster.submit(cluster.leader(), "next")).endsWith("next,");
+  }
 
-private static SimulatedServer follower(VirtualServers cluster) {
-return cluster.all.get((cluster.all.indexOf(cluster.leader()) + 1) % cluster.all.size());
-}
+  @Property(tries = 6, seed = "1")
+  void oneClockThatIsAnHourBehindDoesNotMakeTheTimeJump(
+      @ForAll long seed, @ForAll @IntRange(min = 3, max = 5) int size) {
+    VirtualServers cluster = new VirtualServers(seed, size);
+    cluster.all.getFirst().clockOffsetMs = -Duration.ofHours(1).toMillis();
+    cluster.start();
+    for (String leader : List.of("n2", "n1", "n3")) {
+      cluster.until(
+          cluster
+                  .leader()
+                  .replica()
+                  .administer(ServerProto.Admin.Kind.KIND_TRANSFER_LEADERSHIP, leader, "")
+              ::isDone);
+      cluster.submit(cluster.leader(), leader);
 
-private static long medianLatencyNanos(VirtualServers cluster, SimulatedServer server) {
-long[] nanos = new long[101];
-for (int i = 0; i < nanos.length; i++) {
-long startNanos = cluster.world.nowNanos();
-CompletableFuture<Long> end = server.replica().submit(new byte[0]).thenApply(_ -> cluster.world.nowNanos());
-cluster.until(end::isDone);
-nanos[i] = end.join() - startNanos;
-}
-Arrays.sort(nanos);
-System.out.println("MEDIAN " + nanos[50]);
-return nanos[nanos.length / 2];
-}
+      Instant now = START.plusNanos(cluster.world.nowNanos());
+      assertThat(cluster.times.get(leader)).isBetween(now.minusSeconds(1), now.plusMillis(2));
+      cluster.advance(leader.equals("n2") ? 15_000 : 0);
+    }
+  }
+
+  @Property(tries = 6, seed = "1")
+  void leaderThatCannotWriteASnapshotLetsAnotherServerRestoreAWipedFollower(@ForAll long seed) {
+    VirtualServers cluster = new VirtualServers(seed, 3);
+    cluster.network.lossless = true;
+    List<Runnable> emptyDisks = cluster.all.stream().map(SimulatedServer::copyDisk).toList();
+    cluster.start();
+    SimulatedServer leader = cluster.leader();
+    SimulatedServer wiped = follower(cluster);
+    List.of("a", "b", "c").forEach(command -> cluster.submit(leader, command));
+    cluster.advance(500);
+    cluster.failingSnapshots.add(leader);
+    wiped.crash(false);
+    emptyDisks.get(cluster.all.indexOf(wiped)).run();
+    wiped.start();
+
+    assertThat(cluster.read(wiped)).isEqualTo("a,b,c,");
+    assertThat(cluster.leader()).isNotSameAs(leader);
+    assertThat(cluster.stopped).isEmpty();
+  }
+
+  private static SimulatedServer follower(VirtualServers cluster) {
+    return cluster.all.get((cluster.all.indexOf(cluster.leader()) + 1) % cluster.all.size());
+  }
+
+  private static long medianLatencyNanos(VirtualServers cluster, SimulatedServer server) {
+    long[] nanos = new long[101];
+    for (int i = 0; i < nanos.length; i++) {
+      long startNanos = cluster.world.nowNanos();
+      CompletableFuture<Long> end =
+          server.replica().submit(new byte[0]).thenApply(_ -> cluster.world.nowNanos());
+      cluster.until(end::isDone);
+      nanos[i] = end.join() - startNanos;
+    }
+    Arrays.sort(nanos);
+    return nanos[nanos.length / 2];
+  }
 }

@@ -13,9 +13,11 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
@@ -30,6 +32,10 @@ final class VirtualServers {
   final List<SimulatedServer> all = new ArrayList<>();
   final Map<SimulatedServer, Duration> applyTime = new HashMap<>();
   final Map<String, Instant> times = new HashMap<>();
+  final Set<SimulatedServer> failingSnapshots = new HashSet<>();
+
+  /** Runs inside each query. It may advance the time, which blocks that server's apply thread. */
+  Runnable onQuery = () -> {};
 
   /** The servers that have stopped themselves, and why. */
   final Map<SimulatedServer, String> stopped = new LinkedHashMap<>();
@@ -56,7 +62,7 @@ final class VirtualServers {
     while (world.step(untilNanos)) {
       for (SimulatedServer server : all) {
         AssertionError failure = server.takeFailure();
-        if (failure != null) {
+        if (failure != null && !String.valueOf(failure.getMessage()).endsWith("injected failure")) {
           stopped.put(server, String.valueOf(failure.getMessage()));
           server.crash(false);
         }
@@ -106,16 +112,20 @@ final class VirtualServers {
       server.spend(applyTime.getOrDefault(server, Duration.ZERO));
       times.put(new String(command, UTF_8), context.time());
       commands += new String(command, UTF_8) + ",";
-      return query(command);
+      return commands.getBytes(UTF_8);
     }
 
     @Override
     public byte[] query(byte[] query) {
+      onQuery.run();
       return commands.getBytes(UTF_8);
     }
 
     @Override
     public void writeSnapshot(OutputStream out) throws IOException {
+      if (failingSnapshots.contains(server)) {
+        throw new IOException("injected failure");
+      }
       out.write(commands.getBytes(UTF_8));
     }
 

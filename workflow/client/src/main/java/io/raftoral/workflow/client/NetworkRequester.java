@@ -91,7 +91,10 @@ final class NetworkRequester implements Requester {
   NetworkRequester(List<HostPort> addresses, Function<HostPort, RequestChannel> connector) {
     this.addresses = List.copyOf(addresses);
     this.connector = connector;
-    routes = new NodeRoutes(this.addresses);
+    routes =
+        new NodeRoutes(
+            this.addresses,
+            target -> sendReserved(target, new Request.AskMembers(false), ATTEMPT_MS));
     waits =
         new WaitMultiplexer(
             (wait, deadline) -> new Attempts(wait, deadline).run(),
@@ -166,7 +169,9 @@ final class NetworkRequester implements Requester {
     if (!leaderAddress.isEmpty()) {
       try {
         HostPort leader = HostPort.parse("leader", leaderAddress);
-        if (channels.containsKey(leader) || channels.size() < MAX_CHANNELS) {
+        if (!leader.equals(responder)
+            && (channels.containsKey(leader) || channels.size() < MAX_CHANNELS)
+            && !routes.isAvoided(leader)) {
           preferred = leader;
         }
       } catch (ConfigurationException e) {
@@ -247,7 +252,9 @@ final class NetworkRequester implements Requester {
 
     private @Nullable Answer attemptWithPermit(HostPort target) {
       try {
-        if (!startPermits.tryAcquire(deadline.leftMs(), TimeUnit.MILLISECONDS)) {
+        // Under sustained overload, every start would otherwise be sent just before its deadline.
+        if (!startPermits.tryAcquire(
+            deadline.leftMs() - deadline.leftMs() / 10, TimeUnit.MILLISECONDS)) {
           throw finalFailure(
               "this client has "
                   + MAX_STARTS_IN_FLIGHT
@@ -283,6 +290,15 @@ final class NetworkRequester implements Requester {
         Throwable cause = e.getCause() == null ? e : e.getCause();
         maybeExecuted |=
             !(cause instanceof RequestFailedException failure) || failure.maybeExecuted();
+        if (cause instanceof RequestFailedException failure
+            && (failure.reason() == RequestFailedException.Reason.TIMED_OUT
+                || failure.reason() == RequestFailedException.Reason.UNREACHABLE)) {
+          routes.avoid(target);
+          // The deadline may leave this request no attempt on another node.
+          if (target.equals(preferred)) {
+            preferred = next(target);
+          }
+        }
         if (problem.equals(NO_ATTEMPT_YET) || !timedOutBeforeSending(cause)) {
           problem = describeFailure(target, cause);
         }

@@ -4,27 +4,33 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.HostPort;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
 
 /**
  * Chooses where to send a request for a specific node. A client behind a load balancer or a port
  * forward cannot reach the addresses that nodes advertise, and the name of a restarted pod resolves
  * to its old address until the DNS caches expire. After a direct request has failed, requests
- * therefore go for a while to one of the configured addresses, whose node forwards them.
+ * therefore go to one of the configured addresses, whose node forwards them, until the advertised
+ * address responds to a probe.
  */
 final class NodeRoutes {
-  private static final long DETOUR_MS = 30_000;
+  private static final long PROBE_INTERVAL_MS = 2_000;
 
   private final List<HostPort> configured;
 
-  /** Until when each advertised address is avoided. */
+  private final Function<HostPort, CompletableFuture<?>> probe;
+
+  /** The avoided addresses, each with the time of its next probe. */
   private final Map<String, Deadline> detours = new ConcurrentHashMap<>();
 
   /** The index of the configured address in use. */
   private volatile int gateway;
 
-  NodeRoutes(List<HostPort> configured) {
+  NodeRoutes(List<HostPort> configured, Function<HostPort, CompletableFuture<?>> probe) {
+    this.probe = probe;
     this.configured = configured;
     gateway = ThreadLocalRandom.current().nextInt(configured.size());
   }
@@ -34,9 +40,8 @@ final class NodeRoutes {
    * it is empty.
    */
   HostPort choose(String address) {
-    detours.values().removeIf(Deadline::isOver);
     try {
-      return address.isEmpty() || detours.containsKey(address)
+      return address.isEmpty() || isAvoided(HostPort.parse("node", address))
           ? configured.get(gateway)
           : HostPort.parse("node", address);
     } catch (ConfigurationException malformed) {
@@ -56,7 +61,25 @@ final class NodeRoutes {
     if (!target.toString().equals(address)) {
       detours.remove(address);
     } else {
-      detours.put(address, Deadline.afterMs(DETOUR_MS));
+      avoid(target);
     }
+  }
+
+  void avoid(HostPort address) {
+    detours.put(address.toString(), Deadline.afterMs(0));
+  }
+
+  /**
+   * Returns whether the address has failed and not responded since. Sends a probe if one is due.
+   */
+  boolean isAvoided(HostPort address) {
+    String key = address.toString();
+    Deadline nextProbe = detours.get(key);
+    if (nextProbe != null
+        && nextProbe.isOver()
+        && detours.replace(key, nextProbe, Deadline.afterMs(PROBE_INTERVAL_MS))) {
+      var ignored = probe.apply(address).thenRun(() -> detours.remove(key));
+    }
+    return nextProbe != null;
   }
 }

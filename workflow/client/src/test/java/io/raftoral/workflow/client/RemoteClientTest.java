@@ -275,6 +275,18 @@ class RemoteClientTest {
   }
 
   @Test
+  void anUnreachableLeaderAddressDelaysOnlyOneRequest() {
+    node(A).thenAnswer(new Answer.Started(1), B);
+    node(B).thenDown();
+    try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {
+      for (int i = 0; i < 10; i++) {
+        client.start("order", "id" + i, "{}");
+      }
+    }
+    assertThat(node(B).received).filteredOn(Request.Start.class::isInstance).hasSize(1);
+  }
+
+  @Test
   void aMalformedLeaderHintIsIgnored() {
     node(A).thenAnswer(new Answer.Started(1), "nonsense");
     try (RaftoralClient client = client(Duration.ofMinutes(1), A)) {

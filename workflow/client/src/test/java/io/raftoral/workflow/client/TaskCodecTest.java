@@ -22,6 +22,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class TaskCodecTest {
@@ -159,7 +160,7 @@ class TaskCodecTest {
   void requestsForAnUnreachableConfiguredAddressGoThroughAnotherNode() {
     HostPort moved = HostPort.parse("address", "shop-0:7100");
     HostPort other = HostPort.parse("address", "shop-1:7100");
-    NodeRoutes routes = new NodeRoutes(List.of(moved, other));
+    NodeRoutes routes = new NodeRoutes(List.of(moved, other), target -> new CompletableFuture<>());
     routes.onResponse("shop-0:7100", moved, false);
     assertThat(routes.choose("shop-0:7100")).isEqualTo(other);
   }
@@ -168,11 +169,23 @@ class TaskCodecTest {
   void requestsForAnUnreachableAddressGoThroughAConfiguredOneUntilThatFailsToo() {
     HostPort balancer = HostPort.parse("address", "balancer:7100");
     HostPort advertised = HostPort.parse("address", "shop-0:7100");
-    NodeRoutes routes = new NodeRoutes(List.of(balancer));
+    NodeRoutes routes = new NodeRoutes(List.of(balancer), target -> new CompletableFuture<>());
     assertThat(routes.choose("shop-0:7100")).isEqualTo(advertised);
     routes.onResponse("shop-0:7100", advertised, false);
     assertThat(routes.choose("shop-0:7100")).isEqualTo(balancer);
     routes.onResponse("shop-0:7100", balancer, false);
+    assertThat(routes.choose("shop-0:7100")).isEqualTo(advertised);
+  }
+
+  @Test
+  void workerReturnsToAnAdvertisedAddressOnlyAfterItRespondsToAProbe() {
+    HostPort balancer = HostPort.parse("address", "balancer:7100");
+    HostPort advertised = HostPort.parse("address", "shop-0:7100");
+    CompletableFuture<String> probe = new CompletableFuture<>();
+    NodeRoutes routes = new NodeRoutes(List.of(balancer), target -> probe);
+    routes.onResponse("shop-0:7100", advertised, false);
+    assertThat(routes.choose("shop-0:7100")).isEqualTo(balancer);
+    probe.complete("response");
     assertThat(routes.choose("shop-0:7100")).isEqualTo(advertised);
   }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A command is forwarded one hop. A node that receives a forwarded command and is not its
  * destination rejects it, and the first node retries.
  */
-final class CommandRouter {
+final class CommandRouter implements StartWindow.PacedStart {
   /** How often to check whether a node that has not responded yet still owns the workflow. */
   private static final long OWNER_CHECK_INTERVAL_MS = 250;
 
@@ -35,6 +35,7 @@ final class CommandRouter {
 
   private final boolean forwarded;
   private final Deadline deadline;
+  private final long timeoutMs;
   private final CompletableFuture<Answer> answer;
   private final Replica replica;
   private final Members members;
@@ -65,6 +66,7 @@ final class CommandRouter {
     originalRequest = pending.request();
     forwarded = pending.forwarded();
     deadline = pending.deadline();
+    timeoutMs = deadline.leftMs();
     answer = pending.answer();
     this.replica = replica;
     this.members = members;
@@ -99,13 +101,19 @@ final class CommandRouter {
   }
 
   private void leaveWindow() {
-    CommandRouter next = isPaced() ? threads.startWindow().leave(this) : null;
+    StartWindow.PacedStart next = isPaced() ? threads.startWindow().leave(this) : null;
     if (next != null) {
       threads.schedule(0, next::attempt);
     }
   }
 
-  private void attempt() {
+  @Override
+  public boolean isNearDeadline() {
+    return deadline.leftMs() < timeoutMs / 2;
+  }
+
+  @Override
+  public void attempt() {
     if (answer.isDone()) {
       return;
     }

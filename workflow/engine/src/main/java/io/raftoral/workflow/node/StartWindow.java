@@ -17,17 +17,24 @@ final class StartWindow {
   /** Enough to fill several replication rounds. */
   static final int SIZE = 256;
 
+  /** A start that passes the window. */
+  interface PacedStart {
+    boolean isNearDeadline();
+
+    void attempt();
+  }
+
   private final ShortLock lock = ShortLock.inner();
 
   @GuardedBy("lock")
-  private final Set<CommandRouter> inFlight = new HashSet<>();
+  private final Set<PacedStart> inFlight = new HashSet<>();
 
   /** Bounded by the node's limit on concurrent requests. */
   @GuardedBy("lock")
-  private final SequencedSet<CommandRouter> waiting = new LinkedHashSet<>();
+  private final SequencedSet<PacedStart> waiting = new LinkedHashSet<>();
 
   /** Returns whether the start may proceed now. Otherwise it is queued. */
-  boolean enter(CommandRouter start) {
+  boolean enter(PacedStart start) {
     lock.lock();
     try {
       boolean fits = inFlight.size() < SIZE;
@@ -39,15 +46,19 @@ final class StartWindow {
   }
 
   /** Removes a start if it is present, and returns the one that may proceed instead, or null. */
-  @Nullable CommandRouter leave(CommandRouter start) {
+  @Nullable PacedStart leave(PacedStart start) {
     lock.lock();
     try {
       waiting.remove(start);
       if (!inFlight.remove(start) || waiting.isEmpty()) {
         return null;
       }
-      inFlight.add(waiting.getFirst());
-      return waiting.removeFirst();
+      // Under sustained overload, the oldest start is always about to time out. Admitting it would
+      // give every caller an unknown outcome.
+      PacedStart next =
+          waiting.getFirst().isNearDeadline() ? waiting.removeLast() : waiting.removeFirst();
+      inFlight.add(next);
+      return next;
     } finally {
       lock.unlock();
     }
