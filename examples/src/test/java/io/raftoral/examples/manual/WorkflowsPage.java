@@ -27,6 +27,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
@@ -320,5 +321,17 @@ interface WorkflowsPage {
     RaftoralClient client =
         RaftoralClient.connect(ClientOptions.of(addresses).withInterceptor(tenants));
     return List.of(builder, client);
+  }
+
+  @SideEffectDefaults(
+      timeout = "30s",
+      finishOnCancel = true,
+      retry = @Retry(attempts = 30, maxBackoff = "10m"))
+  interface Payments {
+    @SideEffect
+    String charge(String order);
+
+    @SideEffect(timeout = "2m", finishOnCancel = false)
+    String statement(String month);
   }
 }

@@ -10,6 +10,7 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassSource;
 import io.raftoral.workflow.bytecode.CodeFingerprint;
@@ -103,12 +104,17 @@ public final class Registration {
     for (Class<?> each = service.getClass();
         each != null && effect.getDeclaringClass().isAssignableFrom(each);
         each = each.getSuperclass()) {
+      SideEffectDefaults defaults = each.getAnnotation(SideEffectDefaults.class);
+      boolean hasOtherDefaults =
+          defaults != null
+              && !defaults.equals(
+                  effect.getDeclaringClass().getAnnotation(SideEffectDefaults.class));
       for (Method method : each.getDeclaredMethods()) {
         SideEffect options = method.getAnnotation(SideEffect.class);
-        if (options != null
-            && method.getName().equals(effect.getName())
+        if (method.getName().equals(effect.getName())
             && Arrays.equals(method.getParameterTypes(), effect.getParameterTypes())
-            && !options.equals(effect.getAnnotation(SideEffect.class))) {
+            && (hasOtherDefaults
+                || options != null && !options.equals(effect.getAnnotation(SideEffect.class)))) {
           throw new ConfigurationException(
               String.format(
                   Locale.ROOT,

@@ -6,8 +6,10 @@ import java.lang.classfile.AnnotationValue;
 import java.lang.classfile.AttributedElement;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
+import java.lang.classfile.MethodModel;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads annotations from class files. */
@@ -27,6 +29,31 @@ public final class Annotated {
                     .filter(each -> each.className().equalsString(descriptor))
                     .findFirst())
         .orElse(null);
+  }
+
+  /** Returns the {@code SideEffectDefaults} of a class, given with its superclasses, or null. */
+  public static @Nullable Annotation effectDefaults(List<ClassModel> lineage) {
+    return lineage.stream()
+        .flatMap(each -> Stream.ofNullable(find(each, "SideEffectDefaults")))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /**
+   * Returns a method's {@code SideEffect}, completed with the defaults of its class, or null.
+   *
+   * @param lineage the declaring class and its superclasses
+   */
+  public static @Nullable Annotation sideEffect(List<ClassModel> lineage, MethodModel method) {
+    Annotation own = find(method, "SideEffect");
+    Annotation defaults = effectDefaults(lineage);
+    if (own == null || defaults == null) {
+      return own;
+    }
+    // The first element of a name counts.
+    return Annotation.of(
+        own.className(),
+        Stream.concat(own.elements().stream(), defaults.elements().stream()).toList());
   }
 
   /** Whether the element has the annotation. */

@@ -50,7 +50,8 @@ final class EffectChecks {
     EffectChecks checks = new EffectChecks(problems);
     for (ClassModel owner : lineage) {
       for (MethodModel method : owner.methods()) {
-        Annotation annotation = Annotated.find(method, "SideEffect");
+        Annotation annotation =
+            Annotated.sideEffect(lineage.subList(lineage.indexOf(owner), lineage.size()), method);
         if (annotation != null && !isBody(method)) {
           checks.check(owner, method, annotation);
         }

@@ -108,7 +108,7 @@ final class EffectSite {
   private EffectSite(MethodHandles.Lookup lookup, Method method, boolean isService) {
     this.method = method;
     mayWrite = WriteMonitor.isSuppressed(method);
-    SideEffect annotation = method.getAnnotation(SideEffect.class);
+    SideEffect annotation = MergedOptions.of(method);
     Class<?> owner = method.getDeclaringClass();
     effectLabel = "@SideEffect " + Twin.original(owner).getSimpleName() + "." + method.getName();
     hasReceiver = !Modifier.isStatic(method.getModifiers());

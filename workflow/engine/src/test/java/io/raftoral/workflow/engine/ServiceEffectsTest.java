@@ -11,6 +11,7 @@ import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.weave.WeaveMain;
 import io.raftoral.workflow.wire.Format;
@@ -61,6 +62,7 @@ class ServiceEffectsTest {
     }
   }
 
+  @SideEffectDefaults(retry = @Retry(attempts = 2, backoff = "10ms"))
   static final class Bank extends Account implements Store<Receipt> {
     Bank(List<String> ledger) {
       super(ledger);
@@ -72,7 +74,7 @@ class ServiceEffectsTest {
       return new Receipt(id);
     }
 
-    @SideEffect(retry = @Retry(attempts = 2, backoff = "10ms"))
+    @SideEffect
     private void decline() {
       ledger.add("attempt " + Workflow.attempt());
       throw new IllegalArgumentException("declined");
