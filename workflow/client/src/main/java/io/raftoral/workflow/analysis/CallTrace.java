@@ -10,6 +10,7 @@ import io.raftoral.workflow.bytecode.Annotated;
 import io.raftoral.workflow.bytecode.ClassIndex;
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
 import io.raftoral.workflow.bytecode.SourceNames;
+import java.lang.classfile.Annotation;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.MethodModel;
@@ -23,6 +24,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -63,7 +65,11 @@ record CallTrace(
   /** Returns the call's result. */
   Aliases run() {
     if (owner.startsWith(API) && owner.indexOf('/', API.length()) < 0) {
+      int stepsBefore = trace.steps.count();
       Aliases result = callApi(owner.substring(API.length()));
+      if (name.matches("all|any|race|compensateWith|onSignal|onUpdate")) {
+        trace.steps.containTimeouts(stepsBefore);
+      }
       if (result != null) {
         return result;
       }
@@ -133,12 +139,41 @@ record CallTrace(
 
   private void addStep(Failure failure, boolean isCancellable) {
     if (trace.isExact && caller.context().isWorkflowCode()) {
-      trace.steps.add(shown(), failure, isCancellable);
+      trace.steps.add(shown(), failure, isCancellable, false);
     }
   }
 
+  private void addAnnotatedStep(Declared effect) {
+    List<ClassModel> lineage = trace.index.lineage(effect.owner());
+    Annotation options = Objects.requireNonNull(Annotated.sideEffect(lineage, effect.method()));
+    trace.steps.add(
+        shown(), Failure.ORIGINAL, true, hasUndeclaredTimeout(effect.method(), options));
+    ClassModel workflow = trace.workflow.isEmpty() ? null : trace.index.find(trace.workflow);
+    if (workflow != null
+        && options.elements().isEmpty()
+        && Annotated.effectDefaults(lineage) == null
+        && Annotated.effectDefaults(trace.index.lineage(workflow)) != null) {
+      caller.emit(Kind.EFFECT_WITHOUT_DEFAULTS, Target.NONE, shown());
+    }
+  }
+
+  private static boolean hasUndeclaredTimeout(MethodModel effect, Annotation options) {
+    // An at-most-once attempt that times out has an unknown outcome, which is unchecked.
+    Stream<String> timeouts =
+        Annotated.constant(options, "delivery", "").equals("AT_MOST_ONCE")
+            ? Stream.of("totalTimeout")
+            : Stream.of("timeout", "totalTimeout", "heartbeatTimeout");
+    return timeouts.anyMatch(each -> !Annotated.string(options, each, "").isEmpty())
+        && effect.findAttribute(Attributes.exceptions()).stream()
+            .flatMap(declared -> declared.exceptions().stream())
+            .noneMatch(type -> StepSites.TIMEOUT_TYPES.contains(type.asInternalName()));
+  }
+
   private void callSideEffect(Declared declared) {
-    emitStep(Kind.EFFECT, Failure.ORIGINAL);
+    caller.emit(Kind.EFFECT, Target.NONE, shown());
+    if (trace.isExact && caller.context().isWorkflowCode()) {
+      addAnnotatedStep(declared);
+    }
     MethodTrace body = caller.in(caller.context().as(Role.BODY));
     use(body, Aliases.union(arguments()));
     for (int i = 0; i < arguments().size(); i++) {
@@ -256,6 +291,12 @@ record CallTrace(
       }
       case "saga" -> {
         trace.sagas++;
+        return null;
+      }
+      case "now" -> {
+        if (trace.isExact && context.inCondition()) {
+          caller.emit(Kind.CLOCK_IN_CONDITION, Target.NONE, shown());
+        }
         return null;
       }
       case "continueAsNew" -> caller.emit(Kind.CONTINUE_AS_NEW, Target.NONE, shown());
@@ -388,7 +429,12 @@ record CallTrace(
       if (context.role() == Role.BODY) {
         use(callSite, Aliases.union(closure.captured()));
       }
+      int stepsBefore = trace.steps.count();
       results = results.or(call(closure, parameters, callSite));
+      if (BRANCH_TYPES.contains(closure.type())) {
+        // A list of branches is traced where it is built, before its fork.
+        trace.steps.containTimeouts(stepsBefore);
+      }
     }
     for (Aliases.Instance instance : functions.only(Aliases.Instance.class)) {
       ClassModel model =

@@ -36,6 +36,13 @@ public record StateEvent(
     YIELD_WITH_LOCK,
     /** Uses a thread of its own, or waits for one. */
     THREAD,
+    /** Reads the time in the condition of a wait. Only in exact traces. */
+    CLOCK_IN_CONDITION,
+    /**
+     * Calls a side effect without options, although the workflow class has defaults. Only in exact
+     * traces.
+     */
+    EFFECT_WITHOUT_DEFAULTS,
     THROW_AFTER_ASSIGNMENT,
     CONTINUE_AS_NEW,
     HANDLERS_FINISHED

@@ -1,8 +1,13 @@
 package io.raftoral.workflow.analysis;
 
 import io.raftoral.workflow.bytecode.ClassIndex.Declared;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.Label;
+import java.lang.classfile.instruction.LabelTarget;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,11 +26,21 @@ public final class StepSites {
     NONE
   }
 
-  /** A step, and whether it throws in cancelled code. */
-  public record Step(String name, Failure failure, boolean isCancellable) {}
+  /**
+   * A step or wait.
+   *
+   * @param isCancellable whether it throws in cancelled code
+   * @param throwsTimeout whether a {@code TimeoutException} that it does not declare leaves the
+   *     calling method
+   */
+  public record Step(String name, Failure failure, boolean isCancellable, boolean throwsTimeout) {}
 
   /** The steps of a method, by the index of the call among the elements of its code. */
   public record InMethod(Declared method, Map<Integer, Set<Step>> calls) {}
+
+  /** {@code TimeoutException} and its superclasses. */
+  static final Set<String> TIMEOUT_TYPES =
+      Set.of("java/util/concurrent/TimeoutException", "java/lang/Exception", "java/lang/Throwable");
 
   private final List<Step> reached = new ArrayList<>();
   private final Map<String, InMethod> methods = new LinkedHashMap<>();
@@ -38,8 +53,15 @@ public final class StepSites {
     return methods.values();
   }
 
-  void add(String name, Failure failure, boolean isCancellable) {
-    reached.add(new Step(name, failure, isCancellable && shields == 0));
+  void add(String name, Failure failure, boolean isCancellable, boolean throwsTimeout) {
+    reached.add(new Step(name, failure, isCancellable && shields == 0, throwsTimeout));
+  }
+
+  /** Notes that timeouts of the steps since an earlier {@link #count} do not reach the caller. */
+  void containTimeouts(int countBefore) {
+    reached
+        .subList(countBefore, count())
+        .replaceAll(each -> new Step(each.name, each.failure, each.isCancellable, false));
   }
 
   /** Traces code that a cancellation does not interrupt. */
@@ -55,6 +77,10 @@ public final class StepSites {
 
   /** Attributes the steps since an earlier {@link #count} to a call instruction. */
   void endCall(Declared method, int element, int countBefore) {
+    if (reached.subList(countBefore, count()).stream().anyMatch(Step::throwsTimeout)
+        && catchesTimeout(method.method().code().orElseThrow(), element)) {
+      containTimeouts(countBefore);
+    }
     if (count() > countBefore) {
       methods
           .computeIfAbsent(method.key(), _ -> new InMethod(method, new TreeMap<>()))
@@ -62,5 +88,18 @@ public final class StepSites {
           .computeIfAbsent(element, _ -> new LinkedHashSet<>())
           .addAll(reached.subList(countBefore, count()));
     }
+  }
+
+  private static boolean catchesTimeout(CodeModel code, int element) {
+    Set<Label> passed = new HashSet<>();
+    for (CodeElement each : code.elementList().subList(0, element)) {
+      if (each instanceof LabelTarget target) {
+        passed.add(target.label());
+      }
+    }
+    return code.exceptionHandlers().stream()
+        .filter(each -> passed.contains(each.tryStart()) && !passed.contains(each.tryEnd()))
+        .flatMap(each -> each.catchType().stream())
+        .anyMatch(type -> TIMEOUT_TYPES.contains(type.asInternalName()));
   }
 }

@@ -59,6 +59,27 @@ final class CatchRules {
     return rules.found;
   }
 
+  /** Finds the {@code catch (RuntimeException e)} clauses that a step's timeout passes by. */
+  static List<Violation> missedTimeouts(ClassIndex index, StepSites.InMethod steps) {
+    CatchRules rules = new CatchRules(index, steps);
+    return rules.flow.catches.stream()
+        .filter(caught -> type(caught).equals("java/lang/RuntimeException"))
+        .flatMap(
+            caught ->
+                rules
+                    .steps(at -> rules.flow.covers(caught, at))
+                    .filter(Step::throwsTimeout)
+                    .limit(1)
+                    .map(
+                        step ->
+                            new Violation(
+                                Rule.IO,
+                                rules.lineOf(caught),
+                                "catch (RuntimeException) misses the timeout of " + step.name(),
+                                "the step throws the checked TimeoutException without declaring it; catch Exception and test Workflow.isStepFailure(e), or declare and catch TimeoutException")))
+        .toList();
+  }
+
   private boolean receivesCancellation(ExceptionCatch caught) {
     boolean matches =
         caught.catchType().isEmpty()

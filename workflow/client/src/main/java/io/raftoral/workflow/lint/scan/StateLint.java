@@ -151,6 +151,8 @@ public final class StateLint {
     checkCollectionsOfSideEffects();
     checkEffectWrites();
     checkCatches();
+    checkConditions();
+    checkEffectDefaults();
     checkInjection();
     checkUpdatesThatContinue();
     checkRepeatedMessages();
@@ -344,18 +346,39 @@ public final class StateLint {
 
   private void checkCatches() {
     for (StepSites.InMethod steps : exactTrace.steps.methods()) {
-      for (CatchRules.Violation each : CatchRules.check(trace.index, steps, edition)) {
-        if (!Suppressions.allows(trace.index, steps.method(), each.rule())) {
-          add(
-              each.rule(),
-              inEditionTwo(Enforcement.NEVER),
-              steps.method(),
-              each.line(),
-              each.what(),
-              each.advice());
-        }
-      }
+      reportCatches(
+          steps.method(),
+          inEditionTwo(Enforcement.NEVER),
+          CatchRules.check(trace.index, steps, edition));
+      reportCatches(
+          steps.method(), Enforcement.NEVER, CatchRules.missedTimeouts(trace.index, steps));
     }
+  }
+
+  private void reportCatches(
+      Declared in, Enforcement enforcement, List<CatchRules.Violation> violations) {
+    violations.stream()
+        .filter(each -> !Suppressions.allows(trace.index, in, each.rule()))
+        .forEach(
+            each -> add(each.rule(), enforcement, in, each.line(), each.what(), each.advice()));
+  }
+
+  private void checkConditions() {
+    report(
+        Rule.WAIT,
+        Enforcement.NEVER,
+        exactTrace.events.stream().filter(each -> each.kind() == Kind.CLOCK_IN_CONDITION),
+        each -> "the condition of an await reads " + each.what(),
+        "a condition is not evaluated again when time passes, so the wait may never end; use Workflow.sleepUntil(end), or Workflow.await(condition, end)");
+  }
+
+  private void checkEffectDefaults() {
+    report(
+        Rule.IO,
+        Enforcement.NEVER,
+        exactTrace.events.stream().filter(each -> each.kind() == Kind.EFFECT_WITHOUT_DEFAULTS),
+        each -> "the workflow's @SideEffectDefaults do not apply to " + each.what(),
+        "it has one attempt and no timeout; add @SideEffectDefaults to the class that declares it");
   }
 
   /** Enforces a finding in edition 2. */
