@@ -107,6 +107,13 @@ groups:
           summary: "{{ $value }} schedules of {{ $labels.cluster }} fail repeatedly or refer to a missing queue"
           action: "raftoral schedule list shows the last run of each schedule. schedule describe shows recent runs and a missing queue."
 
+      - alert: RaftoralScheduleSkips
+        expr: max by (cluster) (raftoral_schedules_skipping) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} schedules of {{ $labels.cluster }} have missed due times or are held up by a run"
+          action: "raftoral schedule list names the times or the run. Cancel a stuck run, and use schedule backfill. To dismiss the warning, pause and resume the schedule."
+
       - alert: RaftoralQueueStands
         expr: max by (cluster, queue) (raftoral_queue_waiting) > 0 unless max by (cluster, queue) (increase(raftoral_queue_begun_total[15m])) > 0
         for: 5m

@@ -38,6 +38,7 @@ tests:
       - {series: 'raftoral_engine_runs_stuck{cluster="c", node="n1"}', values: "0+0x600"}
       - {series: 'raftoral_health_problem{kind="carriers-starved", severity="unavailable", cluster="c", node="n1"}', values: "0+0x600"}
       - {series: 'raftoral_schedules_failing{cluster="c", node="n1"}', values: "0+0x600"}
+      - {series: 'raftoral_schedules_skipping{cluster="c", node="n1"}', values: "0+0x600"}
       - {series: 'raftoral_queue_waiting{cluster="c", node="n1", queue="mail"}', values: "30+0x600"}
       - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", queue="mail"}', values: "0+9x600"}
       - {series: 'raftoral_queue_capacity{cluster="c", node="n1", queue="mail"}', values: "1000+0x600"}
@@ -79,6 +80,7 @@ tests:
       - {series: 'raftoral_health_problem{kind="carriers-starved", severity="unavailable", cluster="c", node="n1", instance="a"}', values: "_x30 1+0x299 stale"}
       - {series: 'raftoral_warnings{cluster="c", node="n1", instance="a"}', values: "_x30 1+0x299 stale"}
       - {series: 'raftoral_schedules_failing{cluster="c", node="n1", instance="a"}', values: "_x30 1+0x299 stale"}
+      - {series: 'raftoral_schedules_skipping{cluster="c", node="n1", instance="a"}', values: "_x30 1+0x299 stale"}
       - {series: 'raftoral_queue_waiting{cluster="c", node="n1", instance="a", queue="mail"}', values: "_x30 30+0x299 stale"}
       - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", instance="a", queue="mail"}', values: "_x30 70+0x299 stale"}
       - {series: 'raftoral_engine_effects_oldest_seconds{cluster="c", node="n1", instance="a"}', values: "_x30 0+60x299 stale"}
@@ -110,6 +112,7 @@ tests:
       - {series: 'raftoral_health_problem{kind="carriers-starved", severity="unavailable", cluster="c", node="n1", instance="b"}', values: "_x331 1+0x299 stale"}
       - {series: 'raftoral_warnings{cluster="c", node="n1", instance="b"}', values: "_x331 1+0x299 stale"}
       - {series: 'raftoral_schedules_failing{cluster="c", node="n1", instance="b"}', values: "_x331 1+0x299 stale"}
+      - {series: 'raftoral_schedules_skipping{cluster="c", node="n1", instance="b"}', values: "_x331 1+0x299 stale"}
       - {series: 'raftoral_queue_waiting{cluster="c", node="n1", instance="b", queue="mail"}', values: "_x331 30+0x299 stale"}
       - {series: 'raftoral_queue_begun_total{cluster="c", node="n1", instance="b", queue="mail"}', values: "_x331 70+0x299 stale"}
       - {series: 'raftoral_engine_effects_oldest_seconds{cluster="c", node="n1", instance="b"}', values: "_x331 0+60x299 stale"}
@@ -141,6 +144,7 @@ tests:
       - {series: 'raftoral_health_problem{kind="carriers-starved", severity="unavailable", cluster="d", node="n1", instance="a"}', values: "_x30 1+0x599 stale"}
       - {series: 'raftoral_warnings{cluster="d", node="n1", instance="a"}', values: "_x30 1+0x599 stale"}
       - {series: 'raftoral_schedules_failing{cluster="d", node="n1", instance="a"}', values: "_x30 1+0x599 stale"}
+      - {series: 'raftoral_schedules_skipping{cluster="d", node="n1", instance="a"}', values: "_x30 1+0x599 stale"}
       - {series: 'raftoral_queue_waiting{cluster="d", node="n1", instance="a", queue="mail"}', values: "_x30 30+0x599 stale"}
       - {series: 'raftoral_queue_begun_total{cluster="d", node="n1", instance="a", queue="mail"}', values: "_x30 70+0x599 stale"}
       - {series: 'raftoral_engine_effects_oldest_seconds{cluster="d", node="n1", instance="a"}', values: "_x30 0+60x599 stale"}
@@ -178,6 +182,7 @@ tests:
           - {labels: '{alertname="RaftoralRunsFail"}', value: 2}
           - {labels: '{alertname="RaftoralRunsStuck"}', value: 2}
           - {labels: '{alertname="RaftoralScheduleFails"}', value: 2}
+          - {labels: '{alertname="RaftoralScheduleSkips"}', value: 2}
           - {labels: '{alertname="RaftoralSlow"}', value: 2}
           - {labels: '{alertname="RaftoralStartsRefused"}', value: 2}
           - {labels: '{alertname="RaftoralWarns"}', value: 2}
@@ -203,6 +208,7 @@ tests:
           - {labels: '{alertname="RaftoralRunsFail"}', value: 2}
           - {labels: '{alertname="RaftoralRunsStuck"}', value: 2}
           - {labels: '{alertname="RaftoralScheduleFails"}', value: 2}
+          - {labels: '{alertname="RaftoralScheduleSkips"}', value: 2}
           - {labels: '{alertname="RaftoralSlow"}', value: 2}
           - {labels: '{alertname="RaftoralStartsRefused"}', value: 2}
           - {labels: '{alertname="RaftoralWarns"}', value: 2}

@@ -96,6 +96,12 @@ final class CreateScheduleCommand implements Callable<Integer> {
   private Duration catchUp = ScheduleOptions.DEFAULT.catchUp();
 
   @Option(
+      names = "--run-timeout",
+      paramLabel = "TIME",
+      description = "Timeout of each run, for example 2h (default: none).")
+  private @Nullable Duration runTimeout;
+
+  @Option(
       names = "--header",
       paramLabel = "NAME=TEXT",
       description = "A header for each run, as in workflow start. May be repeated.")
@@ -141,7 +147,8 @@ final class CreateScheduleCommand implements Callable<Integer> {
     String json = Json.argument("--input", input);
     String previousDescription = "";
     try (RaftoralClient cluster = client.connect()) {
-      ScheduleOptions options = new ScheduleOptions(overlap, catchUp, headers, queue.entry());
+      ScheduleOptions options =
+          new ScheduleOptions(overlap, catchUp, headers, queue.entry()).withRunTimeout(runTimeout);
       if (replace) {
         previousDescription = describeExisting(cluster.schedules());
         revision.of(cluster.schedules()).put(id, timing, type, json, options);

@@ -52,14 +52,16 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     ScheduleDescription schedule;
     RunDescription last;
     boolean queueMissing;
+    List<String> warnings;
     try (RaftoralClient cluster = client.connect()) {
       schedule = cluster.schedules().describe(id);
+      warnings = cluster.schedules().warnings().getOrDefault(id, List.of());
       last = latestRun(cluster, schedule.lastWorkflowId());
       queueMissing = isMissing(cluster, schedule.options().queue());
     }
     List<Instant> upcoming = schedule.upcoming(times);
     if (client.json()) {
-      ObjectNode json = ScheduleRows.json(schedule);
+      ObjectNode json = ScheduleRows.json(schedule, warnings);
       json.set("input", Json.payload(schedule.input()));
       ObjectNode headers = json.putObject("headers");
       schedule.options().headers().forEach(headers::put);
@@ -75,6 +77,7 @@ final class DescribeScheduleCommand implements Callable<Integer> {
       screen.line(Json.text(json));
     } else {
       print(schedule, last, upcoming, queueMissing);
+      warnings.forEach(each -> screen.line("warning: " + id + " " + each));
     }
     return ExitCode.OK;
   }
@@ -108,6 +111,9 @@ final class DescribeScheduleCommand implements Callable<Integer> {
     details.add("when", ScheduleRows.timing(schedule.timing()));
     details.add("overlap", ScheduleRows.overlap(schedule.options().overlap()));
     details.add("catch-up", Durations.text(schedule.options().catchUp()));
+    if (schedule.options().runTimeout() != null) {
+      details.add("timeout", Durations.text(schedule.options().runTimeout()));
+    }
     if (schedule.options().queue() != null) {
       details.add(
           "queue",

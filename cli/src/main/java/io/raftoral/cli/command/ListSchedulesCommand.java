@@ -8,6 +8,7 @@ import io.raftoral.cli.text.ScreenTable.Fit;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ScheduleDescription;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -28,18 +29,25 @@ final class ListSchedulesCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     List<ScheduleDescription> schedules;
+    Map<String, List<String>> warnings;
     try (RaftoralClient cluster = client.connect()) {
       schedules = cluster.schedules().list();
+      warnings = cluster.schedules().warnings();
     }
     if (client.json()) {
       ObjectNode json = Json.object();
       ArrayNode array = json.putArray("schedules");
-      schedules.forEach(schedule -> array.add(ScheduleRows.json(schedule)));
+      schedules.forEach(
+          schedule ->
+              array.add(
+                  ScheduleRows.json(schedule, warnings.getOrDefault(schedule.id(), List.of()))));
       screen.line(Json.text(json));
     } else if (schedules.isEmpty()) {
       screen.line("no schedules");
     } else {
       print(schedules);
+      warnings.forEach(
+          (id, all) -> all.forEach(each -> screen.line("warning: " + id + " " + each)));
     }
     return ExitCode.OK;
   }

@@ -6,6 +6,7 @@ import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.ScheduledRun;
 import io.raftoral.workflow.base.Durations;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ArrayNode;
@@ -15,12 +16,16 @@ import tools.jackson.databind.node.ObjectNode;
 final class ScheduleRows {
   private ScheduleRows() {}
 
-  static ObjectNode json(ScheduleDescription schedule) {
+  static ObjectNode json(ScheduleDescription schedule, List<String> warnings) {
     ObjectNode json = Json.object().put("schedule", schedule.id()).put("type", schedule.type());
     switch (schedule.timing()) {
       case ScheduleTiming.Cron cron -> json.put("cron", cron.expression()).put("zone", cron.zone());
       case ScheduleTiming.Every every -> json.put("everyMs", every.period().toMillis());
     }
+    if (schedule.options().runTimeout() != null) {
+      json.put("runTimeoutMs", schedule.options().runTimeout().toMillis());
+    }
+    warnings.forEach(json.putArray("warnings")::add);
     ArrayNode ended = json.putArray("ended");
     for (ScheduledRun run : schedule.ended()) {
       ended

@@ -139,6 +139,24 @@ class ScheduleCommandsTest {
   }
 
   @Test
+  void aRunTimeoutIsShownAndEndsTheSchedulesRuns() {
+    String[] create = {"schedule", "create", "slow", "--type", "counter", "--cron", "0 6 29 2 *"};
+    run(with(create, "--input", "{\"steps\":1000,\"pauseMs\":1000}", "--run-timeout", "50ms"));
+    run("schedule", "trigger", "slow");
+
+    await()
+        .atMost(Duration.ofSeconds(50))
+        .until(
+            () ->
+                json("schedule", "describe", "slow")
+                    .at("/ended/0/status")
+                    .asString("")
+                    .equals("TIMED_OUT"));
+    assertThat(json("schedule", "describe", "slow").path("runTimeoutMs").intValue()).isEqualTo(50);
+    assertThat(run("schedule", "describe", "slow")).contains("timeout   50ms");
+  }
+
+  @Test
   void anExistingScheduleIsReplacedOnlyOnRequest() {
     String[] create = {"schedule", "create", "monthly", "--type", "counter", "--input", INPUT};
     run(with(create, "--cron", "@monthly"));

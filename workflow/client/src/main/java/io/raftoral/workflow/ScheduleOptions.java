@@ -1,7 +1,10 @@
 package io.raftoral.workflow;
 
 import java.time.Duration;
+import java.util.AbstractMap;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -35,7 +38,7 @@ public record ScheduleOptions(
       throw new ConfigurationException(
           "a schedule's catch-up window must be at least 1 second, but is " + catchUp);
     }
-    headers = Headers.checked(headers);
+    headers = headers instanceof HeadersWithTimeout ? headers : Headers.checked(headers);
   }
 
   /** Creates options without a queue. */
@@ -72,7 +75,38 @@ public record ScheduleOptions(
 
   /** Returns a copy with all headers replaced by the given ones. */
   public ScheduleOptions withHeaders(Map<String, String> changed) {
-    return new ScheduleOptions(overlap, catchUp, changed, queue);
+    return new ScheduleOptions(overlap, catchUp, changed, queue).withRunTimeout(runTimeout());
+  }
+
+  /**
+   * Returns a copy that gives each run a {@linkplain StartOptions#timeout timeout}, so that a stuck
+   * run does not hold up the schedule forever. It counts from the run's start, or from its dispatch
+   * by a queue. The schedule is refused while a cluster member runs a release before 0.7.0.
+   *
+   * @param changed the timeout, or null for none
+   * @throws ConfigurationException if it is shorter than one millisecond
+   */
+  public ScheduleOptions withRunTimeout(@Nullable Duration changed) {
+    if (changed != null && changed.compareTo(Duration.ofMillis(1)) < 0) {
+      throw new ConfigurationException(
+          "a schedule's run timeout must be at least 1 ms, but is " + changed);
+    }
+    return new ScheduleOptions(
+        overlap,
+        catchUp,
+        changed == null ? headers() : new HeadersWithTimeout(headers(), changed),
+        queue);
+  }
+
+  /** Returns the {@linkplain #withRunTimeout timeout} of each run, or null if there is none. */
+  public @Nullable Duration runTimeout() {
+    return headers instanceof HeadersWithTimeout both ? both.runTimeout : null;
+  }
+
+  /** Returns the headers of each run. */
+  @Override
+  public Map<String, String> headers() {
+    return headers instanceof HeadersWithTimeout both ? both.headers : headers;
   }
 
   /**
@@ -96,6 +130,38 @@ public record ScheduleOptions(
   public String toString() {
     String more = headers.isEmpty() ? "" : ", headers=" + headers;
     more += queue == null ? "" : ", queue=" + queue;
+    more += runTimeout() == null ? "" : ", runTimeout=" + runTimeout();
     return "ScheduleOptions[overlap=" + overlap + ", catchUp=" + catchUp + more + "]";
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof ScheduleOptions that
+        && overlap == that.overlap
+        && catchUp.equals(that.catchUp)
+        && headers.equals(that.headers)
+        && Objects.equals(queue, that.queue)
+        && Objects.equals(runTimeout(), that.runTimeout());
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(overlap, catchUp, headers, queue, runTimeout());
+  }
+
+  /** Stores the run timeout. Another record component would break applications' record patterns. */
+  private static final class HeadersWithTimeout extends AbstractMap<String, String> {
+    private final Map<String, String> headers;
+    private final Duration runTimeout;
+
+    HeadersWithTimeout(Map<String, String> headers, Duration runTimeout) {
+      this.headers = headers;
+      this.runTimeout = runTimeout;
+    }
+
+    @Override
+    public Set<Map.Entry<String, String>> entrySet() {
+      return headers.entrySet();
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.raftoral.workflow;
 import java.io.Serializable;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -345,4 +346,13 @@ public interface Schedules {
 
   /** Lists all schedules, ordered by id. */
   List<ScheduleDescription> list();
+
+  /**
+   * Returns the current warnings by schedule ID, each with its remedy. A schedule warns if it has
+   * missed due times beyond its catch-up window, or if its previous run or its queue has held it up
+   * for an hour. Schedules without warnings are omitted.
+   */
+  default Map<String, List<String>> warnings() {
+    return Map.of();
+  }
 }

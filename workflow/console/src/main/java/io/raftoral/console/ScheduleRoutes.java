@@ -82,10 +82,11 @@ final class ScheduleRoutes {
 
   private HttpAnswer list(Call call) {
     int upcoming = call.number("upcoming", 0, MAX_UPCOMING, 5);
+    Map<String, List<String>> warnings = client.schedules().warnings();
     return Json.ok(
         new ScheduleView.All(
             client.schedules().list().stream()
-                .map(schedule -> ScheduleView.of(schedule, upcoming, null))
+                .map(schedule -> ScheduleView.of(schedule, warnings, upcoming, null))
                 .toList()));
   }
 
@@ -93,6 +94,7 @@ final class ScheduleRoutes {
     return Json.ok(
         ScheduleView.of(
             client.schedules().describe(call.path("schedule")),
+            client.schedules().warnings(),
             call.number("upcoming", 0, MAX_UPCOMING, 5),
             Values.of(call)));
   }
@@ -105,6 +107,7 @@ final class ScheduleRoutes {
       @Nullable Long everyMs,
       @Nullable OverlapPolicy overlap,
       @Nullable Long catchUpMs,
+      @Nullable Long runTimeoutMs,
       @Nullable Map<String, String> headers,
       @Nullable QueueBody queue) {}
 
@@ -135,6 +138,10 @@ final class ScheduleRoutes {
     if (request.catchUpMs() != null) {
       options = options.withCatchUp(Duration.ofMillis(request.catchUpMs()));
       shell.option("catch-up", request.catchUpMs() + "ms");
+    }
+    if (request.runTimeoutMs() != null) {
+      options = options.withRunTimeout(Duration.ofMillis(request.runTimeoutMs()));
+      shell.option("run-timeout", request.runTimeoutMs() + "ms");
     }
     if (request.headers() != null) {
       options = options.withHeaders(request.headers());
@@ -205,6 +212,7 @@ final class ScheduleRoutes {
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long everyMs,
       OverlapPolicy overlap,
       long catchUpMs,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Long runTimeoutMs,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) Map<String, String> headers,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable QueueBody queue,
       Instant createdAt,
@@ -216,7 +224,8 @@ final class ScheduleRoutes {
       long started,
       long skipped,
       int waiting,
-      String revision) {
+      String revision,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> warnings) {
 
     /** All schedules. */
     record All(List<ScheduleView> schedules) {}
@@ -226,9 +235,14 @@ final class ScheduleRoutes {
      *
      * @param values null to leave its input out
      */
-    static ScheduleView of(ScheduleDescription schedule, int upcoming, @Nullable Values values) {
+    static ScheduleView of(
+        ScheduleDescription schedule,
+        Map<String, List<String>> warnings,
+        int upcoming,
+        @Nullable Values values) {
       ScheduleTiming.Cron cron =
           schedule.timing() instanceof ScheduleTiming.Cron found ? found : null;
+      Duration runTimeout = schedule.options().runTimeout();
       return new ScheduleView(
           schedule.id(),
           schedule.type(),
@@ -240,6 +254,7 @@ final class ScheduleRoutes {
               : null,
           schedule.options().overlap(),
           schedule.options().catchUp().toMillis(),
+          runTimeout == null ? null : runTimeout.toMillis(),
           schedule.options().headers(),
           QueueBody.of(schedule.options().queue()),
           schedule.created(),
@@ -251,7 +266,8 @@ final class ScheduleRoutes {
           schedule.started(),
           schedule.skipped(),
           schedule.waiting(),
-          schedule.revision());
+          schedule.revision(),
+          warnings.getOrDefault(schedule.id(), List.of()));
     }
   }
 }

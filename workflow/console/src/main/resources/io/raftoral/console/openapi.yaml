@@ -2142,6 +2142,7 @@ components:
         everyMs: {type: integer, format: int64, minimum: 1000}
         overlap: {$ref: "#/components/schemas/Overlap"}
         catchUpMs: {type: integer, format: int64, minimum: 1000, default: 3600000}
+        runTimeoutMs: {type: integer, format: int64, minimum: 1, description: "The timeout of each run"}
         headers: {type: object, additionalProperties: {type: string}, description: "Headers for each started run"}
         queue: {$ref: "#/components/schemas/QueueEntry"}
 
@@ -2162,6 +2163,8 @@ components:
         everyMs: {type: integer, format: int64}
         overlap: {$ref: "#/components/schemas/Overlap"}
         catchUpMs: {type: integer, format: int64}
+        runTimeoutMs: {type: integer, format: int64, description: "The timeout of each run, if any"}
+        warnings: {type: array, items: {type: string}, description: "Missed due times or a stall, with the remedy, if any"}
         headers: {type: object, additionalProperties: {type: string}, description: "Headers for each started run, if any"}
         queue: {$ref: "#/components/schemas/QueueEntry"}
         createdAt: {type: string, format: date-time}

@@ -156,6 +156,8 @@ public final class ClientCodec {
                   .setDivergence(WireCodec.encode(diverged.divergence()))
                   .setRequestId(diverged.requestId()));
       case Request.Announce announce -> out.setAnnounce(ClusterCodec.encode(announce));
+      case Request.CreateSchedule create when create.schedule().runTimeoutMs() != 0 ->
+          out.setCreateScheduleWithTimeout(ClusterCodec.encode(create));
       case Request.CreateSchedule create -> out.setCreateSchedule(ClusterCodec.encode(create));
       case Request.ChangeSchedule change -> out.setChangeSchedule(ClusterCodec.encode(change));
       case Request.PutQueue put -> out.setPutQueue(QueueCodec.encode(put));
@@ -393,6 +395,8 @@ public final class ClientCodec {
                   WireCodec.decode(in.getDiverged().getDivergence()),
                   in.getDiverged().getRequestId());
           case ANNOUNCE -> ClusterCodec.decode(in.getAnnounce());
+          case CREATE_SCHEDULE_WITH_TIMEOUT ->
+              ClusterCodec.decode(in.getCreateScheduleWithTimeout());
           case CREATE_SCHEDULE -> ClusterCodec.decode(in.getCreateSchedule());
           case CHANGE_SCHEDULE -> ClusterCodec.decode(in.getChangeSchedule());
           case PUT_QUEUE -> QueueMessages.checked(() -> QueueCodec.decode(in.getPutQueue()));

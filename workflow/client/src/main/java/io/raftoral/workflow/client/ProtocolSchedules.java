@@ -12,12 +12,17 @@ import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule.Kind;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.ScheduleSkips;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -101,7 +106,10 @@ final class ProtocolSchedules implements Schedules {
                 options.headers(),
                 0,
                 Schedule.Progress.NONE)
-            .withQueue(options.queue());
+            .withQueue(options.queue())
+            .withRunTimeoutMs(
+                TimeUnit.MILLISECONDS.convert(
+                    Objects.requireNonNullElse(options.runTimeout(), Duration.ZERO)));
     sendCommand(
         new Request.CreateSchedule(
             schedule, ProtocolClient.requestId(), replace, expectedRevision));
@@ -167,18 +175,25 @@ final class ProtocolSchedules implements Schedules {
 
   @Override
   public ScheduleDescription describe(String id) {
-    return fetchDescriptions(id).getFirst();
+    return toDescription(fetch(id).getFirst());
   }
 
   @Override
   public List<ScheduleDescription> list() {
-    return fetchDescriptions("");
+    return fetch("").stream().map(ProtocolSchedules::toDescription).toList();
   }
 
-  private List<ScheduleDescription> fetchDescriptions(String id) {
+  @Override
+  public Map<String, List<String>> warnings() {
+    Map<String, List<String>> warnings = new TreeMap<>();
+    fetch("").forEach(each -> warnings.put(each.id(), ScheduleSkips.warnings(each)));
+    warnings.values().removeIf(List::isEmpty);
+    return warnings;
+  }
+
+  private List<Schedule> fetch(String id) {
     Answer answer = sender.apply(new Request.AskSchedules(id));
-    List<Schedule> found = ProtocolClient.expected(Answer.Schedules.class, answer).schedules();
-    return found.stream().map(ProtocolSchedules::toDescription).toList();
+    return ProtocolClient.expected(Answer.Schedules.class, answer).schedules();
   }
 
   private static ScheduleDescription toDescription(Schedule schedule) {
@@ -189,10 +204,12 @@ final class ProtocolSchedules implements Schedules {
         Payloads.text(schedule.input()),
         schedule.timing(),
         new ScheduleOptions(
-            schedule.overlap(),
-            Duration.ofMillis(schedule.catchUpMs()),
-            schedule.headers(),
-            schedule.queue()),
+                schedule.overlap(),
+                Duration.ofMillis(schedule.catchUpMs()),
+                schedule.headers(),
+                schedule.queue())
+            .withRunTimeout(
+                schedule.runTimeoutMs() > 0 ? Duration.ofMillis(schedule.runTimeoutMs()) : null),
         Instant.ofEpochMilli(schedule.createdMs()),
         progress.paused(),
         time(progress.nextMs()),

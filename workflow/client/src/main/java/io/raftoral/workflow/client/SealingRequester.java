@@ -151,7 +151,8 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
                     schedule.headers(),
                     schedule.createdMs(),
                     schedule.progress())
-                .withQueue(schedule.queue()),
+                .withQueue(schedule.queue())
+                .withRunTimeoutMs(schedule.runTimeoutMs()),
             create.requestId(),
             create.replace(),
             create.seen());
@@ -249,7 +250,9 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
             schedule.createdMs(),
             schedule.progress(),
             schedule.revision(),
-            schedule.queue())
+            schedule.queue(),
+            schedule.inputWrites(),
+            schedule.runTimeoutMs())
         : schedule;
   }
 

@@ -180,7 +180,10 @@ public enum FormatFeature {
   SKIPPED_COMPENSATION_WARNINGS(Format.SEVENTH),
 
   /** In edition 1, a handler's failed step can end a wait for a child. */
-  INTERRUPTED_CHILD_WAITS(Format.SEVENTH);
+  INTERRUPTED_CHILD_WAITS(Format.SEVENTH),
+
+  /** Schedules may have a run timeout, and store the skipped times that they warn about. */
+  SCHEDULE_SUPERVISION(Format.SEVENTH);
 
   private final int since;
 

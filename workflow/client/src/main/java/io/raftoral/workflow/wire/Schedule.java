@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param queue the queue for its runs; null if they start immediately, and before format 3
  * @param inputWrites the latest changes of the input, oldest first; empty in responses, and before
  *     format 6
+ * @param runTimeoutMs the timeout of each run; 0 if there is none
  */
 public record Schedule(
     String id,
@@ -42,7 +43,8 @@ public record Schedule(
     Progress progress,
     String revision,
     @Nullable QueueEntry queue,
-    List<InputWrite> inputWrites) {
+    List<InputWrite> inputWrites,
+    long runTimeoutMs) {
   /** The placeholder for an absent time. */
   public static final long NEVER = -1;
 
@@ -54,7 +56,7 @@ public record Schedule(
   /** When an input was written, and for which version of the workflow type. */
   public record InputWrite(long timeMs, int version) {}
 
-  /** Creates a schedule without input writes. */
+  /** Creates a schedule without input writes or a run timeout. */
   public Schedule(
       String id,
       String type,
@@ -69,7 +71,7 @@ public record Schedule(
       @Nullable QueueEntry queue) {
     this(
         id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision, queue,
-        List.of());
+        List.of(), 0);
   }
 
   /** Creates a schedule without a revision. */
@@ -100,7 +102,26 @@ public record Schedule(
         progress,
         revision,
         newValue,
-        inputWrites);
+        inputWrites,
+        runTimeoutMs);
+  }
+
+  /** Returns a copy with another run timeout; 0 means none. */
+  public Schedule withRunTimeoutMs(long newValue) {
+    return new Schedule(
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue,
+        inputWrites,
+        newValue);
   }
 
   /** Returns a copy with the last {@link #MAX_INPUT_WRITES} of the given writes. */
@@ -108,8 +129,19 @@ public record Schedule(
     List<InputWrite> kept =
         writes.stream().skip(Math.max(0, writes.size() - MAX_INPUT_WRITES)).toList();
     return new Schedule(
-        id, type, input, timing, overlap, catchUpMs, headers, createdMs, progress, revision, queue,
-        kept);
+        id,
+        type,
+        input,
+        timing,
+        overlap,
+        catchUpMs,
+        headers,
+        createdMs,
+        progress,
+        revision,
+        queue,
+        kept,
+        runTimeoutMs);
   }
 
   /**
@@ -124,6 +156,7 @@ public record Schedule(
    * @param waiting due times that are buffered until the previous run finishes, in order
    * @param passedMs all times up to this one have been processed; {@link #NEVER} in format 1
    * @param ends the outcomes of the latest runs, newest first; empty before format 3
+   * @param skips the due times to warn about; not stored before format 7
    */
   public record Progress(
       boolean paused,
@@ -135,7 +168,8 @@ public record Schedule(
       long skipped,
       List<Long> waiting,
       long passedMs,
-      List<End> ends) {
+      List<End> ends,
+      ScheduleSkips skips) {
     /** The initial state. */
     public static final Progress NONE =
         new Progress(false, NEVER, 0, NEVER, "", 0, 0, List.of(), NEVER, List.of());
@@ -147,6 +181,47 @@ public record Schedule(
     public Progress {
       waiting = List.copyOf(waiting);
       ends = List.copyOf(ends);
+    }
+
+    /** Creates progress without skips to warn about. */
+    public Progress(
+        boolean paused,
+        long nextMs,
+        int version,
+        long lastMs,
+        String lastWorkflowId,
+        long started,
+        long skipped,
+        List<Long> waiting,
+        long passedMs,
+        List<End> ends) {
+      this(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends,
+          ScheduleSkips.NONE);
+    }
+
+    public Progress withSkips(ScheduleSkips newValue) {
+      return new Progress(
+          paused,
+          nextMs,
+          version,
+          lastMs,
+          lastWorkflowId,
+          started,
+          skipped,
+          waiting,
+          passedMs,
+          ends,
+          newValue);
     }
 
     /** Returns a copy that records a finished run. */
@@ -162,7 +237,8 @@ public record Schedule(
           skipped,
           waiting,
           passedMs,
-          newest);
+          newest,
+          skips);
     }
 
     /** Whether the last two runs have failed. */
@@ -182,7 +258,8 @@ public record Schedule(
           skipped,
           waiting,
           passedMs,
-          ends);
+          ends,
+          skips);
     }
 
     /** Returns a copy in which all times up to {@code newValue} are processed. */
@@ -197,7 +274,8 @@ public record Schedule(
           skipped,
           waiting,
           newValue,
-          ends);
+          ends,
+          skips);
     }
 
     /** Returns a copy with another type version; 0 keeps the current one. */
@@ -212,7 +290,8 @@ public record Schedule(
           skipped,
           waiting,
           passedMs,
-          ends);
+          ends,
+          skips);
     }
 
     public Progress pause(boolean newValue) {
@@ -226,12 +305,23 @@ public record Schedule(
           skipped,
           waiting,
           passedMs,
-          ends);
+          ends,
+          skips);
     }
 
     public Progress started(long atMs, String workflowId) {
       return new Progress(
-          paused, nextMs, version, atMs, workflowId, started + 1, skipped, waiting, passedMs, ends);
+          paused,
+          nextMs,
+          version,
+          atMs,
+          workflowId,
+          started + 1,
+          skipped,
+          waiting,
+          passedMs,
+          ends,
+          skips.afterStart(atMs));
     }
 
     public Progress skipped(long more) {
@@ -245,7 +335,8 @@ public record Schedule(
           skipped + more,
           waiting,
           passedMs,
-          ends);
+          ends,
+          skips);
     }
 
     /** Returns a copy that buffers one more due time. */
@@ -266,7 +357,8 @@ public record Schedule(
           skipped,
           newValue,
           passedMs,
-          ends);
+          ends,
+          skips);
     }
   }
 
@@ -312,7 +404,8 @@ public record Schedule(
         newValue,
         "",
         queue,
-        inputWrites);
+        inputWrites,
+        runTimeoutMs);
   }
 
   /** Returns a copy without the input, which keeps listings small. */
@@ -328,7 +421,9 @@ public record Schedule(
         createdMs,
         progress,
         revision,
-        queue);
+        queue,
+        List.of(),
+        runTimeoutMs);
   }
 
   /** Returns a copy with its revision, for responses. */
@@ -344,7 +439,9 @@ public record Schedule(
         createdMs,
         progress,
         settingsFingerprint() + REVISION_SEPARATOR + startedOrBufferedRuns(),
-        queue);
+        queue,
+        List.of(),
+        runTimeoutMs);
   }
 
   /**
@@ -374,7 +471,9 @@ public record Schedule(
                 createdMs,
                 pauseState,
                 "",
-                queue)
+                queue,
+                List.of(),
+                runTimeoutMs)
             .encode()
             .toByteArray();
     try {
@@ -398,6 +497,7 @@ public record Schedule(
         && timing.equals(other.timing)
         && overlap == other.overlap
         && catchUpMs == other.catchUpMs
+        && runTimeoutMs == other.runTimeoutMs
         && headers.equals(other.headers)
         && Objects.equals(queue, other.queue);
   }
@@ -424,6 +524,7 @@ public record Schedule(
             .setInput(UnsafeByteOperations.unsafeWrap(input))
             .setOverlap(overlap(overlap))
             .setCatchUpMs(catchUpMs)
+            .setRunTimeoutMs(runTimeoutMs)
             .setCreatedMs(createdMs)
             .setPaused(progress.paused)
             .setTypeVersion(progress.version)
@@ -456,6 +557,9 @@ public record Schedule(
     if (progress.passedMs != NEVER) {
       builder.setPassedMs(progress.passedMs);
     }
+    if (!progress.skips.equals(ScheduleSkips.NONE)) {
+      builder.setSkips(progress.skips.encode());
+    }
     return builder.build();
   }
 
@@ -484,12 +588,14 @@ public record Schedule(
             in.getSkipped(),
             in.getWaitingMsList(),
             in.hasPassedMs() ? in.getPassedMs() : NEVER,
-            in.getEndsList().stream().map(End::decode).toList()),
+            in.getEndsList().stream().map(End::decode).toList(),
+            ScheduleSkips.decode(in.getSkips())),
         in.getRevision(),
         in.hasQueue() ? QueueCodec.decode(in.getQueue()) : null,
         in.getInputWritesList().stream()
             .map(write -> new InputWrite(write.getTimeMs(), write.getTypeVersion()))
-            .toList());
+            .toList(),
+        in.getRunTimeoutMs());
   }
 
   private static ScheduleTiming timing(WorkflowProto.Schedule in) {

@@ -29,6 +29,8 @@ import io.raftoral.workflow.engine.replica.RunMemory;
  * @param receivedSlots the number of slots received from other nodes since the node started
  * @param failingSchedules the number of schedules whose last two runs failed; 0 unless this node is
  *     the leader
+ * @param skippingSchedules the number of schedules with warnings; 0 unless this node is the leader
+ * @param skippedDueTimes the number of due times that schedules skipped while this node led
  * @param memory the usage of the memory budget for runs
  * @param quarantinedRuns the number of runs that this node does not execute because they crashed
  *     its process
@@ -56,5 +58,7 @@ public record EngineStatus(
     double share,
     long receivedSlots,
     int failingSchedules,
+    int skippingSchedules,
+    long skippedDueTimes,
     RunMemory.Usage memory,
     int quarantinedRuns) {}

@@ -688,6 +688,8 @@ public final class WorkflowEngine implements StateMachine {
         bound == null ? 0 : components().ownership.share(),
         bound == null ? 0 : components().ownership.receivedSlots(),
         bound == null ? 0 : components().scheduler.failingCount(),
+        bound == null ? 0 : components().scheduler.skippingCount(),
+        bound == null ? 0 : components().scheduler.skippedDueTimes(),
         bound == null ? RunMemory.Usage.NONE : bound.memory().usage(),
         crashGuard.quarantinedRuns());
   }

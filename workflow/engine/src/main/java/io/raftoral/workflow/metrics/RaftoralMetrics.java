@@ -661,6 +661,14 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.schedules.failing",
         "Schedules whose last two runs failed or whose queue does not exist, reported by the leader",
         sample -> sample.engine().failingSchedules());
+    binding.liveGauge(
+        "raftoral.schedules.skipping",
+        "Schedules that have missed due times or are held up by a run, reported by the leader",
+        sample -> sample.engine().skippingSchedules());
+    binding.counter(
+        "raftoral.schedules.skipped",
+        "Due times that schedules skipped while this node was the leader",
+        sample -> sample.engine().skippedDueTimes());
     binding.gauge(
         "raftoral.engine.runs.limit",
         "Open runs above which starts are rejected",

@@ -23,15 +23,29 @@ class TimeLintTest {
       """;
 
   @Test
-  void exactlyTheWrongProgramsGetANoteUnderTheStrictestPolicy(@TempDir Path directory) throws IOException {
-    List<Program> programs = Programs.read("time.txt").stream().map(each -> new Program(each.name(), "", each.body() + STEPS).inEdition(2)).toList();
+  void exactlyTheWrongProgramsGetANoteUnderTheStrictestPolicy(@TempDir Path directory)
+      throws IOException {
+    List<Program> programs =
+        Programs.read("time.txt").stream()
+            .map(each -> new Program(each.name(), "", each.body() + STEPS).inEdition(2))
+            .toList();
 
-    var diagnostics = Programs.compile(directory, programs, List.of("-processor", WorkflowProcessor.class.getName(), "-Araftoral.lint=error"));
+    var diagnostics =
+        Programs.compile(
+            directory,
+            programs,
+            List.of("-processor", WorkflowProcessor.class.getName(), "-Araftoral.lint=error"));
 
     assertThat(diagnostics).allMatch(each -> each.getKind() == Diagnostic.Kind.NOTE);
-    assertThat(programs).allSatisfy(program -> {
-      String expected = program.body().lines().findFirst().orElseThrow().substring(2).strip();
-      assertThat(diagnostics.stream().map(each -> each.getMessage(Locale.ROOT))).filteredOn(each -> each.contains("(" + program.name() + ".java")).hasSize(expected.isEmpty() ? 0 : 1).allMatch(each -> each.contains(expected));
-    });
+    assertThat(programs)
+        .allSatisfy(
+            program -> {
+              String expected =
+                  program.body().lines().findFirst().orElseThrow().substring(2).strip();
+              assertThat(diagnostics.stream().map(each -> each.getMessage(Locale.ROOT)))
+                  .filteredOn(each -> each.contains("(" + program.name() + ".java"))
+                  .hasSize(expected.isEmpty() ? 0 : 1)
+                  .allMatch(each -> each.contains(expected));
+            });
   }
 }

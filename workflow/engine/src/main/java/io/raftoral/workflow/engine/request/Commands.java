@@ -814,7 +814,13 @@ final class Commands {
                 nowMs,
                 Schedule.Progress.NONE.due(nextMs).versioned(awaitedVersion))
             .withQueue(definition.queue())
+            .withRunTimeoutMs(definition.runTimeoutMs())
             .withInputWrites(writes);
+    if (definition.runTimeoutMs() != 0) {
+      capabilities.requireFormat(
+          FormatFeature.SCHEDULE_SUPERVISION.since(),
+          "schedule \"" + definition.id() + "\" with a run timeout");
+    }
     if (definition.queue() != null) {
       capabilities.requireFormat(
           FormatFeature.QUEUES.since(), "schedule \"" + definition.id() + "\" with a queue");

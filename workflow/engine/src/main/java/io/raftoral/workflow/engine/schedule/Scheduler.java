@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.state.store.DueIndex;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.ScheduleSkips;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,6 +69,13 @@ public final class Scheduler {
   /** The missing queue that was last logged for each schedule. */
   private final Map<String, String> loggedMissingQueues = new ConcurrentHashMap<>();
 
+  /** What was last logged for each schedule that has warnings. A stall is logged once. */
+  private final Map<String, LoggedSkips> skippingSchedules = new ConcurrentHashMap<>();
+
+  private record LoggedSkips(long lastMissedMs, boolean isStalled) {}
+
+  private final AtomicLong skippedDueTimes = new AtomicLong();
+
   /** The number of scan requests that have not been served yet. */
   private final AtomicInteger scanRequests = new AtomicInteger();
 
@@ -101,10 +110,16 @@ public final class Scheduler {
   }
 
   /** Rescans after a schedule has changed. */
-  public void changed(Applied.ScheduleChanged schedule) {
+  public void changed(Applied.ScheduleChanged change) {
     if (proposer.isLeader()) {
-      updateFailureState(schedule.id(), schedule.failing(), schedule.missingQueue());
-      trackZone(schedule.zone());
+      Schedule schedule = change.schedule();
+      updateFailureState(
+          change.id(), schedule != null && schedule.progress().isFailing(), change.missingQueue());
+      reportSkips(change.id(), schedule);
+      skippedDueTimes.addAndGet(change.skipped());
+      if (schedule != null && schedule.timing() instanceof ScheduleTiming.Cron cron) {
+        trackZone(cron.zone());
+      }
       requestScan();
     }
   }
@@ -131,6 +146,29 @@ public final class Scheduler {
    */
   public int failingCount() {
     return proposer.isLeader() ? failingSchedules.size() : 0;
+  }
+
+  private void reportSkips(String id, @Nullable Schedule schedule) {
+    if (schedule == null || ScheduleSkips.warnings(schedule).isEmpty()) {
+      skippingSchedules.remove(id);
+      return;
+    }
+    LoggedSkips skips =
+        new LoggedSkips(
+            schedule.progress().skips().lastMissedMs(), ScheduleSkips.isStalled(schedule));
+    if (!skips.equals(skippingSchedules.put(id, skips))) {
+      ScheduleSkips.warnings(schedule).forEach(each -> LOG.warn("schedule {} {}", id, each));
+    }
+  }
+
+  /** Returns how many schedules have warnings; 0 if this node is not the leader. */
+  public int skippingCount() {
+    return proposer.isLeader() ? skippingSchedules.size() : 0;
+  }
+
+  /** Returns how many due times were skipped while this node was the leader. */
+  public long skippedDueTimes() {
+    return skippedDueTimes.get();
   }
 
   private void trackZone(String zone) {
@@ -230,10 +268,12 @@ public final class Scheduler {
     checkedTerm = Proposer.PASSIVE;
     zones.clear();
     failingSchedules.clear();
+    skippingSchedules.clear();
     loggedMissingQueues.clear();
     boolean[] allUpToDate = {true};
     reader.forEachSchedule(
         schedule -> {
+          reportSkips(schedule.id(), schedule);
           QueueEntry entry = schedule.queue();
           updateFailureState(
               schedule.id(),

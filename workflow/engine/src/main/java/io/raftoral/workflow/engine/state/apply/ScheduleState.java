@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.state.apply;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -13,6 +12,7 @@ import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.ScheduleSkips;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,10 +53,19 @@ final class ScheduleState {
     if (after.progress().nextMs() != Schedule.NEVER) {
       writer.batch.put(writer.keys.scheduleDue(after.progress().nextMs(), id), new byte[0]);
     }
-    writer.put(writer.keys.schedule(id), after.encode().toByteArray());
-    String zone = after.timing() instanceof ScheduleTiming.Cron cron ? cron.zone() : "";
+    // Before format 7 only the event has the skips, so that the leader can still log them.
+    Schedule stored =
+        FormatFeature.SCHEDULE_SUPERVISION.isIn(writer.meta.format())
+            ? after
+            : withSkips(after, ScheduleSkips.NONE);
+    writer.put(writer.keys.schedule(id), stored.encode().toByteArray());
+    long skipped = before == null ? 0 : after.progress().skipped() - before.progress().skipped();
     writer.events.add(
-        new Applied.ScheduleChanged(id, zone, after.progress().isFailing(), missingQueue(after)));
+        new Applied.ScheduleChanged(id, after.withoutInput(), missingQueue(after), skipped));
+  }
+
+  private static Schedule withSkips(Schedule schedule, ScheduleSkips skips) {
+    return schedule.with(schedule.progress().withSkips(skips));
   }
 
   /** The name of the schedule's queue if that does not exist, otherwise empty. */
@@ -70,7 +79,7 @@ final class ScheduleState {
       writer.batch.delete(writer.keys.scheduleDue(schedule.progress().nextMs(), schedule.id()));
     }
     writer.delete(writer.keys.schedule(schedule.id()));
-    writer.events.add(new Applied.ScheduleChanged(schedule.id(), "", false, ""));
+    writer.events.add(new Applied.ScheduleChanged(schedule.id(), null, "", 0));
   }
 
   void create(Command.CreateSchedule c) {
@@ -122,6 +131,7 @@ final class ScheduleState {
                 existing.createdMs(),
                 after)
             .withQueue(definition.queue())
+            .withRunTimeoutMs(definition.runTimeoutMs())
             .withInputWrites(definition.inputWrites());
     long dueMs = before.nextMs();
     if (keepsTimes || dueMs == Schedule.NEVER || dueMs > writer.clockMs()) {
@@ -130,7 +140,7 @@ final class ScheduleState {
     // The schedule is due under its old timing. A proposal for that time is now stale, so handle it
     // here.
     boolean missed = writer.clockMs() - dueMs > changed.catchUpMs();
-    return missed ? changed.with(after.skipped(1)) : fire(changed, dueMs);
+    return missed ? skipMissed(changed, 1, dueMs, dueMs) : fireOrCountBlocked(changed, dueMs);
   }
 
   private long count() {
@@ -161,7 +171,11 @@ final class ScheduleState {
       return;
     }
     switch (c.action()) {
-      case PAUSE -> put(schedule, schedule.with(progress.pause(true).due(Schedule.NEVER)));
+      case PAUSE ->
+          put(
+              schedule,
+              schedule.with(
+                  progress.pause(true).due(Schedule.NEVER).withSkips(ScheduleSkips.NONE)));
       case RESUME -> {
         if (progress.paused()) {
           Schedule.Progress resumed = progress.pause(false).due(c.nextMs()).versioned(c.version());
@@ -174,7 +188,11 @@ final class ScheduleState {
         for (long timeMs : c.timesMs()) {
           updated = backfill(updated, timeMs);
         }
-        put(schedule, updated);
+        ScheduleSkips skips = updated.progress().skips();
+        boolean isCaughtUp =
+            c.timesMs().contains(skips.lastMissedMs())
+                && updated.progress().skipped() == progress.skipped();
+        put(schedule, isCaughtUp ? withSkips(updated, skips.withoutMissed()) : updated);
       }
     }
     writer.events.add(
@@ -217,8 +235,9 @@ final class ScheduleState {
     put(
         schedule,
         missed
-            ? advancedSchedule.with(advancedSchedule.progress().skipped(1 + d.missedCount()))
-            : fire(advancedSchedule, d.dueMs()));
+            ? skipMissed(
+                advancedSchedule, 1 + d.missedCount(), d.dueMs(), Math.max(d.dueMs(), d.passedMs()))
+            : fireOrCountBlocked(advancedSchedule, d.dueMs()));
   }
 
   /**
@@ -237,6 +256,25 @@ final class ScheduleState {
     if (schedule != null && schedule.progress().nextMs() == r.dueMs()) {
       put(schedule, schedule.with(schedule.progress().due(r.nextMs())));
     }
+  }
+
+  private Schedule skipMissed(Schedule schedule, long count, long firstMs, long lastMs) {
+    Schedule.Progress progress = schedule.progress().skipped(count);
+    return schedule.with(
+        progress.withSkips(progress.skips().plusMissed(count, firstMs, lastMs, writer.clockMs())));
+  }
+
+  /** A due time is blocked if it is skipped, or if an earlier one is still buffered. */
+  private Schedule fireOrCountBlocked(Schedule schedule, long atMs) {
+    Schedule fired = fire(schedule, atMs);
+    Schedule.Progress before = schedule.progress();
+    Schedule.Progress after = fired.progress();
+    boolean isBlocked =
+        after.started() == before.started()
+            && (after.skipped() > before.skipped() || !before.waiting().isEmpty());
+    return isBlocked
+        ? withSkips(fired, after.skips().withBlocked(after.skips().blocked() + 1))
+        : fired;
   }
 
   private Schedule fire(Schedule schedule, long atMs) {
@@ -294,16 +332,26 @@ final class ScheduleState {
     if (writer.info(id) != null) {
       return schedule;
     }
+    long timeoutMs =
+        schedule.runTimeoutMs() > 0 ? schedule.runTimeoutMs() : RunInfo.Origin.NO_DEADLINE;
     RunInfo.Origin origin =
-        RunInfo.Origin.CLIENT.withSchedule(schedule.id()).withHeaders(schedule.headers());
+        RunInfo.Origin.CLIENT
+            .withSchedule(schedule.id())
+            .withHeaders(schedule.headers())
+            .withTimeoutMs(timeoutMs);
     QueueEntry queue = schedule.queue();
     // First remove runs that just ended from their queues, so that they do not cause this one to be
     // rejected.
     queues.releaseEndedRuns();
     if (queue == null) {
-      writer.startRun(id, schedule.type(), schedule.progress().version(), schedule.input(), origin);
+      writer.startRun(
+          id,
+          schedule.type(),
+          schedule.progress().version(),
+          schedule.input(),
+          origin.withDeadlineMs(writer.deadlineMs(timeoutMs, 0)));
     } else if (queues.rejectionReason(queue) == null) {
-      RunInfo.Queued queued = queues.allocateTicket(queue, RunInfo.Origin.NO_DEADLINE);
+      RunInfo.Queued queued = queues.allocateTicket(queue, timeoutMs);
       queues.enqueue(
           writer.createRun(
               id,

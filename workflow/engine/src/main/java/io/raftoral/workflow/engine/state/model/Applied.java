@@ -8,6 +8,7 @@ import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.Schedule;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -102,11 +103,11 @@ public sealed interface Applied {
   /**
    * A schedule was created, changed or deleted.
    *
-   * @param zone its time zone; empty if it has none
-   * @param failing whether its latest runs failed
+   * @param schedule its new state without the input; null if it was deleted
    * @param missingQueue the name of its queue if that does not exist, otherwise empty
+   * @param skipped the number of due times that the change skipped
    */
-  record ScheduleChanged(String id, String zone, boolean failing, String missingQueue)
+  record ScheduleChanged(String id, @Nullable Schedule schedule, String missingQueue, long skipped)
       implements Applied {}
 
   /**
