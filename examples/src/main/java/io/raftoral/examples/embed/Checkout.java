@@ -23,7 +23,8 @@ public class Checkout {
     return receipt;
   }
 
-  @SideEffect(retry = @Retry(attempts = 3, backoff = "1s"))
+  // In an outage, retries for three hours, and then waits for an operator.
+  @SideEffect(timeout = "10s", retry = @Retry(attempts = 30, maxBackoff = "10m", thenWait = true))
   private String charge(Order order) {
     return Bank.charge(order.cents(), Workflow.operationKey());
   }

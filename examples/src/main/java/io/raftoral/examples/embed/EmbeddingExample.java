@@ -19,7 +19,7 @@ public final class EmbeddingExample {
 
   static String checkout(WorkflowContext ctx, Order order) {
     var status = ctx.replicated("status", String.class, "NEW");
-    EffectBody<String> charge = call -> Bank.charge(order.cents(), call.idempotencyKey());
+    EffectBody<String> charge = call -> Bank.charge(order.cents(), call.operationKey());
     String receipt =
         ctx.sideEffect("charge", String.class, charge)
             .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1))) // survives a failover

@@ -7,12 +7,22 @@ import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 import io.raftoral.workflow.annotation.Signal;
 import io.raftoral.workflow.annotation.Update;
 import java.time.Duration;
 
 /** The running example of docs/workflows.md. */
 @DistributedWorkflow(edition = 2)
+@SideEffectDefaults(
+    timeout = "10s",
+    finishOnCancel = true,
+    retry =
+        @Retry(
+            attempts = 30,
+            maxBackoff = "10m",
+            thenWait = true,
+            notOn = CardDeclinedException.class))
 public class Fulfilment {
   public record Order(String id, int cents, String card, String address) {}
 
@@ -51,17 +61,17 @@ public class Fulfilment {
     }
   }
 
-  @SideEffect(timeout = "10s", retry = @Retry(attempts = 5, notOn = CardDeclinedException.class))
+  @SideEffect
   private void charge(Order order, String from) {
     shop.charge(order.id(), order.cents(), from, Workflow.operationKey());
   }
 
-  @SideEffect(timeout = "10s", retry = @Retry(attempts = 100))
+  @SideEffect
   private void refund(String orderId) {
     shop.refundIfCharged(orderId);
   }
 
-  @SideEffect(timeout = "10s", retry = @Retry(attempts = 100))
+  @SideEffect
   private void recall(String orderId) {
     shop.recallIfShipped(orderId);
   }

@@ -8,6 +8,7 @@ import io.raftoral.examples.manual.WorkflowsPage.Reminders;
 import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.simulation.junit.Disaster;
 import io.raftoral.simulation.junit.EffectMoment;
+import io.raftoral.simulation.junit.SimulatedCall;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunStatus;
@@ -99,7 +100,23 @@ class FulfilmentTest {
   }
 
   @Test
+  void anOutageBeyondTheRetriesChargesOnce() {
+    shop.losesReplies = true;
+    var run = cluster.start(Fulfilment::run, "order-42", order);
+    cluster.advance(Duration.ofHours(5));
+    shop.losesReplies = false;
+    cluster.advance(Duration.ofHours(1));
+    assertThat(run.query(Fulfilment::paid)).isFalse();
+
+    cluster.client().retryStep("order-42", "charge");
+
+    assertThat(run.result()).isEqualTo("parcel to home");
+    assertThat(shop.balance()).isEqualTo(1999);
+  }
+
+  @Test
   void aCancellationAtAnyStepLeavesNeitherChargeNorParcel() {
+    shop.latency = Duration.ofMillis(1_500);
     cluster
         .everyStepOf(Fulfilment::run, "order-42", order)
         .withCheck(
@@ -126,11 +143,14 @@ class FulfilmentTest {
   static final class FakeShop implements Fulfilment.Shop {
     private final Map<String, Integer> charges = new HashMap<>();
     boolean shipped;
+    Duration latency = Duration.ZERO;
+    boolean losesReplies;
 
     @Override
     public void charge(String orderId, int cents, String card, String key) {
       if (card.equals("expired")) throw new CardDeclinedException("the card has expired");
-      charges.putIfAbsent(key, cents);
+      SimulatedCall call = SimulatedCall.taking(latency);
+      (losesReplies ? call.withLostReply() : call).run(() -> charges.putIfAbsent(key, cents));
     }
 
     @Override
@@ -141,7 +161,7 @@ class FulfilmentTest {
     @Override
     public String ship(String orderId, String address, String key) {
       if (address.isEmpty()) throw new IllegalArgumentException("no address");
-      shipped = true;
+      SimulatedCall.taking(latency).run(() -> shipped = true);
       return "parcel to " + address;
     }
 

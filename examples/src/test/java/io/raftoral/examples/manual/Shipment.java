@@ -19,7 +19,15 @@ public class Shipment {
     return ship(orderId, address);
   }
 
-  @SideEffect(timeout = "10s", retry = @Retry(attempts = 5))
+  @SideEffect(
+      timeout = "10s",
+      finishOnCancel = true,
+      retry =
+          @Retry(
+              attempts = 30,
+              maxBackoff = "10m",
+              thenWait = true,
+              notOn = IllegalArgumentException.class))
   private String ship(String orderId, String address) {
     return shop.ship(orderId, address, Workflow.operationKey());
   }
