@@ -10,6 +10,7 @@ import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.BranchTurn;
+import io.raftoral.workflow.engine.replica.ContinueAsNew;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -177,7 +178,8 @@ final class SignalDispatcher {
         context.suspension().checkHandler(context.branch(), thrown);
         throw thrown;
       }
-      result = context.toFailure(thrown);
+      result =
+          thrown instanceof ContinueAsNew ? refusedContinuation(thrown) : context.toFailure(thrown);
     } finally {
       scope.runningHandler = null;
     }
@@ -295,6 +297,15 @@ final class SignalDispatcher {
     Object value = context.payloads().decode(what, type, json);
     new StoredValues(context).checkMessage(entry, type, value, json);
     return value;
+  }
+
+  /** Keeps the failure's type, which replicas compare with the answers of earlier releases. */
+  private Result.Failure refusedContinuation(Throwable continuation) {
+    Result.Failure failure = context.toFailure(continuation);
+    return new Result.Failure(
+        failure.type(),
+        "an update cannot continue as new, so the current run stays open with the update's changes; set a field, and continue as new in the entry method",
+        failure.supertypes());
   }
 
   /** Returns whether handlers may run while the current branch waits. */
