@@ -3,19 +3,13 @@ package io.raftoral.simulation.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
-import java.io.IOException;
-import java.io.InputStream;
-import java.lang.classfile.ClassFile;
-import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
-import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Collections;
-import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -36,6 +30,11 @@ class PlantedRecoveryBugsIT {
     /** Makes the calls return false. */
     Change(String className, String method, String callee) {
       this(className, method, callee, code -> code.pop().iconst_0());
+    }
+
+    PatchingLoader.CallPatch toPatch() {
+      return new PatchingLoader.CallPatch(
+          className, method, callee, (code, call) -> after.accept(code.with(call)));
     }
   }
 
@@ -116,7 +115,8 @@ class PlantedRecoveryBugsIT {
       throws ReflectiveOperationException {
     String[] name = test.split("#", -1);
     Class<?> type =
-        new PatchingLoader(changes).loadClass("io.raftoral.simulation.cluster." + name[0]);
+        new PatchingLoader(Stream.of(changes).map(Change::toPatch).toList())
+            .loadClass("io.raftoral.simulation.cluster." + name[0]);
     Constructor<?> constructor = type.getDeclaredConstructor();
     Method method =
         Stream.of(type.getDeclaredMethods())
@@ -134,51 +134,6 @@ class PlantedRecoveryBugsIT {
       return "the bug was not found";
     } catch (InvocationTargetException failed) {
       return String.valueOf(failed.getCause());
-    }
-  }
-
-  private static final class PatchingLoader extends ClassLoader {
-    private final List<Change> changes;
-
-    PatchingLoader(Change... changes) {
-      super(PlantedRecoveryBugsIT.class.getClassLoader());
-      this.changes = List.of(changes);
-    }
-
-    @Override
-    protected synchronized Class<?> loadClass(String name, boolean resolve)
-        throws ClassNotFoundException {
-      if (findLoadedClass(name) != null
-          || !name.matches("io\\.raftoral\\.(workflow|simulation)\\..*")) {
-        return super.loadClass(name, resolve);
-      }
-      try (InputStream in = getResourceAsStream(name.replace('.', '/') + ".class")) {
-        if (in == null) {
-          throw new ClassNotFoundException(name);
-        }
-        byte[] bytes = in.readAllBytes();
-        for (Change change : changes) {
-          bytes = name.endsWith("." + change.className) ? patch(bytes, change) : bytes;
-        }
-        return defineClass(name, bytes, 0, bytes.length);
-      } catch (IOException unreadable) {
-        throw new ClassNotFoundException(name, unreadable);
-      }
-    }
-
-    private static byte[] patch(byte[] bytes, Change change) {
-      return ClassFile.of()
-          .transformClass(
-              ClassFile.of().parse(bytes),
-              ClassTransform.transformingMethodBodies(
-                  method -> method.methodName().stringValue().contains(change.method),
-                  (code, element) -> {
-                    code.with(element);
-                    if (element instanceof InvokeInstruction call
-                        && call.name().equalsString(change.callee)) {
-                      change.after.accept(code);
-                    }
-                  }));
     }
   }
 }

@@ -8,6 +8,7 @@ import io.raftoral.workflow.client.Deadline;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.BackupFile;
+import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -82,20 +83,12 @@ public final class ClusterStepper {
     return points.points().stream().map(Position::new).toList();
   }
 
-  /** Advances until a wall-clock time, unless the condition holds in an idle cluster before. */
-  public boolean advanceUntil(long untilMs, BooleanSupplier done) {
-    long[] checkedIndex = {-1};
-    boolean[] holds = {false};
-    return session.awaitUntil(
-        untilMs,
-        () -> {
-          long committed = session.control().committed();
-          if (!holds[0] && committed != checkedIndex[0] && session.control().isIdle()) {
-            checkedIndex[0] = committed;
-            holds[0] = done.getAsBoolean();
-          }
-          return holds[0];
-        });
+  public void awaitNewestFormat() {
+    session.runFor(
+        Session.WAIT_TIMEOUT,
+        () ->
+            session.control().isIdle()
+                && cluster.engine(session.control().active()).views().format() == Format.NEWEST);
   }
 
   public void awaitExternalCalls() {

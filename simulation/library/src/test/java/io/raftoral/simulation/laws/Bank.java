@@ -24,15 +24,20 @@ public final class Bank {
       TaskType.of("chargeOnWorker", String.class, String.class)
           .withRetry(
               RetryPolicy.exponential(PaymentSource.CHARGE_ATTEMPTS, Duration.ofSeconds(10))
+                  .withMaxBackoff(Duration.ofMinutes(20))
                   .withJitter(0.2)
                   .notOn(List.of(Declined.class)));
 
   public static final TaskType<String, String> REFUND =
       TaskType.of("refundOnWorker", String.class, String.class)
           .withRetry(
-              RetryPolicy.exponential(PaymentSource.REFUND_ATTEMPTS, Duration.ofMinutes(45)));
+              RetryPolicy.exponential(PaymentSource.REFUND_ATTEMPTS, Duration.ofMinutes(45))
+                  .withJitter(0.1));
 
   private static final long KEY_RETENTION_MS = Duration.ofDays(1).toMillis();
+
+  /** Ends an execution in which a bug retries without a backoff. */
+  private static final int MAX_FAULTY_CALLS = 100;
 
   enum Endpoint {
     CHARGE,
@@ -133,8 +138,10 @@ public final class Bank {
     clockMs = newClockMs;
   }
 
-  void onCrash() {
-    calls.forEach(call -> call.callerDied |= call.result == Result.IN_FLIGHT);
+  void onCrash(boolean onlyWorkers) {
+    calls.stream()
+        .filter(call -> !onlyWorkers || call.effect.effect().endsWith("OnWorker"))
+        .forEach(call -> call.callerDied |= call.result == Result.IN_FLIGHT);
   }
 
   public String charge(String item, EffectContext effect) {
@@ -208,7 +215,8 @@ public final class Bank {
     List<Call> earlier = calls.stream().filter(call -> call.endpoint == endpoint).toList();
     for (Incident incident : incidents) {
       int first = incident.firstCall;
-      if (incident.endpoint == endpoint
+      if (earlier.size() < MAX_FAULTY_CALLS
+          && incident.endpoint == endpoint
           && first <= earlier.size()
           && (first == earlier.size()
               || clockMs.getAsLong() < earlier.get(first).sentMs + incident.length.toMillis())) {

@@ -5,35 +5,42 @@ import static io.raftoral.simulation.laws.Execution.MAIN;
 import io.raftoral.simulation.junit.ClusterStepper;
 import io.raftoral.simulation.junit.SimulatedCluster;
 import io.raftoral.simulation.junit.VirtualCluster;
+import io.raftoral.simulation.laws.OutageScenario.Circumstance;
 import io.raftoral.simulation.laws.OutageScenario.Event;
 import io.raftoral.simulation.laws.OutageScenario.Operator;
 import io.raftoral.simulation.laws.OutageScenario.TimedEvent;
 import io.raftoral.simulation.laws.Program.Topology;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.Owners;
+import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
+import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.wire.Format;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /** One execution of a payment program on a fresh cluster, with the operator who attends to it. */
 final class OutageExecution {
   private static final int MAX_RECOVERIES = 2;
 
-  /** Longer than any incident that delays a run. */
-  private static final long HORIZON_MS = Duration.ofDays(30).toMillis();
+  /** Hourly visits outlast every incident. */
+  private static final int MAX_VISITS = 16;
 
   record Run(RunSummary summary, List<HistoryEntry> journal, List<RunWarning> warnings) {
     boolean noted(String note) {
@@ -45,14 +52,30 @@ final class OutageExecution {
   final OutageScenario scenario;
   final Bank bank;
   final Map<OutageRule, String> violations = new EnumMap<>(OutageRule.class);
+  final long startMs;
   List<Run> runs = List.of();
 
+  /** The times at which the operator retried a step of an open run. */
+  final List<Long> retriesMs = new ArrayList<>();
+
+  /** The times at which the operator restarted the main run, or retried it after its end. */
+  final List<Long> recoveriesMs = new ArrayList<>();
+
+  /** The calls that were made before the operator failed a step of their name. */
+  final Set<Bank.Call> givenUp = new HashSet<>();
+
+  /** When all nodes had the current release. */
+  long upgradedMs;
+
   private final VirtualCluster cluster;
-  private final ClusterStepper stepper;
+  private final SimulatedCluster.Builder builder;
+  private ClusterStepper stepper;
   private final RaftoralClient client;
-  private final long startMs;
+
   private final Deque<TimedEvent> events;
   private final List<String> log = new ArrayList<>();
+  private final Set<String> decidedWaits = new HashSet<>();
+  private boolean mixedReleases;
 
   OutageExecution(
       PaymentProgram program, WorkflowType<?, ?> type, Bank bank, OutageScenario scenario) {
@@ -60,7 +83,7 @@ final class OutageExecution {
     this.scenario = scenario;
     this.bank = bank;
     events = new ArrayDeque<>(scenario.events());
-    SimulatedCluster.Builder builder =
+    builder =
         VirtualCluster.of(scenario.topology() == Topology.ONE_NODE ? 1 : 3)
             .owners(
                 scenario.topology() == Topology.THREE_OWNERS ? Owners.EVERY_NODE : Owners.LEADER)
@@ -70,12 +93,27 @@ final class OutageExecution {
       builder.worker(
           worker -> worker.handle(Bank.CHARGE, bank::charge).handle(Bank.REFUND, bank::refund));
     }
+    mixedReleases = scenario.has(Circumstance.MIXED_RELEASES);
+    ClusterStepper.configure(builder, this::configure);
     cluster = builder.open();
     cluster.allowHandlerFailures(MAIN);
     stepper = new ClusterStepper(cluster);
     client = cluster.client();
+    if (program.has(PaymentProgram.Kind.PAY_WITH_QUEUED_REFUND)) {
+      client.queues().put("bank", QueueLimits.atMost(1));
+      client.queues().pause("bank");
+    }
     startMs = cluster.now().toEpochMilli();
     bank.reset(scenario.incidents(), this::nowMs);
+  }
+
+  private EngineConfig configure(EngineConfig config) {
+    return config
+        .withFormat(mixedReleases && config.node().equals("n1") ? Format.SIXTH : Format.NEWEST)
+        .withSleep(
+            scenario.has(Circumstance.EAGER_SLEEP)
+                ? new EngineConfig.Sleep(0, 5_000)
+                : config.sleep());
   }
 
   /** Checks the laws whenever all runs have ended: at first, and after each recovery. */
@@ -89,12 +127,13 @@ final class OutageExecution {
           timeoutMs == Long.MAX_VALUE
               ? StartOptions.DEFAULT
               : StartOptions.DEFAULT.withTimeout(Duration.ofMillis(timeoutMs)));
-      int recoveries = 0;
+      int visits = 0;
       do {
-        awaitEnd();
+        awaitVisit(++visits);
+      } while (visit(visits) && violations.isEmpty());
+      if (!violations.isEmpty()) {
         readRuns();
-        new OutageLaws(this).check();
-      } while (violations.isEmpty() && recoveries++ < MAX_RECOVERIES && recover());
+      }
       cluster.close();
     } catch (AssertionError | RuntimeException stopped) {
       violations.put(OutageRule.RUN_ENDS_WITHOUT_DIVERGING, stopped.toString());
@@ -102,34 +141,124 @@ final class OutageExecution {
     return this;
   }
 
-  private void awaitEnd() {
-    while (!stepper.advanceUntil(
-        startMs + (events.isEmpty() ? HORIZON_MS : events.element().atMs()),
-        () -> client.stream(RunFilter.ALL).allMatch(run -> run.status().ended()))) {
-      if (events.isEmpty()) {
-        readRuns();
-        throw new AssertionError("a run has not ended");
-      }
+  private void awaitVisit(int number) {
+    long visitMs =
+        nowMs() + Duration.ofHours(scenario.has(Circumstance.SLOW_OPERATOR) ? 25 : 1).toMillis();
+    while (!events.isEmpty() && events.element().atMs() < visitMs) {
+      cluster.advance(Duration.ofMillis(events.element().atMs() - nowMs()));
       inject(events.remove().event());
     }
+    cluster.advance(Duration.ofMillis(Math.max(600_000, visitMs - nowMs())));
     stepper.awaitExternalCalls();
+    if (mixedReleases) {
+      log("upgrade");
+      mixedReleases = false;
+      cluster.deployTo(List.of("n1"));
+      stepper.awaitNewestFormat();
+      upgradedMs = nowMs();
+    }
+    if (number == 3 && program.has(PaymentProgram.Kind.PAY_WITH_QUEUED_REFUND)) {
+      client.queues().resume("bank");
+    }
   }
 
-  private void inject(Event event) {
+  /** Returns whether the operator has to come back. */
+  private boolean visit(int number) {
+    List<RunSummary> open =
+        client.stream(RunFilter.ALL).filter(run -> !run.status().ended()).toList();
+    if (open.isEmpty()) {
+      readRuns();
+      new OutageLaws(this).check();
+      return violations.isEmpty() && recoveriesMs.size() < MAX_RECOVERIES && recover();
+    }
+    if (number >= MAX_VISITS) {
+      violations.put(OutageRule.RUN_ENDS_WITHOUT_DIVERGING, open.toString());
+    }
+    if (scenario.has(Circumstance.EAGER_SLEEP)) {
+      stepper.advanceSlowly(Duration.ofMillis(45));
+    }
+    for (RunSummary run : open) {
+      client.describe(run.workflowId()).activities().stream()
+          .filter(
+              each ->
+                  each.kind().equals("retry")
+                      && (each.until() == null || scenario.operator() != Operator.RESTARTS))
+          .findFirst()
+          .ifPresent(wait -> decide(run, wait));
+    }
+    return true;
+  }
+
+  private void decide(RunSummary run, RunActivity wait) {
+    String id = run.workflowId();
+    boolean givesUp = scenario.operator() == Operator.GIVES_UP_ONCE && decidedWaits.isEmpty();
+    List<Bank.Call> calls =
+        bank.calls.stream()
+            .filter(
+                call ->
+                    call.effect.workflowId().equals(id) && call.effect.effect().equals(wait.name()))
+            .toList();
+    long decidedMs = nowMs();
+    log((givesUp ? "fail " : "retry ") + wait.name() + " of " + id);
+    try {
+      if (givesUp) {
+        client.failStep(id, wait.name(), requestId());
+        givenUp.addAll(calls);
+      } else {
+        client.retryStep(id, wait.name(), requestId());
+        retriesMs.add(decidedMs);
+      }
+    } catch (RefusedException refused) {
+      // The wait may just have ended. Otherwise the run stays open, which is a violation.
+      log(refused);
+      return;
+    }
+    if (!decidedWaits.add(id + " " + wait.name() + " " + calls.size())) {
+      violations.put(OutageRule.DECISION_ENDS_THE_WAIT, wait.text());
+    }
+    afterDecision();
+  }
+
+  private void afterDecision() {
+    if (scenario.has(Circumstance.FAILOVER_AFTER_DECISION)) {
+      inject(Event.FAILOVER);
+    } else if (scenario.has(Circumstance.RESTORE_AFTER_DECISION)) {
+      inject(Event.RESTORE);
+    }
+  }
+
+  private String requestId() {
+    return "request" + log.size();
+  }
+
+  private void inject(Event planned) {
+    // A virtual cluster cannot open a backup that has an owner table.
+    Event event =
+        planned == Event.RESTORE && scenario.topology() == Topology.THREE_OWNERS
+            ? Event.FAILOVER
+            : planned;
     log(event);
     try {
       switch (event) {
         case CANCEL -> client.cancel(MAIN, "by the test");
         case TIMEOUT -> {} // a start option
-        case MAIL -> client.signal(MAIN, "mail", "mail" + log.size(), "0");
-        case DELAYED_MAIL -> client.signal(MAIN, "mail", "mail" + log.size(), "300");
+        case MAIL -> client.signal(MAIN, "mail", requestId(), "0");
+        case DELAYED_MAIL -> client.signal(MAIN, "mail", requestId(), "300");
         case FAILOVER -> {
-          bank.onCrash();
+          bank.onCrash(false);
           stepper.failOver(MAIN);
         }
-        case WORKER_CRASH -> cluster.killWorkers();
+        case WORKER_CRASH -> {
+          bank.onCrash(true);
+          cluster.killWorkers();
+        }
+        case RESTORE -> {
+          cluster.leader();
+          bank.onCrash(false);
+          stepper = stepper.restore(builder);
+        }
         case BLACKOUT -> {
-          bank.onCrash();
+          bank.onCrash(false);
           stepper.blackOut(Duration.ofHours(2));
         }
       }
@@ -143,17 +272,34 @@ final class OutageExecution {
   /** Returns whether the operator has started another run. */
   private boolean recover() {
     RunSummary run = client.describe(MAIN).summary();
-    if (run.status() == RunStatus.COMPLETED || scenario.operator() == Operator.LEAVES_IT) {
+    long decidedMs = nowMs();
+    if (run.status() == RunStatus.COMPLETED
+        || !((scenario.operator() != Operator.RESTARTS && retryFailedRun()) || restart(run))) {
       return false;
     }
-    cluster.advance(Duration.ofHours(1));
-    RestartPlan plan = client.restartPlan(MAIN, run.run());
-    if (!plan.warning().isEmpty()) {
-      return false;
-    }
-    log("restart at " + plan.position());
-    client.restart(MAIN, plan.position());
+    recoveriesMs.add(decidedMs);
+    afterDecision();
     return true;
+  }
+
+  private boolean retryFailedRun() {
+    try {
+      log("retry the failed run");
+      client.retryStep(MAIN, "", requestId());
+      return true;
+    } catch (RefusedException refused) {
+      log(refused);
+      return false;
+    }
+  }
+
+  private boolean restart(RunSummary run) {
+    RestartPlan plan = client.restartPlan(MAIN, run.run());
+    if (plan.warning().isEmpty()) {
+      log("restart at " + plan.position());
+      client.restart(MAIN, plan.position(), requestId());
+    }
+    return plan.warning().isEmpty();
   }
 
   private void readRuns() {

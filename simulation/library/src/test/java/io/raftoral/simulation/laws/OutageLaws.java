@@ -3,11 +3,20 @@ package io.raftoral.simulation.laws;
 import io.raftoral.simulation.laws.Bank.Call;
 import io.raftoral.simulation.laws.Bank.Endpoint;
 import io.raftoral.simulation.laws.OutageExecution.Run;
+import io.raftoral.simulation.laws.OutageScenario.Event;
 import io.raftoral.simulation.laws.PaymentProgram.Form;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import java.util.List;
 
 /** Compares the bank's ledger with what the finished runs of an execution claim and report. */
 final class OutageLaws {
+  /** An event may race with a deadline for this long. */
+  private static final long RACE_MS = 100;
+
+  /** Longer than the restores that may coincide with a step. */
+  private static final long MAX_DELAY_MS = 200_000;
+
   private final OutageExecution execution;
   private final Bank bank;
   private final Form form;
@@ -24,6 +33,78 @@ final class OutageLaws {
         .map(call -> call.item)
         .distinct()
         .forEach(this::checkBalance);
+    bank.calls.stream().filter(call -> call.endpoint != Endpoint.MAIL).forEach(this::checkAttempt);
+    execution.runs.forEach(this::checkRun);
+    if (execution.recoveriesMs.isEmpty()) {
+      checkDeadline(execution.scenario.timeOf(Event.TIMEOUT));
+    }
+  }
+
+  private void checkDeadline(long deadlineMs) {
+    for (Run run : execution.runs) {
+      boolean returnedInTime =
+          run.journal().stream()
+              .anyMatch(
+                  entry ->
+                      entry.value().equals("\"returned main\"")
+                          && entry.time().toEpochMilli() - execution.startMs + RACE_MS
+                              < deadlineMs);
+      require(
+          !returnedInTime || run.summary().status() != RunStatus.TIMED_OUT,
+          OutageRule.RETURNED_RUN_DOES_NOT_TIME_OUT,
+          run.summary());
+    }
+    for (Call call : bank.calls) {
+      // A new owner may repeat the attempt that its predecessor was about to make.
+      boolean isNew = call.endpoint == Endpoint.CHARGE && !call.effect.mayHaveBegun();
+      require(
+          !isNew || call.sentMs - RACE_MS < deadlineMs,
+          OutageRule.NO_PAYMENT_STARTS_AFTER_THE_DEADLINE,
+          call);
+    }
+  }
+
+  private void checkAttempt(Call call) {
+    long runStartMs =
+        execution.recoveriesMs.stream().filter(ms -> ms <= call.sentMs).reduce(0L, Math::max);
+    List<Call> sameKey =
+        bank.calls.stream()
+            .filter(other -> other.effect.operationKey().equals(call.effect.operationKey()))
+            .toList();
+    List<Call> attempts =
+        sameKey.stream()
+            .filter(other -> other.sentMs >= runStartMs && other.sentMs <= call.sentMs)
+            .toList();
+    Call first = sameKey.getFirst();
+    // Format 6 does not record that a failure was a rejection.
+    require(
+        first.result != Bank.Result.DECLINED
+            || first.sentMs < execution.upgradedMs
+            || first.callerDied
+            || first.effect.attempt() > 1
+            || first.sentMs >= runStartMs,
+        OutageRule.REJECTED_STEP_GETS_A_NEW_KEY,
+        call);
+    if (call.item.endsWith("total_timeout") && call.endpoint == Endpoint.CHARGE) {
+      require(
+          call.sentMs - attempts.getFirst().sentMs < PaymentSource.TOTAL_TIMEOUT_MS + RACE_MS,
+          OutageRule.NO_ATTEMPT_STARTS_AFTER_THE_TOTAL_TIMEOUT,
+          call);
+    }
+    int round =
+        call.endpoint == Endpoint.CHARGE
+            ? PaymentSource.CHARGE_ATTEMPTS
+            : PaymentSource.REFUND_ATTEMPTS;
+    for (Call last : attempts) {
+      if (last.effect.attempt() % round == 0
+          && last.effect.attempt() < call.effect.attempt()
+          && last.sentMs >= execution.upgradedMs) {
+        require(
+            execution.retriesMs.stream().anyMatch(ms -> ms >= last.sentMs && ms <= call.sentMs),
+            OutageRule.STEP_WAITS_FOR_THE_OPERATOR,
+            call);
+      }
+    }
   }
 
   private void checkBalance(String item) {
@@ -31,12 +112,61 @@ final class OutageLaws {
     int price = item.endsWith("twice") ? 2 : 1;
     String saga = sagaOf(item);
     if (!saga.isEmpty() && !noted("succeeded " + saga)) {
+      checkUnknownOutcome(bank.calls(Endpoint.CHARGE, item).getLast());
       if (balance > 0) {
         checkMissingRefund(item);
       }
     } else {
-      require(balance <= price, OutageRule.ITEM_IS_CHARGED_AT_MOST_ONCE, item);
+      long expired =
+          bank.calls(Endpoint.CHARGE, item).stream()
+              .filter(
+                  call ->
+                      call.keyExpired && isReported(RunWarning.OPERATION_KEY, call.effect.effect()))
+              .count();
+      require(balance <= price + expired, OutageRule.ITEM_IS_CHARGED_AT_MOST_ONCE, item);
       require(balance >= price || !noted("paid " + item), OutageRule.PAID_ITEM_IS_CHARGED, item);
+    }
+  }
+
+  private void checkUnknownOutcome(Call charge) {
+    // A task, or a child on another owner, survives the crash.
+    boolean lostItsNode =
+        charge.callerDied
+            && !charge.item.endsWith("worker")
+            && execution.scenario.topology() != Program.Topology.THREE_OWNERS;
+    if (lostItsNode || charge.fault == Bank.Fault.LATE) {
+      require(
+          isReported(RunWarning.OUTCOME_UNKNOWN, ""),
+          OutageRule.UNKNOWN_OUTCOME_IS_REPORTED,
+          charge);
+    }
+  }
+
+  private void checkRun(Run run) {
+    String id = run.summary().workflowId();
+    if (id.endsWith("refund_in_child")
+        && execution.scenario.timeOf(Event.BLACKOUT) == Long.MAX_VALUE) {
+      long startedMs = run.summary().startedAt().toEpochMilli() - execution.startMs;
+      require(
+          bank.calls(Endpoint.REFUND, id).stream()
+              .anyMatch(call -> Math.abs(call.sentMs - startedMs) < MAX_DELAY_MS),
+          OutageRule.COMPENSATING_CHILD_IS_NOT_DELAYED,
+          id);
+    }
+    if (form == Form.WAITING
+        && run.summary().status() == RunStatus.FAILED
+        && execution.givenUp.isEmpty()
+        && !execution.program.has(PaymentProgram.Kind.PAY_WITH_TOTAL_TIMEOUT)) {
+      require(
+          !run.journal()
+              .getLast()
+              .value()
+              .lines()
+              .findFirst()
+              .orElse("")
+              .contains(Bank.Down.class.getName()),
+          OutageRule.STEP_WAITS_FOR_THE_OPERATOR,
+          id);
     }
   }
 
@@ -45,13 +175,27 @@ final class OutageLaws {
     Call charge = bank.calls(Endpoint.CHARGE, item).getLast();
     if (refunds.isEmpty()) {
       require(false, OutageRule.FAILED_SAGA_IS_REFUNDED, item);
-    } else if (refunds.getLast().result == Bank.Result.PROCESSED) {
-      require(form == Form.PLAIN && isReported(charge), OutageRule.REFUND_FOLLOWS_ITS_CHARGE, item);
-    } else if (refunds.getLast().effect.attempt() < PaymentSource.REFUND_ATTEMPTS) {
-      require(false, OutageRule.RETRYING_REFUND_IS_NOT_ABANDONED, item);
-    } else {
-      require(isReported(refunds.getLast()), OutageRule.FAILED_SAGA_IS_REFUNDED, item);
+      return;
     }
+    Call refund = refunds.getLast();
+    if (refund.result == Bank.Result.PROCESSED) {
+      require(
+          form == Form.PLAIN && isReported(RunWarning.OUTCOME_UNKNOWN, charge.effect.effect()),
+          OutageRule.REFUND_FOLLOWS_ITS_CHARGE,
+          item);
+      return;
+    }
+    if (!execution.givenUp.contains(refund)) {
+      require(
+          refund.effect.attempt() >= PaymentSource.REFUND_ATTEMPTS,
+          OutageRule.RETRYING_REFUND_IS_NOT_ABANDONED,
+          item);
+      require(form != Form.WAITING, OutageRule.STEP_WAITS_FOR_THE_OPERATOR, item);
+    }
+    require(
+        isReported(RunWarning.COMPENSATION_INCOMPLETE, ""),
+        OutageRule.FAILED_SAGA_IS_REFUNDED,
+        item);
   }
 
   /** Returns the tag of the innermost saga of the run that pays for an item, or an empty string. */
@@ -60,10 +204,10 @@ final class OutageLaws {
     return saga > item.lastIndexOf("child/") ? item.substring(0, saga) + "saga" : "";
   }
 
-  private boolean isReported(Call call) {
+  private boolean isReported(String kind, String step) {
     return execution.runs.stream()
         .flatMap(run -> run.warnings().stream())
-        .anyMatch(warning -> warning.message().contains(call.effect.effect()));
+        .anyMatch(warning -> warning.kind().equals(kind) && warning.message().contains(step));
   }
 
   /** Whether the latest run of a workflow has recorded a note. */

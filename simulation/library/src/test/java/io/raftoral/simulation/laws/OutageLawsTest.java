@@ -22,12 +22,10 @@ import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class OutageLawsTest {
-  /** The rules that the engine is known to violate. */
-  private static final Set<OutageRule> EXPECTED_FAILURES =
-      Set.of(OutageRule.ITEM_IS_CHARGED_AT_MOST_ONCE);
-
   private final Path directory;
 
   OutageLawsTest(@TempDir Path directory) {
@@ -35,58 +33,70 @@ class OutageLawsTest {
   }
 
   @Test
-  void theSearchFindsTheExpectedFailures() {
+  void sampledPaymentsAreRightOrReported() {
+    assertThat(new OutageSearch(directory).violations(LongStream.rangeClosed(1, 10).boxed()))
+        .isEmpty();
+  }
+
+  @Test
+  void thePlantedBugsStillApply() throws ClassNotFoundException {
+    assertThat(PlantedOutageBug.plantAll()).isNotNull();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Form.class)
+  void aChargeLandsAfterItsRefundOnlyWithoutFinishOnCancel(Form form) {
     assertThat(
-            OutageSearch.violations(LongStream.rangeClosed(1, 50).boxed().toList(), directory)
-                .map(OutageSearch.Violation::rule)
-                .filter(EXPECTED_FAILURES::contains)
-                .distinct()
-                .limit(EXPECTED_FAILURES.size()))
-        .containsExactlyInAnyOrderElementsOf(EXPECTED_FAILURES);
+            execute(
+                    form,
+                    SAGA.of(PAY.of()),
+                    Operator.RESTARTS,
+                    new Incident(Endpoint.CHARGE, 0, Fault.SLOW, Duration.ZERO),
+                    new TimedEvent(Event.CANCEL, 700))
+                .getFirst()
+                .overtaken)
+        .isEqualTo(form == Form.PLAIN);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Operator.class)
+  void aChargeWhoseRepliesWereLostIsRepeatedOnlyWithItsKey(Operator operator) {
+    assertThat(
+            execute(
+                Form.PLAIN,
+                PAY.of(),
+                operator,
+                new Incident(Endpoint.CHARGE, 0, Fault.LOST_REPLY, Duration.ofMinutes(2))))
+        .hasSize(PaymentSource.CHARGE_ATTEMPTS + (operator == Operator.RESTARTS ? 0 : 1))
+        .filteredOn(call -> call.result == Bank.Result.PROCESSED)
+        .hasSize(1);
   }
 
   @Test
-  void aSagaIsCancelledDuringASlowCharge() {
-    check(
-        OutageRule.REFUND_FOLLOWS_ITS_CHARGE,
-        SAGA.of(PAY.of()),
-        new Incident(Endpoint.CHARGE, 0, Fault.SLOW, Duration.ZERO),
-        new TimedEvent(Event.CANCEL, 700));
+  void aTimedOutSagaRefundsAfterAnOutageOfEightyMinutes() {
+    assertThat(
+            execute(
+                Form.PLAIN,
+                SAGA.of(PAY.of(), SLEEP.of()),
+                Operator.RESTARTS,
+                new Incident(Endpoint.REFUND, 0, Fault.DOWN, Duration.ofMinutes(80)),
+                new TimedEvent(Event.TIMEOUT, 5_000)))
+        .anyMatch(call -> call.endpoint == Endpoint.REFUND && call.result == Bank.Result.PROCESSED);
   }
 
-  @Test
-  void aRunIsRestartedAfterEveryReplyWasLost() {
-    check(
-        OutageRule.ITEM_IS_CHARGED_AT_MOST_ONCE,
-        PAY.of(),
-        new Incident(Endpoint.CHARGE, 0, Fault.LOST_REPLY, Duration.ofMinutes(2)));
-  }
-
-  @Test
-  void aSagaTimesOutWhileRefundsAreDownForEightyMinutes() {
-    check(
-        OutageRule.RETRYING_REFUND_IS_NOT_ABANDONED,
-        SAGA.of(PAY.of(), SLEEP.of()),
-        new Incident(Endpoint.REFUND, 0, Fault.DOWN, Duration.ofMinutes(80)),
-        new TimedEvent(Event.TIMEOUT, 5_000));
-  }
-
-  private void check(OutageRule rule, Step main, Incident incident, TimedEvent... events) {
-    PaymentProgram program = new PaymentProgram(Form.PLAIN, List.of(main));
+  /** Checks the laws on one execution, and returns its calls. */
+  private List<Bank.Call> execute(
+      Form form, Step main, Operator operator, Incident incident, TimedEvent... events) {
+    PaymentProgram program = new PaymentProgram(form, List.of(main));
     Bank bank = new Bank();
     Class<?> compiled =
         Builds.compile(List.of(PaymentSource.render(program)), directory).getFirst();
     OutageScenario scenario =
         new OutageScenario(
-            Topology.ONE_NODE, List.of(incident), List.of(events), Operator.RESTARTS);
+            Topology.ONE_NODE, Set.of(), List.of(incident), List.of(events), operator);
     OutageExecution execution =
         new OutageExecution(program, WorkflowType.of(compiled, bank), bank, scenario).run();
-    execution
-        .violations
-        .keySet()
-        .removeIf(other -> other != rule && EXPECTED_FAILURES.contains(other));
-    assertThat(execution.violations.keySet())
-        .as("%s%n%s", execution.violations, execution)
-        .isEqualTo(EXPECTED_FAILURES.contains(rule) ? Set.of(rule) : Set.of());
+    assertThat(execution.violations).as("%s", execution).isEmpty();
+    return bank.calls;
   }
 }

@@ -7,12 +7,29 @@ import io.raftoral.simulation.laws.Program.Topology;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 
 /** What happens to the bank and the cluster while a payment program runs. */
 record OutageScenario(
-    Topology topology, List<Incident> incidents, List<TimedEvent> events, Operator operator) {
+    Topology topology,
+    Set<Circumstance> circumstances,
+    List<Incident> incidents,
+    List<TimedEvent> events,
+    Operator operator) {
+
+  enum Circumstance {
+    /** A waiting run releases its threads at once. */
+    EAGER_SLEEP,
+    /** One node announces format 6, until the operator first visits. */
+    MIXED_RELEASES,
+    /** The operator visits once a day instead of hourly, so keys expire. */
+    SLOW_OPERATOR,
+    FAILOVER_AFTER_DECISION,
+    RESTORE_AFTER_DECISION
+  }
 
   enum Event {
     CANCEL,
@@ -23,6 +40,8 @@ record OutageScenario(
     DELAYED_MAIL,
     FAILOVER,
     WORKER_CRASH,
+    /** The cluster is restored from a current backup. */
+    RESTORE,
     /** All nodes are down for two hours. */
     BLACKOUT
   }
@@ -30,11 +49,14 @@ record OutageScenario(
   /** An event, at a time since the start. */
   record TimedEvent(Event event, long atMs) {}
 
-  /** What an operator does about a run that has not completed. */
+  /** What an operator does about a failed run. Every operator retries a step that waits. */
   enum Operator {
     /** Restarts it at the suggested point, unless that comes with a warning. */
     RESTARTS,
-    LEAVES_IT
+    /** Retries its step, and restarts it only if that is refused. Also cuts backoffs short. */
+    RETRIES,
+    /** Like {@link #RETRIES}, but fails the first step that is waiting or in a backoff. */
+    GIVES_UP_ONCE
   }
 
   /** Returns a scenario without events. */
@@ -65,40 +87,49 @@ record OutageScenario(
         random.nextInt(12) > 0
             ? Topology.ONE_NODE
             : pick(random, Topology.THREE_NODES, Topology.THREE_NODES, Topology.THREE_OWNERS);
-    return new OutageScenario(topology, incidents, List.of(), pick(random, Operator.values()));
+    Set<Circumstance> circumstances = EnumSet.allOf(Circumstance.class);
+    circumstances.removeIf(each -> random.nextInt(each == Circumstance.EAGER_SLEEP ? 3 : 8) > 0);
+    return new OutageScenario(
+        topology, circumstances, incidents, List.of(), pick(random, Operator.values()));
   }
 
   /** Adds one or two events around the calls that an execution of this scenario has made. */
   OutageScenario withEvents(SplittableRandom random, List<Bank.Call> calls) {
-    long atMs = 0;
-    if (!calls.isEmpty()) {
-      // Later calls are mostly retries.
-      Bank.Call call = calls.get(random.ints(2, 0, calls.size()).min().orElseThrow());
-      long middleMs = (call.sentMs + call.dueMs()) / 2;
-      atMs =
-          pick(
-              random,
-              call.sentMs - 5_000,
-              call.sentMs - 1,
-              middleMs,
-              middleMs,
-              middleMs,
-              call.dueMs(),
-              call.dueMs() + 5_000);
-    }
+    SplittableRandom timing = random.split();
+    long atMs = calls.isEmpty() ? 1 : Math.max(1, timeAround(timing, calls));
     List<TimedEvent> all = new ArrayList<>(events);
-    Event first = pick(random, Event.values());
-    Event stop = pick(random, Event.CANCEL, Event.TIMEOUT, Event.TIMEOUT);
-    atMs = Math.max(1, atMs);
-    if (first != Event.CANCEL && first != Event.TIMEOUT) {
-      all.add(new TimedEvent(first, atMs));
-      atMs += pick(random, 2, 2, 30_000, 400_000);
-    }
-    if (all.size() == events.size() || random.nextInt(4) > 0) {
+    Event other = random.nextInt(6) == 0 ? Event.BLACKOUT : pick(random, Event.values());
+    Event stop = pick(random, Event.CANCEL, Event.TIMEOUT);
+    if (other == Event.CANCEL || other == Event.TIMEOUT || random.nextInt(5) == 0) {
+      all.add(new TimedEvent(other, atMs));
+    } else if (random.nextInt(3) == 0) {
       all.add(new TimedEvent(stop, atMs));
+      all.add(new TimedEvent(other, atMs + 50));
+    } else {
+      all.add(new TimedEvent(other, atMs));
+      all.add(new TimedEvent(stop, atMs + pick(random, 2, 30_000, 200_000, 400_000)));
     }
     all.sort(Comparator.comparingLong(TimedEvent::atMs));
-    return new OutageScenario(topology, incidents, all, operator);
+    return new OutageScenario(topology, circumstances, incidents, all, operator);
+  }
+
+  private static long timeAround(SplittableRandom random, List<Bank.Call> calls) {
+    // Later calls are mostly retries.
+    Bank.Call call = calls.get(random.ints(2, 0, calls.size()).min().orElseThrow());
+    long middleMs = (call.sentMs + call.dueMs()) / 2;
+    return pick(
+        random,
+        call.sentMs - 5_000,
+        call.sentMs - 1,
+        middleMs,
+        middleMs,
+        middleMs,
+        call.dueMs(),
+        call.dueMs() + 5_000);
+  }
+
+  boolean has(Circumstance circumstance) {
+    return circumstances.contains(circumstance);
   }
 
   /** Returns the time of the first such event, or {@code Long.MAX_VALUE}. */

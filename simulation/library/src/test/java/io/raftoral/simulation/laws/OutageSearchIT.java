@@ -16,7 +16,8 @@ class OutageSearchIT {
   @Timeout(value = 6, unit = TimeUnit.HOURS)
   void generatedPaymentsAreRightOrReported(@TempDir Path directory) {
     List<String> failures = new ArrayList<>();
-    OutageSearch.violations(Programs.seeds("1..25"), directory)
+    new OutageSearch(directory)
+        .violations(Programs.seeds("1..25").stream())
         .forEach(
             violation -> {
               System.out.println(violation);

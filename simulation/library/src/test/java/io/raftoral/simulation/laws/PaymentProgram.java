@@ -33,6 +33,8 @@ record PaymentProgram(Form form, List<Step> main) {
     /** A child pays after a timer, and its parent refunds. */
     PAY_IN_CHILD(3, 0),
     PAY_WITH_REFUND_IN_CHILD(2, 0),
+    /** The refund needs a permit from a queue that is paused for hours. */
+    PAY_WITH_QUEUED_REFUND(1, 0),
     SLEEP(3, 0),
     THROW(1, 0),
     SAGA(4, 1),
@@ -69,7 +71,7 @@ record PaymentProgram(Form form, List<Step> main) {
   /** Returns a program of up to six statements. Half of the programs are one saga. */
   static PaymentProgram of(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    Form form = Form.PLAIN;
+    Form form = Form.values()[Math.floorMod(seed, Form.values().length)];
     List<Step> block;
     do {
       block = block(random, random.nextInt(1, 6));

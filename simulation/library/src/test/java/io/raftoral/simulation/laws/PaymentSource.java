@@ -64,6 +64,10 @@ final class PaymentSource {
           void refund(String item) { bank.refund(item, Workflow.effect()); }
           """,
           """
+          @SideEffect($TIMEOUT, limit = "bank", retry = @Retry($REFUND_RETRY$WAIT))
+          void refundInQueue(String item) { bank.refund(item, Workflow.effect()); }
+          """,
+          """
           void chargeOnWorker(String item) { Workflow.task(Bank.CHARGE, item)$TASK_OPTIONS$TASK_FINISH.call(); }
           """,
           """
@@ -92,17 +96,16 @@ final class PaymentSource {
         .replace("$TOTAL", "" + TOTAL_TIMEOUT_MS)
         .replace(
             "$CHARGE_RETRY",
-            "attempts = " + CHARGE_ATTEMPTS + ", backoff = \"10s\", notOn = Declined.class")
+            "attempts = "
+                + CHARGE_ATTEMPTS
+                + ", backoff = \"10s\", maxBackoff = \"20m\", notOn = Declined.class")
         .replace("$REFUND_RETRY", "attempts = " + REFUND_ATTEMPTS + ", backoff = \"45m\"")
         .replace("$FINISH", finishes ? ", finishOnCancel = true" : "")
         .replace("$WAIT", waits ? ", thenWait = true" : "")
         .replace("$TASK_FINISH", finishes ? ".withFinishOnCancel()" : "")
         .replace(
             "$TASK_OPTIONS",
-            ".withTimeout(Duration.ofMillis("
-                + TIMEOUT_MS
-                + "))"
-                + (waits ? ".withThenWait()" : ""));
+            ".withTimeout(Duration.ofMillis(" + TIMEOUT_MS + "))" + (waits ? ".thenWait()" : ""));
   }
 
   /** {@code saga} is the tag of the innermost saga of the same run, or empty. */
@@ -125,6 +128,7 @@ final class PaymentSource {
       case PAY_WITH_TOTAL_TIMEOUT -> pay(saga, "chargeInTime(@);", "refund(@);");
       case PAY_IN_CHILD -> pay(saga, child(tag, SLEEP + "charge(root);\n"), "refund(@);");
       case PAY_WITH_REFUND_IN_CHILD -> pay(saga, "charge(@);", child(tag, "refund(root);\n"));
+      case PAY_WITH_QUEUED_REFUND -> pay(saga, "charge(@);", "refundInQueue(@);");
       case SLEEP -> SLEEP;
       case THROW -> "if (!root.isEmpty()) throw new Declined(@);";
       case SAGA ->
