@@ -681,6 +681,17 @@ task('A task without a worker leads from the overview to the tasks, the workers 
 });
 
 task(
+  'A schedule shows its warnings, also in the list',
+  async page => {
+    await sees(page, 'nightly-report missed 1 due time');
+    await page.locator('td.id a').first().click();
+    await sees(page, 'run timeout');
+    await sees(page, 'nightly-report missed 1 due time');
+  },
+  '#/schedules',
+);
+
+task(
   'A schedule says that its queue does not exist',
   async page => {
     await sees(page, 'queue reports does not exist: every run is skipped');
@@ -704,7 +715,7 @@ task(
     await page.getByLabel('Cron expression (minute').fill('30 7 * * *');
     await page.getByRole('button', { name: 'Save', exact: true }).click();
     await sees(page, 'The schedule was updated');
-    assert.match(double.changes.at(-1)!, /^PUT .*"input":{"region":"north"}.*"queue":{"name":"reports","priority":5}.*"cron":"30 7 \* \* \*"/);
+    assert.match(double.changes.at(-1)!, /^PUT .*"input":{"region":"north"}.*"runTimeoutMs":7200000.*"queue":{"name":"reports","priority":5}.*"cron":"30 7 \* \* \*"/);
   },
   '#/schedule/nightly-report',
 );

@@ -150,6 +150,7 @@ export function ScheduleDialog({ schedule, onClose }: { schedule?: Schedule & { 
     overlap: JSON.stringify(overlap),
     // Preserve the options that the form does not show.
     catchUpMs: schedule === undefined ? undefined : String(schedule.catchUpMs),
+    runTimeoutMs: schedule?.runTimeoutMs?.toString(),
     headers: schedule?.headers === undefined ? undefined : JSON.stringify(schedule.headers),
     queue: schedule?.queue === undefined ? undefined : JSON.stringify(schedule.queue),
     ...(byCron ? { cron: JSON.stringify(cron), zone: JSON.stringify(zone) } : { everyMs: String(everyMs) }),

@@ -24,6 +24,22 @@ function useStarts(): number {
   return useTopic('statistics')?.total ?? 0;
 }
 
+/** Shows the warnings of schedules that have missed due times or are held up. */
+function Warnings({ schedules }: { schedules: Pick<Schedule, 'schedule' | 'warnings'>[] }): JSX.Element | null {
+  const warnings = schedules.flatMap(one => (one.warnings ?? []).map(message => one.schedule + ' ' + message));
+  return warnings.length === 0 ? null : (
+    <section class="notice" aria-label="Warnings">
+      <ul class="plain">
+        {warnings.map(message => (
+          <li key={message}>
+            <strong>Warning:</strong> <Text value={message} max={1_000} />
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
 export function Schedules(): JSX.Element {
   const mayAct = useMayAct();
   const list = useLoad('schedules', signal => get<ScheduleList>(['schedules'], { upcoming: 1 }, signal), useStarts());
@@ -40,6 +56,7 @@ export function Schedules(): JSX.Element {
         )}
       </div>
       <ProblemNotice problem={list.problem} onRetry={list.reload} />
+      <Warnings schedules={list.data?.schedules ?? []} />
       {list.data === null ? (
         list.problem === null && <Loading />
       ) : list.data.schedules.length === 0 ? (
@@ -214,6 +231,7 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
           </a>
         </span>
         <span>{timing(schedule)}</span>
+        {schedule.runTimeoutMs !== undefined && <span>run timeout {duration(schedule.runTimeoutMs)}</span>}
         {schedule.queue !== undefined && <ScheduleQueue name={schedule.queue.name} skipped={schedule.skipped} />}
         <span>
           {count(schedule.started)} started, {count(schedule.skipped)} skipped
@@ -221,6 +239,7 @@ export function ScheduleView({ route }: { route: Route }): JSX.Element {
         </span>
       </p>
       <ProblemNotice problem={loaded.problem} />
+      <Warnings schedules={[schedule]} />
       <div class="halves">
         <section>
           <h2>Upcoming runs</h2>

@@ -302,6 +302,8 @@ export function schedules(): Schedule[] {
     type: 'sales-report',
     overlap: 'SKIP',
     catchUpMs: HOUR,
+    runTimeoutMs: 2 * HOUR,
+    warnings: nextInMs === null ? [] : ['missed 1 due time at 2026-12-01T05:00:00Z, because no run could start within the catch-up window'],
     createdAt: iso(BEGIN - 30 * 24 * HOUR),
     paused: nextInMs === null,
     nextAt: nextInMs === null ? null : iso(BEGIN + nextInMs),

@@ -859,7 +859,7 @@ class HttpApiTest {
     assertThat(console.send("PUT", "/schedules/" + id, body).status()).isEqualTo(200);
     assertThat(console.get("/schedules/" + id + "?upcoming=3").json().get("upcoming")).hasSize(3);
     String hourly =
-        "{\"type\": \"purchase\", \"input\": {\"item\": \"x\", \"cents\": 1}, \"everyMs\": 3600000, \"headers\": {\"tenant\": \"blue\"}}";
+        "{\"type\": \"purchase\", \"input\": {\"item\": \"x\", \"cents\": 1}, \"everyMs\": 3600000, \"runTimeoutMs\": 5000, \"headers\": {\"tenant\": \"blue\"}}";
     assertThat(console.send("PUT", "/schedules/" + id, hourly).status()).isEqualTo(409);
     assertThat(console.send("PUT", "/schedules/" + id + "?replace=false", hourly).status())
         .isEqualTo(409);
@@ -869,10 +869,11 @@ class HttpApiTest {
                 .json()
                 .get("command")
                 .asString())
-        .contains("--header=tenant=blue --replace");
+        .contains("--run-timeout=5000ms --header=tenant=blue --replace");
     assertThat(console.get("/schedules/" + id).json().has("everyMs")).isFalse();
     assertThat(console.send("PUT", "/schedules/" + id + "?replace=true", hourly).status())
         .isEqualTo(200);
+    assertThat(console.get("/schedules/" + id).json().get("runTimeoutMs").asInt()).isEqualTo(5000);
     assertThat(console.get("/schedules/" + id).json().at("/headers/tenant").asString())
         .isEqualTo("blue");
     assertThat(console.send("PUT", "/schedules/" + id + "?replace=true", body).status())
