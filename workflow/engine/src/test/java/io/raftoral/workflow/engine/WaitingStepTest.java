@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine;
 
+import io.raftoral.workflow.RunActivity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -127,6 +128,8 @@ class WaitingStepTest {
     cluster.run(rules.type(this::order));
     cluster.racing.cancel();
     assertThat(waiting()).containsExactly("1 refund");
+cluster.racing.nodes.runtime.pass(Duration.ofHours(2).toMillis());
+assertThat(cluster.racing.finish().activities()).map(RunActivity::kind).containsExactly("retry");
     assertThatThrownBy(() -> cluster.client.failStep("w", "charge"))
         .hasMessageContaining("the waiting steps are [refund]");
 

@@ -384,7 +384,11 @@ public final class RunFinder {
     if (cancelledMs == 0 || clock.nowMs() - cancelledMs < CLEANUP_MS) {
       return activities;
     }
-    String advice =
+    if (activities.stream().anyMatch(each -> each.kind().equals("retry") && each.until() == null)) {
+ // Its compensation waits for an operator, who must not be advised to terminate it.
+ return activities;
+}
+String advice =
         "the run is still open an hour after its cancellation; if its code swallows that, terminate it, and use edition 2 or, for a child, ParentClosePolicy.TERMINATE";
     RunActivity overdue =
         new RunActivity(
