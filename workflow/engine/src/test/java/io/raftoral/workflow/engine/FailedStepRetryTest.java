@@ -302,11 +302,14 @@ class FailedStepRetryTest {
     assertThat(cluster.warnings()).singleElement().asString().contains("older than 24 hours");
   }
 
-@Test
-void aStepThatHasMovedIntoAForkGetsAWarning() {
- cluster.run(calling("charge", 1));
- cluster.racing.deployed.deploy(Rules.EDITION_2.type((context, _) -> context.all(List.of("charge"), name -> call(context, name)).toString()));
- assertRetryBooks("charge", "charge");
- assertThat(cluster.warnings()).singleElement().asString().contains("in another branch");
-}
+  @Test
+  void aStepThatHasMovedIntoAForkGetsAWarning() {
+    cluster.run(calling("charge", 1));
+    cluster.racing.deployed.deploy(
+        Rules.EDITION_2.type(
+            (context, _) ->
+                context.all(List.of("charge"), name -> call(context, name)).toString()));
+    assertRetryBooks("charge", "charge");
+    assertThat(cluster.warnings()).singleElement().asString().contains("in another branch");
+  }
 }

@@ -1,12 +1,12 @@
 package io.raftoral.workflow.engine;
 
-import io.raftoral.workflow.RunActivity;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowContext;
@@ -128,8 +128,10 @@ class WaitingStepTest {
     cluster.run(rules.type(this::order));
     cluster.racing.cancel();
     assertThat(waiting()).containsExactly("1 refund");
-cluster.racing.nodes.runtime.pass(Duration.ofHours(2).toMillis());
-assertThat(cluster.racing.finish().activities()).map(RunActivity::kind).containsExactly("retry");
+    cluster.racing.nodes.runtime.pass(Duration.ofHours(2).toMillis());
+    assertThat(cluster.racing.finish().activities())
+        .map(RunActivity::kind)
+        .containsExactly("retry");
     assertThatThrownBy(() -> cluster.client.failStep("w", "charge"))
         .hasMessageContaining("the waiting steps are [refund]");
 

@@ -251,7 +251,8 @@ final class EffectAttempt<T extends @Nullable Object> {
       branch
           .journal()
           .annotateNext(EntryNotes.newBuilder().setInheritedKey(operationKey()).build());
-    } else { warnIfKeyIsLost();
+    } else {
+      warnIfKeyIsLost();
     }
     String write =
         options.body() instanceof ExceptionRebuilder woven ? woven.unrecordedWrite() : null;
@@ -262,13 +263,27 @@ final class EffectAttempt<T extends @Nullable Object> {
   }
 
   private void warnIfKeyIsLost() {
- InheritedKey lost = inherited == null ? context.inheritedKeys().movedTo(branch.path(), options.name()) : inherited;
- if (lost != null) {
-  context.warn(RunWarning.OUTCOME_UNKNOWN, "the retry of step " + lost.getEffect() + " has a new operation key, because the code now calls " + options.name() + (options.name().equals(lost.getEffect()) ? " with other arguments or in another branch" : " in its place") + "; check whether the call with key " + lost.getKey() + " took effect");
- }
-}
+    InheritedKey lost =
+        inherited == null
+            ? context.inheritedKeys().movedTo(branch.path(), options.name())
+            : inherited;
+    if (lost != null) {
+      context.warn(
+          RunWarning.OUTCOME_UNKNOWN,
+          "the retry of step "
+              + lost.getEffect()
+              + " has a new operation key, because the code now calls "
+              + options.name()
+              + (options.name().equals(lost.getEffect())
+                  ? " with other arguments or in another branch"
+                  : " in its place")
+              + "; check whether the call with key "
+              + lost.getKey()
+              + " took effect");
+    }
+  }
 
-/** Calls the handler of a signal or update that was received before the outcome. */
+  /** Calls the handler of a signal or update that was received before the outcome. */
   private void handleSignal(Outcome.Received received) {
     try {
       branch.scope().runHandlerDuringEffect(() -> context.signals().handle(received));

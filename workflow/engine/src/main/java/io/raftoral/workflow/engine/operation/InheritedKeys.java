@@ -43,11 +43,20 @@ final class InheritedKeys {
   }
 
   /** Returns the unused key of a step that has been moved into or out of a fork, or null. */
-@Nullable InheritedKey movedTo(BranchPath branch, String effect) {
- return unused.isEmpty() ? null : unused.entrySet().stream().filter(each -> each.getValue().getEffect().equals(effect) && each.getKey().path().size() != branch.path().size()).min(Map.Entry.comparingByKey()).map(Map.Entry::getValue).orElse(null);
-}
+  @Nullable InheritedKey movedTo(BranchPath branch, String effect) {
+    return unused.isEmpty()
+        ? null
+        : unused.entrySet().stream()
+            .filter(
+                each ->
+                    each.getValue().getEffect().equals(effect)
+                        && each.getKey().path().size() != branch.path().size())
+            .min(Map.Entry.comparingByKey())
+            .map(Map.Entry::getValue)
+            .orElse(null);
+  }
 
-/** Whether a call has the name and the arguments of the one that used the key. */
+  /** Whether a call has the name and the arguments of the one that used the key. */
   static boolean matches(InheritedKey key, EffectOptions<?> call) {
     ArgumentFingerprints arguments = call.argumentFingerprints();
     return key.getEffect().equals(call.name())

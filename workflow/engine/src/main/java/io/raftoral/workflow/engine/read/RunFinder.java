@@ -385,10 +385,10 @@ public final class RunFinder {
       return activities;
     }
     if (activities.stream().anyMatch(each -> each.kind().equals("retry") && each.until() == null)) {
- // Its compensation waits for an operator, who must not be advised to terminate it.
- return activities;
-}
-String advice =
+      // Its compensation waits for an operator, who must not be advised to terminate it.
+      return activities;
+    }
+    String advice =
         "the run is still open an hour after its cancellation; if its code swallows that, terminate it, and use edition 2 or, for a child, ParentClosePolicy.TERMINATE";
     RunActivity overdue =
         new RunActivity(
