@@ -13,6 +13,8 @@ image:
 tls:
   # An existing Secret with ca.pem, client.pem, client.key, and NAME.pem and NAME.key for each node.
   secretName: ""
+  # Whether that Secret also has raftoral-identities, which maps existing certificates (see docs/tls.md).
+  identities: false
   # Uses plaintext. Anyone who can reach the node port can then impersonate a member.
   insecure: false
 

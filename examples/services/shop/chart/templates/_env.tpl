@@ -43,6 +43,9 @@
 - { name: SPRING_SSL_BUNDLE_PEM_RAFTORAL_KEYSTORE_PRIVATEKEY, value: "file:/secrets/tls/{{ $identity }}.key" }
 - { name: SPRING_SSL_BUNDLE_PEM_RAFTORAL_TRUSTSTORE_CERTIFICATE, value: "file:/secrets/tls/ca.pem" }
 - { name: SPRING_SSL_BUNDLE_PEM_RAFTORAL_RELOADONUPDATE, value: "true" }
+{{- if $values.tls.identities }}
+- { name: RAFTORAL_SSL_IDENTITIES, value: /secrets/tls/raftoral-identities }
+{{- end }}
 {{- else }}
 - { name: RAFTORAL_INSECURE, value: "true" }
 {{- end }}

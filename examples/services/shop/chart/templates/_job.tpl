@@ -75,6 +75,9 @@ spec:
           {{- range list "ca.pem" (print $values.jobs.certificate ".pem") (print $values.jobs.certificate ".key") }}
           - { key: {{ . }}, path: {{ . }} }
           {{- end }}
+          {{- if $values.tls.identities }}
+          - { key: raftoral-identities, path: raftoral-identities }
+          {{- end }}
     {{- end }}
     {{- if ne .job "members" }}
     - { name: backups, persistentVolumeClaim: { claimName: {{ $values.backup.claimName | quote }} } }

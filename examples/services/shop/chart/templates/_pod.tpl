@@ -89,6 +89,9 @@ spec:
         {{- /* Workers get no node keys, and no pod gets the CA's key if the Secret contains it. */}}
         items:
           - { key: ca.pem, path: ca.pem }
+          {{- if $values.tls.identities }}
+          - { key: raftoral-identities, path: raftoral-identities }
+          {{- end }}
           {{- if $node }}
           {{- range $i := until 7 }}
           {{- $name := printf "%s-%d" $.root.Release.Name $i }}
