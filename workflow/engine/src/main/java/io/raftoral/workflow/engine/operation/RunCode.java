@@ -194,7 +194,7 @@ public final class RunCode implements RunProgram {
               && !branch.incarnation().wasCutShort();
       if (!continues && !completes && info.origin().onParentClose().isCancelledWithParent()) {
         // The parent may be about to compensate this run's steps.
-        branch.scope().unsettledSteps().warnAboutEffects(branch.incarnation());
+        branch.scope().unsettledSteps().warnAboutEffects(branch.incarnation()::warn);
       }
       Outcome.Ended storedEnd =
           logAndConvertEnd(

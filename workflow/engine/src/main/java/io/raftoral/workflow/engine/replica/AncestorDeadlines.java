@@ -5,8 +5,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,52 +17,34 @@ final class AncestorDeadlines {
   /** Bounds the reads per child, which would otherwise be quadratic in a chain of children. */
   private static final int MAX_ANCESTORS = 32;
 
-  private static final long POLL_MS = 1_000;
+  static final long POLL_MS = 1_000;
 
   /** An ancestor that is this late counts as blocked. Its owner may be the only node that knows. */
   private static final long MAX_WAIT_MS = 5 * 60_000;
 
   private static final long UNKNOWN = 0;
 
-  private final RunHost host;
+  private final RunInfo info;
   private final RunServices services;
-  private final LongFunction<@Nullable RunHost> replicas;
+
+  /** Has this node's replica of a run check its deadline, and returns false if it is blocked. */
+  private final LongPredicate enforceDeadline;
 
   /** No ancestor has to be awaited before this time, on the group's clock. */
   private volatile long earliestDeadlineMs = UNKNOWN;
 
   private volatile long waitingSinceMs = UNKNOWN;
 
-  AncestorDeadlines(RunHost host, RunServices services, LongFunction<@Nullable RunHost> replicas) {
-    this.host = host;
+  AncestorDeadlines(RunInfo info, RunServices services, LongPredicate enforceDeadline) {
+    this.info = info;
     this.services = services;
-    this.replicas = replicas;
+    this.enforceDeadline = enforceDeadline;
   }
 
-  /**
-   * Waits on the branch's thread, without the run's lock.
-   *
-   * @return false if {@code interrupted} ended the wait
-   */
-  boolean awaitIfOverdue(Branch branch, BooleanSupplier interrupted) {
-    boolean[] wasInterrupted = {false};
-    while (!wasInterrupted[0] && mustWait()) {
-      // The wait is idle, so that the child can be evicted if its ancestor needs the memory.
-      branch.parkUntil(
-          () -> {
-            wasInterrupted[0] = interrupted.getAsBoolean();
-            return wasInterrupted[0] || host.cancelReason() != null;
-          },
-          services.clock().nowMs() + POLL_MS,
-          true);
-      branch.markProgress();
-    }
-    return !wasInterrupted[0];
-  }
-
-  private boolean mustWait() {
+  /** Whether a child that has seen no cancellation must wait for one. Reads the store. */
+  boolean mustWait() {
     long nowMs = services.clock().nowMs();
-    if (nowMs < earliestDeadlineMs || host.cancelReason() != null) {
+    if (nowMs < earliestDeadlineMs) {
       return false;
     }
     List<RunInfo> ancestors = ancestors();
@@ -75,7 +56,7 @@ final class AncestorDeadlines {
     if (!overdue) {
       waitingSinceMs = UNKNOWN;
       // The store can be ahead of this replica's notifications.
-      return nowMs >= earliestDeadlineMs && !isUncancelled(host.info());
+      return nowMs >= earliestDeadlineMs && !isUncancelled(info);
     }
     if (waitingSinceMs == UNKNOWN) {
       waitingSinceMs = nowMs;
@@ -86,7 +67,7 @@ final class AncestorDeadlines {
   /** Returns the current runs of the ancestors whose cancellation reaches this run. */
   private List<RunInfo> ancestors() {
     List<RunInfo> ancestors = new ArrayList<>();
-    for (RunInfo run = parentOf(host.info());
+    for (RunInfo run = parentOf(info);
         run != null && ancestors.size() < MAX_ANCESTORS;
         run = parentOf(run)) {
       ancestors.add(run);
@@ -107,13 +88,10 @@ final class AncestorDeadlines {
 
   private boolean isAboutToTimeOut(RunInfo ancestor) {
     StateReader reader = services.reader();
-    RunHost replica = replicas.apply(ancestor.run());
-    if (replica != null) {
-      replica.checkDeadlineNow();
-    }
+
     return isUncancelled(ancestor)
         && !reader.isHeld(reader.recovery(), ancestor.workflowId())
-        && (replica == null || !replica.isBlockedAndOpen());
+        && enforceDeadline.test(ancestor.run());
   }
 
   private boolean isUncancelled(RunInfo run) {

@@ -570,7 +570,7 @@ public final class BranchScope {
   }
 
   private void warnAboutUnsettled(UnsettledSteps steps, boolean hasCompensations) {
-    steps.warnAboutEffects(branch.incarnation());
+    steps.warnAboutEffects(branch.incarnation()::warn);
     String child = hasCompensations ? steps.takeOpenChild(branch.services().reader()) : null;
     if (child != null) {
       branch

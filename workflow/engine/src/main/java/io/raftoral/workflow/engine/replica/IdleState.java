@@ -73,7 +73,7 @@ public record IdleState(
           }
         }
       }
-      IdleWait waiting = IdleWait.of(incarnation, RunHead.NEVER, services);
+      IdleWait waiting = incarnation.idleWait(RunHead.NEVER);
       return idleState(host, services, minSleepMs, waiting, awaitedPermits);
     }
   }

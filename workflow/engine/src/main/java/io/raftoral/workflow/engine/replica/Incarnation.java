@@ -728,6 +728,21 @@ public final class Incarnation {
         .orElse(0);
   }
 
+  /** Returns the wait of an idle run, which ends at its first timer or at the deadline. */
+  IdleWait idleWait(long deadlineMs) {
+    long nowNanos = services.runtime().nanoTime();
+    long untilMs = deadlineMs;
+    long idleNanos = Long.MAX_VALUE;
+    for (Branch branch : branches()) {
+      if (!branch.isFinished()) {
+        untilMs = Math.min(untilMs, branch.idleUntilMs());
+        idleNanos = Math.min(idleNanos, nowNanos - branch.lastProgressNanos());
+      }
+    }
+    return new IdleWait(
+        untilMs, nowNanos - idleNanos, cleanupDelayedUntilMs(services.clock().nowMs()) != 0);
+  }
+
   /** Whether an attempt with {@code finishOnCancel} is running. */
   boolean hasFinishingAttempt() {
     return branches().stream().anyMatch(branch -> branch.effects().isFinishing());

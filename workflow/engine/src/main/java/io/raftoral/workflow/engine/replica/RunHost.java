@@ -218,7 +218,8 @@ public final class RunHost implements GuardedRun {
     try (ShortLock _ = lock.hold()) {
       mayHaveLostEffects = !wasIdle || !isActive();
       if (info.origin().onParentClose().isCancelledWithParent()) {
-        ancestorDeadlines = new AncestorDeadlines(this, services, replicas);
+        ancestorDeadlines =
+            new AncestorDeadlines(info, services, run -> enforceDeadline(replicas.apply(run)));
       }
       residency.open(memory);
       String missing = code.missingCodeMessage();
@@ -700,11 +701,36 @@ public final class RunHost implements GuardedRun {
     return deadline == null || deadline.awaitIfOverdue(branch, operation, interrupted);
   }
 
-  /** See {@link AncestorDeadlines#awaitIfOverdue}. */
+  /**
+   * Holds back a step as {@link AncestorDeadlines} requires. Called without the lock.
+   *
+   * @return false if {@code interrupted} ended the wait
+   */
   boolean awaitOverdueAncestors(Branch branch, Operation operation, BooleanSupplier interrupted) {
-    return ancestorDeadlines == null
-        || !RunDeadline.isExternal(operation)
-        || ancestorDeadlines.awaitIfOverdue(branch, interrupted);
+    if (ancestorDeadlines == null || !RunDeadline.isExternal(operation)) {
+      return true;
+    }
+    boolean[] wasInterrupted = {false};
+    while (!wasInterrupted[0] && cancelReason() == null && ancestorDeadlines.mustWait()) {
+      // The wait is idle, so that the child can be evicted if its ancestor needs the memory.
+      branch.parkUntil(
+          () -> {
+            wasInterrupted[0] = interrupted.getAsBoolean();
+            return wasInterrupted[0] || cancelReason() != null;
+          },
+          services.clock().nowMs() + AncestorDeadlines.POLL_MS,
+          true);
+      branch.markProgress();
+    }
+    return !wasInterrupted[0];
+  }
+
+  private static boolean enforceDeadline(@Nullable RunHost replica) {
+    if (replica == null) {
+      return true;
+    }
+    replica.checkDeadlineNow();
+    return !replica.isBlockedAndOpen();
   }
 
   /** See {@link RunDeadline#checkNow}. Takes the lock. */

@@ -5,6 +5,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,10 +71,10 @@ public final class UnsettledSteps {
     }
   }
 
-  /** Stores a warning for each side effect that has been added since the last call. */
-  public void warnAboutEffects(Incarnation incarnation) {
+  /** Reports each side effect that was added since the last call, by warning kind and message. */
+  public void warnAboutEffects(BiConsumer<String, String> warn) {
     for (String each = warnings.pollFirst(); each != null; each = warnings.pollFirst()) {
-      incarnation.warn(RunWarning.OUTCOME_UNKNOWN, each);
+      warn.accept(RunWarning.OUTCOME_UNKNOWN, each);
     }
   }
 
