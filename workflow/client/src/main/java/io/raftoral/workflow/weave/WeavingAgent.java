@@ -16,10 +16,13 @@ public final class WeavingAgent implements ClassFileTransformer {
   public static void premain(@Nullable String options, Instrumentation instrumentation) {
     // The JVM has added this jar to the class path, where it hides the application's own copy.
     if (ClassLoader.getSystemResource("io/raftoral/transport/HostLibraries.class") == null) {
-      System.err.println(
-          "Raftoral's -javaagent needs the application's libraries on the class path or module path, not nested in an executable jar."
-              + " Start the main class with -cp, or remove the option and weave at build time (docs/annotations.md).");
-      System.exit(1);
+      // SLF4J is missing too, and an exception here would abort the JVM with a core dump.
+      System.getLogger(WeavingAgent.class.getName())
+          .log(
+              System.Logger.Level.ERROR,
+              "Raftoral's -javaagent needs the application's libraries on the class path or module path, not nested in an executable jar."
+                  + " Start the main class with -cp, or remove the option and weave at build time (docs/annotations.md).");
+      return;
     }
     if (JavaRelease.RUNS_NODES) {
       Debugger.onWeavingAgentInstalled();
