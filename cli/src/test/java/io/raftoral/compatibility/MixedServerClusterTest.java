@@ -233,4 +233,35 @@ class MixedServerClusterTest {
     assertThatThrownBy(() -> startOld("0.5.0", "n1", "n1"))
         .hasMessageContaining("unknown to this release");
   }
+
+  @Test
+  void aClientSessionSurvivesARollingUpgradeFromThePreviousRelease() throws IOException {
+    String release = Release.previous().name();
+    ChildProcess old = startOld(release, "n1", "n1");
+    RaftServer n2 = start(builder("n2", "n2").acceptClients());
+    n2.transferLeadership("n1").join();
+    RaftServer n3 = start(builder("n3", "n3").acceptClients());
+    execute(n3, "under the old leader");
+    n2.transferLeadership("n2").join();
+    String address = peers.split(",", -1)[1].substring("n2=".length());
+    try (RaftClient client =
+        RaftClient.builder(address).requestTimeout(Duration.ofSeconds(90)).build()) {
+      client.submit(new byte[1]).join();
+      assertThat(sendLine(old, "under the new leader")).isEqualTo("done");
+
+      assertThat(execute(n3, "count")).isEqualTo("3");
+      n3.snapshot().join();
+      n3.close();
+      ChildProcess rolledBack = startOld(release, "n3", "n3");
+      client.submit(new byte[1]).join();
+      assertThat(sendLine(rolledBack, "count")).isEqualTo("4");
+
+      old.kill();
+      RaftServer n1 = start(builder("n1", "n1").acceptClients());
+      n1.transferLeadership("n1").join();
+      client.submit(new byte[1]).join();
+      execute(n1, "under the old leader");
+      assertThat(execute(n1, "count")).isEqualTo("5");
+    }
+  }
 }
