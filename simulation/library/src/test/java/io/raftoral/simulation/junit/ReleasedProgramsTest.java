@@ -391,6 +391,38 @@ class ReleasedProgramsTest {
     }
   }
 
+  @DistributedWorkflow(name = "Parent")
+  static class AbortsAtJoin extends Program {
+    AbortsAtJoin(Services services) {
+      super(services);
+    }
+
+    public void run() {
+      Workflow.all(
+          List.of(HOUR),
+          time -> {
+            Workflow.sleep(time);
+            return true;
+          });
+      call("pay");
+    }
+
+    @Signal
+    public void check() {
+      try {
+        call("check");
+      } catch (Down down) {
+        throw new IllegalStateException(down);
+      }
+    }
+  }
+
+  @Test
+  void aHandlerThatThrowsANewExceptionInterruptsAJoin() {
+    assertThat(failHandler(AbortsAtJoin.class, AbortsAtJoin.class)).isEqualTo(RunStatus.FAILED);
+    assertThat(services.calls).isEmpty();
+  }
+
   /** Fails the handler's step during the first wait, and replays the run with other code. */
   private RunStatus failHandler(Class<?> program, Class<?> deployed) {
     services.failing = "check";

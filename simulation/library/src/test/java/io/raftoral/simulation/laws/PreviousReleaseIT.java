@@ -24,11 +24,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs generated edition 1 programs on the previous release's jars, in another JVM. This build must
- * replay every journal, and have the same outcome unless that release violated a corrected rule.
+ * Runs generated programs of both editions on the previous release's jars, in another JVM. This
+ * build must replay every journal, and have the same outcome. An outcome that violates a law is
+ * compared too, because a correct program may rely on it.
  */
 class PreviousReleaseIT {
-  private static final String RELEASE = "0.5.0";
+  private static final String RELEASE = "0.6.0";
 
   /** The number of simulator seeds in which to find the outcome of a program that has races. */
   private static final int SCHEDULES = 40;
@@ -36,9 +37,14 @@ class PreviousReleaseIT {
   /** An event during the first or second call, during a short or a long wait, or after one. */
   private record Case(Event event, int afterMs) {
     static final List<Case> ALL =
-        Stream.of(Event.THREE_SIGNALS, Event.UPDATE, Event.CANCEL)
-            .flatMap(
-                event -> Stream.of(4, 16, 3_000, 50_000, 102_000).map(ms -> new Case(event, ms)))
+        Stream.concat(
+                Stream.of(Event.THREE_SIGNALS, Event.UPDATE, Event.CANCEL)
+                    .flatMap(
+                        event ->
+                            Stream.of(4, 16, 3_000, 50_000, 102_000)
+                                .map(ms -> new Case(event, ms))),
+                Stream.of(Event.INVALID_UPDATE, Event.CALL_FAILURE, Event.RESTART)
+                    .map(event -> new Case(event, 4)))
             .toList();
 
     Execution run(Execution fresh) {
@@ -64,7 +70,7 @@ class PreviousReleaseIT {
       Ledger ledger = new Ledger();
       WorkflowType<?, ?> type = WorkflowType.of(builds.first(), ledger, new Ledger.Service(ledger));
       for (Case each : Case.ALL) {
-        String name = builds.program() + ", " + each + "\n";
+        String name = builds.program() + ", edition " + builds.edition() + ", " + each + "\n";
         Path backup = each.file(directory, i, ".backup");
         if (Files.exists(backup)) {
           ReplayReport replay =
@@ -83,7 +89,7 @@ class PreviousReleaseIT {
               .noneMatch(seed -> outcome(each.run(clusters.apply(seed))).equals(expected))) {
             // A race may have fewer outcomes than it had.
             String actual = outcome(each.run(clusters.apply(1)));
-            if (!races || !releasedOutcomes(builds.program(), each, directory).contains(actual)) {
+            if (!races || !releasedOutcomes(builds, each, directory).contains(actual)) {
               differences.add(name + "was " + expected + "\nnow " + actual + "\n");
             }
           }
@@ -118,23 +124,10 @@ class PreviousReleaseIT {
           }
           if (execution.error == null) {
             execution.backUp(each.file(directory, i, ".backup"));
-          }
-          boolean handledAll =
-              execution.acknowledged.stream()
-                  .allMatch(
-                      id -> execution.runs.stream().anyMatch(run -> run.noted("handling", id)));
-          if (handledAll
-              && Laws.check(programs.get(i).program(), execution, execution).keySet().stream()
-                  .noneMatch(Recorder::isCorrected)) {
             Files.writeString(each.file(directory, i, ".txt"), outcome(execution));
           }
         }
       }
-    }
-
-    /** Whether following the rule changes an outcome in edition 1. A report does not. */
-    private static boolean isCorrected(Rule rule) {
-      return rule.sinceEdition == 1 && rule != Rule.CHILD_STARTS_OR_IS_REPORTED;
     }
   }
 
@@ -143,12 +136,14 @@ class PreviousReleaseIT {
     private ScheduleRecorder() {}
 
     public static void main(String[] args) throws IOException {
-      String[] words = args[0].split(" ", 2);
+      String[] words = args[0].split(" ", 3);
       Case chosen = Case.ALL.get(Integer.parseInt(words[0]));
       Path directory = Path.of(args[1]);
       LongFunction<Execution> clusters =
           Explorer.register(
-              Builds.compile(List.of(Program.parse(words[1])), 1, directory).getFirst());
+              Builds.compile(
+                      List.of(Program.parse(words[2])), Integer.parseInt(words[1]), directory)
+                  .getFirst());
       Files.write(
           directory.resolve("outcomes.txt"),
           LongStream.rangeClosed(1, SCHEDULES)
@@ -157,10 +152,13 @@ class PreviousReleaseIT {
     }
   }
 
-  private static List<String> releasedOutcomes(Program program, Case chosen, Path parent)
+  private static List<String> releasedOutcomes(Builds builds, Case chosen, Path parent)
       throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory(parent, "schedules");
-    runOnRelease(ScheduleRecorder.class, Case.ALL.indexOf(chosen) + " " + program, directory);
+    runOnRelease(
+        ScheduleRecorder.class,
+        Case.ALL.indexOf(chosen) + " " + builds.edition() + " " + builds.program(),
+        directory);
     return Files.readAllLines(directory.resolve("outcomes.txt"));
   }
 
@@ -194,7 +192,13 @@ class PreviousReleaseIT {
                         each.main(),
                         each.handler()))
             .toList();
-    return Builds.compile(programs, 1, directory);
+    List<Builds> builds = new ArrayList<>(Builds.compile(programs, 1, directory));
+    builds.addAll(
+        Builds.compile(
+            programs.stream().filter(each -> !each.has(Construct::isMistake)).toList(),
+            2,
+            directory));
+    return builds;
   }
 
   private static String outcome(Execution execution) {
