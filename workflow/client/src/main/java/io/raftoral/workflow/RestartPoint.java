@@ -112,7 +112,7 @@ final class RestartPoint {
     Optional<Step> failure =
         last(
             step ->
-                step.position > position
+                (step.position > position || resumesRetrying(step))
                     && step.unsettled
                     && step.state != State.DONE
                     && step.state != State.COMPENSATION);
@@ -128,6 +128,14 @@ final class RestartPoint {
                             && hasUnknownOutcome(client, step.name, 0))
                     .isPresent());
     return mayHaveOutlastedCompensation ? RestartWarnings.unknownOutcome(id) : "";
+  }
+
+  /** Whether a step has attempts left, which the new run would make with its own key. */
+  private boolean resumesRetrying(Step step) {
+    return step.retrying
+        && step.next == null
+        && !journal.branchFailed.containsKey(step.branch)
+        && journal.lastCancel < step.position;
   }
 
   private static boolean hasUnknownOutcome(RaftoralClient client, String id, long run) {

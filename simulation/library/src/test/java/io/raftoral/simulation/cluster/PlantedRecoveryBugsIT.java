@@ -1,5 +1,7 @@
 package io.raftoral.simulation.cluster;
 
+import static java.lang.constant.ConstantDescs.CD_Object;
+import static java.lang.constant.ConstantDescs.CD_boolean;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
@@ -40,7 +42,8 @@ class PlantedRecoveryBugsIT {
 
   @Test
   void theHoldMissesNewIds() throws ReflectiveOperationException {
-    // Variable 3 is isNewRun.
+    // Variable 3 is the reason for starting the replica.
+    ClassDesc reason = ClassDesc.of("io.raftoral.workflow.engine.lifecycle.Runs$StartReason");
     assertThat(
             failure(
                 GENERATED,
@@ -48,7 +51,14 @@ class PlantedRecoveryBugsIT {
                     "Runs",
                     "startReplica",
                     "covers",
-                    code -> code.iload(3).iconst_1().ixor().iand())))
+                    code ->
+                        code.aload(3)
+                            .getstatic(reason, "CREATED", reason)
+                            .invokevirtual(
+                                CD_Object, "equals", MethodTypeDesc.of(CD_boolean, CD_Object))
+                            .iconst_1()
+                            .ixor()
+                            .iand())))
         .contains("executed while");
   }
 

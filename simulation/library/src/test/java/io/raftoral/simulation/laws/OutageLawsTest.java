@@ -84,6 +84,34 @@ class OutageLawsTest {
         .anyMatch(call -> call.endpoint == Endpoint.REFUND && call.result == Bank.Result.PROCESSED);
   }
 
+  @ParameterizedTest
+  @EnumSource(Form.class)
+  void aSagaRefundsItsUnrecordedFirstStepAfterABlackoutBeyondItsDeadline(Form form) {
+    assertThat(
+            execute(
+                form,
+                SAGA.of(PAY.of()),
+                Operator.RESTARTS,
+                new Incident(Endpoint.CHARGE, 0, Fault.SLOW, Duration.ofHours(3)),
+                new TimedEvent(Event.BLACKOUT, 700),
+                new TimedEvent(Event.TIMEOUT, 5_000)))
+        .anyMatch(call -> call.endpoint == Endpoint.REFUND);
+  }
+
+  @Test
+  void aRestartWarnsIfItResumesABackoffDuringWhichAHandlerRan() {
+    assertThat(
+            execute(
+                Form.PLAIN,
+                PAY.of(),
+                Operator.RESTARTS,
+                new Incident(Endpoint.CHARGE, 0, Fault.LOST_REPLY, Duration.ZERO),
+                new TimedEvent(Event.MAIL, 5),
+                new TimedEvent(Event.TIMEOUT, 5_000)))
+        .filteredOn(call -> call.endpoint == Endpoint.CHARGE)
+        .hasSize(1);
+  }
+
   /** Checks the laws on one execution, and returns its calls. */
   private List<Bank.Call> execute(
       Form form, Step main, Operator operator, Incident incident, TimedEvent... events) {

@@ -78,10 +78,9 @@ final class RunDeadline {
     if (host.isActive() && !host.isClosed()) {
       replayChecks = 0;
       computingChecks = 0;
-      if (mayNeedCompensation()) {
-        // The run may have been retrying or blocked until now, asleep or on another node.
-        delayedUntilMs = services.clock().nowMs();
-      }
+      // The run may have been retrying or blocked until now, asleep or on another node. Even with
+      // an empty journal, it may have begun the first step of a saga.
+      delayedUntilMs = services.clock().nowMs();
       awaitDeadline();
     }
   }
@@ -208,7 +207,11 @@ final class RunDeadline {
       IdleWait evicted = host.residency().idleWait();
       return (evicted == null ? mayNeedCompensation() : evicted.retriesCleanup()) ? nowMs : 0;
     }
-    return incarnation.hasFinishingAttempt() ? nowMs : incarnation.cleanupDelayedUntilMs(nowMs);
+    boolean awaitsTimeout =
+        !host.isTimedOut() && !host.blockage().isBlocked() && incarnation.openSagas() > 0;
+    return awaitsTimeout || incarnation.hasFinishingAttempt()
+        ? nowMs
+        : incarnation.cleanupDelayedUntilMs(nowMs);
   }
 
   private DeadlineFacts collectFacts(long nowMs) {
