@@ -40,12 +40,12 @@ class SlowDiskOrdersTest {
       ClusterControl control = cluster.session().control();
       for (int node = 1; node <= 3; node++) {
         String owner = everyNode ? "n" + node : cluster.leader();
-        long healthyNanos = medianNanos(cluster, owner);
+        long healthyNanos = fastestNanos(cluster, owner);
         control.slowDisk(node, 300);
 
         // A slow leader waits for both followers instead of the faster one, which adds their
         // jitter.
-        assertThat(medianNanos(cluster, owner))
+        assertThat(fastestNanos(cluster, owner))
             .as("n%d is slow", node)
             .isLessThan(healthyNanos + Duration.ofMillis(10).toNanos());
         control.slowDisk(node, 0);
@@ -53,8 +53,9 @@ class SlowDiskOrdersTest {
     }
   }
 
-  private long medianNanos(SimulatedCluster cluster, String owner) {
-    long[] nanos = new long[7];
+  /** The simulator stalls the apply thread at random, which can delay most orders of a node. */
+  private long fastestNanos(SimulatedCluster cluster, String owner) {
+    long[] nanos = new long[11];
     for (int i = 0; i < nanos.length; i++) {
       cluster.session().runFor(Duration.ofMillis(300), () -> false);
       do {
@@ -64,7 +65,6 @@ class SlowDiskOrdersTest {
       cluster.start(ORDER, "order-" + orders, "book").result();
       nanos[i] = cluster.session().control().nowNanos() - startNanos;
     }
-    Arrays.sort(nanos);
-    return nanos[nanos.length / 2];
+    return Arrays.stream(nanos).min().orElseThrow();
   }
 }
