@@ -36,7 +36,7 @@ public enum PlantedOutageBug {
       "DELAYED_MAIL.*=TIMEOUT", returning(1, "engine.operation.RunCode", "", "wasCutShort")),
   CHILD_OUTRUNS_AN_OVERDUE_PARENT(
       "PAY_IN_CHILD BLACKOUT.*=TIMEOUT",
-      returning(0, "engine.replica.AncestorDeadlines", "awaitIfOverdue", "mustWait")),
+      returning(0, "engine.replica.RunHost", "awaitOverdueAncestors", "mustWait")),
   ATTEMPT_STARTS_AFTER_THE_TOTAL_TIMEOUT(
       "TOTAL_TIMEOUT BLACKOUT|=RESTORE",
       returning(0, "engine.operation.AttemptRunner", "", "isPastFinalDeadline")),

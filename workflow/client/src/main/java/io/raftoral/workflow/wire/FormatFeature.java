@@ -176,7 +176,7 @@ public enum FormatFeature {
   /** An attempt notes that it was allowed to finish after a cancellation. */
   FINISH_ON_CANCEL(Format.SEVENTH),
 
-  /** The applier warns when it ends a run that may have compensations left. */
+  /** A run's end reports the compensations that it skips, and steps that may still take effect. */
   SKIPPED_COMPENSATION_WARNINGS(Format.SEVENTH),
 
   /** In edition 1, a handler's failed step can end a wait for a child. */

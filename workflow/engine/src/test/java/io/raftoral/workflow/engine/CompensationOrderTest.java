@@ -11,6 +11,7 @@ import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCode;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
@@ -308,6 +309,108 @@ class CompensationOrderTest {
     assertThat(run.finish().summary().status()).isEqualTo(RunStatus.CANCELLED);
     assertThat(ledger).containsExactly("refund");
     assertThat(run.warningKinds()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aParentReportsTheUnsettledStepOfAFinishedChild(boolean terminated) {
+    var child =
+        Rules.EDITION_2.type(
+            "child",
+            (context, _) -> {
+              try {
+                return charge(context).withTimeout(SECOND).call();
+              } catch (SideEffectFailedException _) {
+                return "fail";
+              }
+            });
+    var parent =
+        Rules.EDITION_2.type(
+            (context, _) ->
+                refundable(
+                    context,
+                    () -> call(context, ledger, context.startChild(child, "c", "").result())));
+    RacingCluster run = start(Format.NEWEST, 60_000, parent, child);
+    if (terminated) {
+      run.deployed.execute(new Request.Cancel("c", "terminate", "stop", true));
+    }
+    var _ = run.finish();
+
+    assertThat(ledger).endsWith("refund", "charge");
+    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "a step of child \"c\"");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSagaThatSucceedsReportsTheStepThatLostARace(boolean finishes) {
+    RacingCluster run =
+        start(
+            (context, _) -> {
+              Effect<String> charge =
+                  finishes ? charge(context).withFinishOnCancel() : charge(context);
+              Callable<String> timer =
+                  () -> {
+                    context.sleep(SECOND);
+                    return "expired";
+                  };
+              return refundable(
+                  context, () -> context.race(List.<Callable<String>>of(charge::call, timer)));
+            });
+    run.assertResult("expired");
+
+    assertThat(ledger).containsExactly("charge");
+    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "saga inside the branch");
+  }
+
+  @Test
+  void shieldedCleanupThatOvertakesAStepIsReported() {
+    RacingCluster run =
+        start(
+            (context, _) -> {
+              try {
+                return charge(context).call();
+              } finally {
+                var _ = context.shielded(() -> call(context, ledger, "refund"));
+              }
+            });
+    run.cancel();
+    var _ = run.finish();
+
+    assertThat(ledger).containsExactly("refund", "charge");
+    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "step charge");
+  }
+
+  @Test
+  void theInterruptedStepOfAHandlerIsReported() {
+    RacingCluster run =
+        start(
+            (context, _) -> {
+              context.onSignal("pay", String.class, _ -> charge(context).call());
+              return refundable(context, () -> context.receive("never", String.class));
+            });
+    run.signal("pay", "");
+    run.cancel();
+    var _ = run.finish();
+
+    assertThat(ledger).containsExactly("refund", "charge");
+    assertThat(run.warningKinds())
+        .containsExactly(RunWarning.OUTCOME_UNKNOWN, RunWarning.UNHANDLED_MESSAGE);
+  }
+
+  @Test
+  void aTimeoutOutsideASagaReportsTheCleanupAndTheHandlerThatItEnds() {
+    var type =
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              context.onSignal("mail", String.class, _ -> context.sleep(Duration.ofDays(1)));
+              return context.shielded(() -> charge(context).call());
+            });
+    RacingCluster run = start(Format.NEWEST, 1_000, type);
+    run.signal("mail", "");
+
+    assertThat(run.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(run.warningKinds())
+        .containsExactly(RunWarning.COMPENSATION_INCOMPLETE, RunWarning.UNHANDLED_MESSAGE);
   }
 
   @Test

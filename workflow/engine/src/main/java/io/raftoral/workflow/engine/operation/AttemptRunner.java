@@ -298,7 +298,11 @@ final class AttemptRunner<T extends @Nullable Object> {
         logTimeout(
             new TimeoutException(
                 options.task() == null
-                    ? "the total timeout expired before attempt " + attempt.number + " could start"
+                    ? "the total timeout expired before attempt "
+                        + attempt.number
+                        + (attempt.isFirstExecution()
+                            ? " could start"
+                            : " could start here; it may have run before a failover")
                     : "the timeout expired while the task waited for a worker. Since release 0.5.0 a total"
                         + " timeout includes that wait: to allow for it, raise withTotalTimeout, and limit each"
                         + " attempt with withTimeout")));

@@ -401,10 +401,7 @@ final class Children {
                   + id
                   + "\" was cancelled with this run; to let it finish, start it with ParentClosePolicy.TERMINATE");
         }
-        UnsettledSteps saga = context.branch().scope().sagaSteps();
-        if (saga != null) {
-          saga.removeChild(id);
-        }
+
         cachedOutcome = known;
       }
       if (known.result() instanceof Result.Failure failure) {

@@ -186,7 +186,7 @@ final class EffectAttempt<T extends @Nullable Object> {
       throw thrown;
     }
     if (branch.journal().lastNotes().getOutlastedCancel()) {
-      branch.scope().unsettledSteps().markOutlastedCancel();
+      branch.scope().unsettledSteps().markOutlastedCancel(options.name());
     }
     context.counts().add(done.counts());
     handling = done.handling();

@@ -75,6 +75,10 @@ final class EffectRetries<T extends @Nullable Object> {
             .scope()
             .unsettledSteps()
             .addInterrupted(options.name(), options.finishOnCancel());
+        if (context.branch().scope().isHandler()) {
+          // A handler is outside the main code's saga, which may undo its step nevertheless.
+          context.branch().scope().unsettledSteps().warnAboutEffects(context.incarnation::warn);
+        }
       }
       throw cancelled;
     }

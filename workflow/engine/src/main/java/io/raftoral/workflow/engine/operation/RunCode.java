@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.operation;
 
+import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadException;
@@ -22,6 +23,7 @@ import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunProgram;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Suspension;
+import io.raftoral.workflow.engine.replica.UnsettledSteps;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Payloads;
@@ -192,9 +194,8 @@ public final class RunCode implements RunProgram {
           end.status() == RunStatus.COMPLETED
               && !context.wasCancelled()
               && !branch.incarnation().wasCutShort();
-      if (!continues && !completes && info.origin().onParentClose().isCancelledWithParent()) {
-        // The parent may be about to compensate this run's steps.
-        branch.scope().unsettledSteps().warnAboutEffects(branch.incarnation()::warn);
+      if (!continues && info.origin().onParentClose().isCancelledWithParent()) {
+        reportUnsettledSteps(branch, completes);
       }
       Outcome.Ended storedEnd =
           logAndConvertEnd(
@@ -231,6 +232,18 @@ public final class RunCode implements RunProgram {
                   end.transfersChildren(),
                   counts,
                   reencrypted));
+    }
+  }
+
+  /** Reports the steps of a child that a compensation of its parent could overtake. */
+  private void reportUnsettledSteps(Branch main, boolean completes) {
+    UnsettledSteps steps = main.scope().unsettledSteps();
+    if (!completes) {
+      steps.warnAboutEffects(main.incarnation()::warn);
+    } else if (steps.hasEffects()
+        && FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format())) {
+      // The child has handled the failure, so it matters only if the parent compensates.
+      main.journal().annotateNext(EntryNotes.newBuilder().setHasUnsettledSteps(true).build());
     }
   }
 

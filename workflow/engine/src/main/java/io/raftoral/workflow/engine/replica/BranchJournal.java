@@ -442,7 +442,7 @@ public final class BranchJournal {
     }
     reader.onReplayed();
     lastNotes = entry.tag().notes();
-    branch.incarnation().warnings().clear();
+    writer.warnings().clear();
     if (lastNotes.getEndedHandlersCount() > 0) {
       branch.requireTurn().turns().onHandlerEndsReplayed(lastNotes.getEndedHandlersList());
     }
@@ -625,7 +625,7 @@ public final class BranchJournal {
   EntryNotes takeNotes() {
     EntryNotes notes = branch.scope().withCompensation(nextNotes);
     nextNotes = EntryNotes.getDefaultInstance();
-    return branch.incarnation().warnings().moveTo(notes);
+    return writer.warnings().moveTo(notes);
   }
 
   public EntryNotes lastNotes() {

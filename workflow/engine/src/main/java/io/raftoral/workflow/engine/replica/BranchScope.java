@@ -521,6 +521,10 @@ public final class BranchScope {
   public <T extends @Nullable Object, E extends Exception> T runShielded(Shielded.Call<T, E> code)
       throws E {
     checkNotNested();
+    if (observedCancel != null && shieldDepth == 0) {
+      // This cleanup may be meant to undo the step that the cancellation has interrupted.
+      unsettledSteps().warnAboutEffects(branch.incarnation()::warn);
+    }
     shieldDepth++;
     try {
       return code.call();
@@ -543,7 +547,9 @@ public final class BranchScope {
     sagaSteps = own;
     try {
       String saga = location();
-      return steps.run(code -> compensations.push(marked(code, saga, compensations.size())));
+      T result = steps.run(code -> compensations.push(marked(code, saga, compensations.size())));
+      own.warnAboutCancelledSteps(branch.incarnation()::warn);
+      return result;
     } catch (Incarnation.ThreadDiscarded | ContinueAsNew engine) {
       throw engine;
     } catch (Throwable failed) {
@@ -571,7 +577,21 @@ public final class BranchScope {
 
   private void warnAboutUnsettled(UnsettledSteps steps, boolean hasCompensations) {
     steps.warnAboutEffects(branch.incarnation()::warn);
-    String child = hasCompensations ? steps.takeOpenChild(branch.services().reader()) : null;
+    if (!hasCompensations) {
+      return;
+    }
+    String ended = steps.findUnsettledChild(branch.services().reader());
+    if (ended != null) {
+      branch
+          .incarnation()
+          .warn(
+              RunWarning.OUTCOME_UNKNOWN,
+              "a step of child \""
+                  + ended
+                  + "\" has an unknown outcome, and may take effect after the saga's compensations;"
+                  + " find it in the child's history, and check with its service");
+    }
+    String child = steps.takeOpenChild(branch.services().reader());
     if (child != null) {
       branch
           .incarnation()

@@ -49,7 +49,6 @@ public final class Incarnation {
   private final long number;
   private final RunProgram.Execution execution;
   private final ReplayGuard guard = new ReplayGuard(this);
-  private final PendingWarnings warnings = new PendingWarnings();
 
   /**
    * Unwinds a thread whose incarnation was discarded. It is an {@link Error}, so that ordinary
@@ -153,16 +152,26 @@ public final class Incarnation {
     return guard;
   }
 
-  PendingWarnings warnings() {
-    return warnings;
-  }
-
-  /** Stores a warning with the run's next entry. The message must contain no payload values. */
+  /**
+   * Stores a warning with the next entry of the caller's journal. The message must contain no
+   * payload values.
+   */
   public void warn(String kind, String message) {
     if (FormatFeature.RUN_WARNINGS.isIn(services.capabilities().format())) {
-      warnings.add(new RunWarning(kind, Texts.cut(message, MAX_WARNING_CHARS), 1));
+      callingBranch()
+          .journal()
+          .writer()
+          .warnings()
+          .add(new RunWarning(kind, Texts.cut(message, MAX_WARNING_CHARS), 1));
     } else {
       services.capabilities().types().warnOnce(host.info(), kind, "has a problem: " + message);
+    }
+  }
+
+  private Branch callingBranch() {
+    Branch caller = Branch.current();
+    try (ShortLock _ = host.hold()) {
+      return caller == null ? Objects.requireNonNull(main) : caller;
     }
   }
 

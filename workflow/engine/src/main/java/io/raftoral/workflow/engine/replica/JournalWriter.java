@@ -62,6 +62,7 @@ final class JournalWriter {
 
   private final RunHost host;
   private final RunServices services;
+  private final PendingWarnings warnings = new PendingWarnings();
 
   /**
    * The value of {@link #base} if the branch has read no entry: 0, or -1 if this incarnation forked
@@ -217,6 +218,10 @@ final class JournalWriter {
       throw new IllegalStateException("the branch has no author because it has not become active");
     }
     return author;
+  }
+
+  PendingWarnings warnings() {
+    return warnings;
   }
 
   private OutcomeOrder order() {

@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 
-/** The warnings that are committed with an incarnation's next entry. Thread-safe. */
+/** The warnings that are committed with a journal's next entry. Thread-safe. */
 final class PendingWarnings {
   private static final int MAX_PENDING = 100;
 

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
@@ -8,6 +9,8 @@ import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.RunFeature;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -244,15 +247,7 @@ final class RunDeadline {
   private void endRun(long nowMs) {
     Incarnation incarnation = host.incarnation();
     expiringEpoch = host.activeEpoch();
-    if (host.isTimedOut()
-        && !FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format())) {
-      services
-          .capabilities()
-          .types()
-          .warnOnce(
-              info,
-              "has used up the hour after its timeout, and skips its remaining compensations");
-    }
+
     if (incarnation != null) {
       // Otherwise the journal could lack the outcomes that have finished a saga.
       incarnation.branches().forEach(branch -> branch.journal().writer().flushBeforeEnd());
@@ -303,8 +298,52 @@ final class RunDeadline {
             : Epoch.NONE;
     boolean busy =
         FormatFeature.INTERRUPTED_EFFECTS.isIn(services.capabilities().format()) && mayBeInEffect();
-    services.propose(new Command.Expire(nowMs, info.run(), info.slot(), compensate, epoch, busy));
+    List<RunWarning> warnings = compensate ? List.of() : describeUnfinishedWork();
+    if (!FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format())) {
+      warnings.forEach(
+          each ->
+              services.capabilities().types().warnOnce(info, "has a problem: " + each.message()));
+      warnings = List.of();
+    }
+    services.propose(
+        new Command.Expire(nowMs, info.run(), info.slot(), compensate, epoch, busy, warnings));
     scheduleCheckIn(RETRY_MS);
+  }
+
+  /** Returns warnings about the cleanup and the handlers that ending the run now cuts off. */
+  private List<RunWarning> describeUnfinishedWork() {
+    Incarnation incarnation = host.incarnation();
+    List<BranchScope> open =
+        incarnation == null
+            ? List.of()
+            : incarnation.branches().stream()
+                .filter(branch -> !branch.isFinished() && branch.currentOperation() != null)
+                .map(Branch::scope)
+                .toList();
+    List<RunWarning> warnings = new ArrayList<>();
+    if (host.isTimedOut()) {
+      warnings.add(
+          new RunWarning(
+              RunWarning.COMPENSATION_INCOMPLETE,
+              "the run used up the hour after its timeout, so its remaining compensations were skipped;"
+                  + " find them in its history, and undo their work by hand",
+              1));
+    } else if (open.stream().anyMatch(BranchScope::isShielded)) {
+      warnings.add(
+          new RunWarning(
+              RunWarning.COMPENSATION_INCOMPLETE,
+              "the run's timeout ended its shielded cleanup; complete that by hand."
+                  + " A timeout waits only for the compensations of Workflow.saga",
+              1));
+    }
+    if (open.stream().anyMatch(BranchScope::isHandler)) {
+      warnings.add(
+          new RunWarning(
+              RunWarning.UNHANDLED_MESSAGE,
+              "the run's timeout ended a handler before it finished; the history shows its steps",
+              1));
+    }
+    return warnings;
   }
 
   /**

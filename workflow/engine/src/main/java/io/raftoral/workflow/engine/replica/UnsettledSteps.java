@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import java.util.NavigableSet;
@@ -15,10 +16,15 @@ import org.jspecify.annotations.Nullable;
 public final class UnsettledSteps {
   private final NavigableSet<String> warnings = new ConcurrentSkipListSet<>();
   private final NavigableSet<String> children = new ConcurrentSkipListSet<>();
+
+  /** The steps that a cancellation met in flight, and that no saga has compensated since. */
+  private final NavigableSet<String> cancelledSteps = new ConcurrentSkipListSet<>();
+
   private volatile boolean outlastedCancel;
 
   /** Adds a side effect whose attempt was cut short by a cancellation. */
   public void addInterrupted(String step, boolean finishesOnCancel) {
+    cancelledSteps.add(step);
     add(
         step,
         finishesOnCancel
@@ -32,7 +38,7 @@ public final class UnsettledSteps {
     add(
         step,
         "failed without a definite response",
-        ". List the exceptions that rule this out in notOn or notExecutedOn");
+        ". Raise its timeout if that expired, and list definite rejections in notOn or notExecutedOn");
   }
 
   private void add(String step, String cause, String remedy) {
@@ -41,7 +47,7 @@ public final class UnsettledSteps {
             + step
             + " "
             + cause
-            + ", so it may take effect after its compensation; check the outcome with its service"
+            + ", so it may still take effect, even after a compensation; check the outcome with its service"
             + remedy);
   }
 
@@ -49,12 +55,9 @@ public final class UnsettledSteps {
     children.add(id);
   }
 
-  public void removeChild(String id) {
-    children.remove(id);
-  }
-
   /** Records that an attempt was allowed to finish although its branch had been cancelled. */
-  public void markOutlastedCancel() {
+  public void markOutlastedCancel(String step) {
+    cancelledSteps.add(step);
     outlastedCancel = true;
   }
 
@@ -67,7 +70,7 @@ public final class UnsettledSteps {
     outer.warnings.addAll(warnings);
     outer.children.addAll(children);
     if (outlastedCancel) {
-      outer.markOutlastedCancel();
+      outer.outlastedCancel = true;
     }
   }
 
@@ -76,6 +79,38 @@ public final class UnsettledSteps {
     for (String each = warnings.pollFirst(); each != null; each = warnings.pollFirst()) {
       warn.accept(RunWarning.OUTCOME_UNKNOWN, each);
     }
+  }
+
+  public boolean hasEffects() {
+    return !warnings.isEmpty();
+  }
+
+  /** Called if the saga succeeds, which leaves the steps of a branch that lost a race in place. */
+  void warnAboutCancelledSteps(BiConsumer<String, String> warn) {
+    for (String step : cancelledSteps) {
+      warn.accept(
+          RunWarning.OUTCOME_UNKNOWN,
+          "step "
+              + step
+              + " may have taken effect although its branch was cancelled, and the saga succeeded without"
+              + " compensating; check the outcome with its service. Put a saga inside the branch to undo it");
+    }
+  }
+
+  /** Returns a child that has ended with a step that may still take effect, or null. */
+  @Nullable String findUnsettledChild(StateReader reader) {
+    return children.stream().filter(id -> hasEndedUnsettled(reader, id)).findFirst().orElse(null);
+  }
+
+  private static boolean hasEndedUnsettled(StateReader reader, String id) {
+    RunInfo child = reader.info(id);
+    RunHead head = child == null ? null : reader.headOrNull(child.slot(), child.run());
+    return child != null
+        && head != null
+        && head.status().ended()
+        && reader.newestEntries(child, head.main().next(), 1).stream()
+            .map(end -> end.tag().notes())
+            .anyMatch(notes -> notes.getEffectInFlight() || notes.getHasUnsettledSteps());
   }
 
   /** Forgets the children, and returns one that is still open, or null. Reads the store. */

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.request;
 import io.raftoral.proto.v1.WorkflowProto.DecideStep;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.proto.v1.WorkflowProto.StepDecision;
+import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
@@ -42,7 +43,13 @@ final class StepCommands {
         throw RequestErrors.runReplaced(id);
       }
       if (reader.status(run).ended()) {
-        throw RequestErrors.runEnded(id);
+        throw request.fail()
+            ? new RefusedException(
+                RefusedException.Code.RUN_ENDED,
+                "workflow \""
+                    + id
+                    + "\" has ended, so no step is waiting; retryStep repeats a failed step with the same key")
+            : RequestErrors.runEnded(id);
       }
       FailedSteps failed = new FailedSteps(reader, run);
       List<FailedSteps.Call> calls = waitingCalls(failed, request);

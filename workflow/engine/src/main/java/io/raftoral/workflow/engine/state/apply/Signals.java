@@ -402,24 +402,12 @@ public final class Signals {
       return;
     }
     if (!e.compensate()) {
-      if (run.asks().timedOut()) {
-        warnAboutSkippedCompensations(
-            run,
-            RunWarning.COMPENSATION_INCOMPLETE,
-            "the run used up the hour after its timeout, so its remaining compensations were skipped;"
-                + " find them in its history, and undo their work by hand");
-      }
+      e.warnings().forEach(warning -> writer.warnings.add(run.info, warning));
       endAndCloseChildren(
           run, RunStatus.TIMED_OUT, Outcome.Ended.TIMEOUT_REASON, e.effectInFlight());
     } else if (!run.asks().timedOut()) {
       run.asks(run.asks().withTimedOut());
       requestCancel(run, Outcome.Ended.TIMEOUT_REASON);
-    }
-  }
-
-  private void warnAboutSkippedCompensations(OpenRun run, String kind, String message) {
-    if (FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(writer.meta.format())) {
-      writer.warnings.add(run.info, kind, message);
     }
   }
 
@@ -489,10 +477,12 @@ public final class Signals {
         if (!mayBeCompensating && parent.hasFailedOrTimedOut()) {
           requestCancel(child, reason);
         } else if (parent.isTerminated() || !mayBeCompensating) {
-          if (!parent.isTerminated() && !writer.isQueued(child)) {
+          if (!parent.isTerminated()
+              && !writer.isQueued(child)
+              && FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(writer.meta.format())) {
             // Only the child's threads know whether it is in a saga.
-            warnAboutSkippedCompensations(
-                parent,
+            writer.warnings.add(
+                parent.info,
                 RunWarning.CODE,
                 "the end of this run terminated its open child \""
                     + child.info.workflowId()

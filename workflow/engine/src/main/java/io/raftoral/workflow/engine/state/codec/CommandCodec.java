@@ -16,6 +16,7 @@ import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.UnknownCommandException;
+import io.raftoral.workflow.wire.WarningCodec;
 import io.raftoral.workflow.wire.WireCodec;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -79,13 +80,18 @@ public final class CommandCodec {
                   .setEffectInFlight(c.effectInFlight())
                   .setRun(c.run())
                   .setBy(c.requester()));
-      case Command.Expire e ->
-          builder.setExpire(
-              WorkflowProto.Expire.newBuilder()
-                  .setRun(ref(e.run(), e.slot()))
-                  .setUndo(e.compensate())
-                  .setEffectInFlight(e.effectInFlight())
-                  .setEpoch(e.epoch().value()));
+      case Command.Expire e -> {
+        WorkflowProto.Expire.Builder expire =
+            WorkflowProto.Expire.newBuilder()
+                .setRun(ref(e.run(), e.slot()))
+                .setUndo(e.compensate())
+                .setEffectInFlight(e.effectInFlight())
+                .setEpoch(e.epoch().value());
+        if (!e.warnings().isEmpty()) {
+          expire.setWarnings(WarningCodec.encode(e.warnings()));
+        }
+        builder.setExpire(expire);
+      }
       case Command.AssignSlots a -> {
         WorkflowProto.Assign.Builder assign =
             WorkflowProto.Assign.newBuilder().setFrom(a.baseVersion());
@@ -275,6 +281,7 @@ public final class CommandCodec {
   private static int requiredApplierVersion(Command command) {
     return switch (command) {
       case Command.DecideStep _ -> 8;
+      case Command.Expire e when !e.warnings().isEmpty() -> 8;
       case Command.Restart r when r.keys().getSerializedSize() > 0 -> 8;
       case Command.StartWithOptions options when options.update() -> 6;
       case Command.RecordExecution _, Command.EndExecution _ -> 6;
@@ -398,7 +405,8 @@ public final class CommandCodec {
             e.getRun().getSlot(),
             e.getUndo(),
             Epoch.of(e.getEpoch()),
-            e.getEffectInFlight());
+            e.getEffectInFlight(),
+            WarningCodec.decode(e.getWarnings()));
       }
       case ASSIGN -> {
         WorkflowProto.Assign a = command.getAssign();

@@ -7,6 +7,7 @@ import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunDivergence;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.wire.Format;
@@ -202,13 +203,20 @@ public sealed interface Command {
    *
    * @param epoch the {@link Author#epoch} under which this was decided; under another owner the run
    *     may have started work that needs compensation. {@link Epoch#NONE} in older formats
+   * @param warnings what the end of the run cuts off
    */
   record Expire(
-      long timeMs, long run, int slot, boolean compensate, Epoch epoch, boolean effectInFlight)
+      long timeMs,
+      long run,
+      int slot,
+      boolean compensate,
+      Epoch epoch,
+      boolean effectInFlight,
+      List<RunWarning> warnings)
       implements Command {
     /** Creates a timeout that interrupts no side effect. */
     public Expire(long timeMs, long run, int slot, boolean compensate, Epoch epoch) {
-      this(timeMs, run, slot, compensate, epoch, false);
+      this(timeMs, run, slot, compensate, epoch, false, List.of());
     }
   }
 
