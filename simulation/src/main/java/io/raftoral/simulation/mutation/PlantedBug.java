@@ -480,7 +480,7 @@ public enum PlantedBug {
   INDEX_MISSES_ASSIGNMENTS(
       "the search index keeps the old value of a search attribute",
       Profile.OPERATIONS,
-      new Skips("io.raftoral.workflow.engine.index.RunIndex", "enqueueAssignments")),
+      new Skips("io.raftoral.workflow.engine.index.RunIndex", "enqueueChanges")),
   DIVERGENCE_NOT_REPORTED(
       "a replica's divergence is not sent to the leader",
       Profile.OPERATIONS,

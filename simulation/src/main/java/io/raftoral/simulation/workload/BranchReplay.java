@@ -116,8 +116,10 @@ final class BranchReplay {
         cursor.cancellable();
       }
       if (cursor.next().kind().equals("effect")) {
-// An attempt that is too late to start does not wait, so messages stay for the next step.
-if (!cursor.next().value().contains("the total timeout expired before attempt")) { cursor.nothingToHandle(); }
+        // An attempt that is too late to start does not wait, so messages stay for the next step.
+        if (!cursor.next().value().contains("the total timeout expired before attempt")) {
+          cursor.nothingToHandle();
+        }
         return cursor.takeEvent("effect").value();
       }
       cursor.handled();
