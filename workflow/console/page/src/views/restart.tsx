@@ -46,13 +46,13 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
   const [chosen, setKept] = useState(position);
   const [plan, setPlan] = useState<Restarted['restart'] | null>(null);
   const [warning, setWarning] = useState('');
-  const [newKeysOnly, setNewKeysOnly] = useState(false);
+  const [keyWarning, setKeyWarning] = useState('');
   const meant = useExpectedRun();
   const timeline = useLoad(run.workflow, signal =>
     get<Timeline>(['runs', run.workflow, 'timeline'], { run: run.run, limit: 5_000 }, signal),
   );
   const list = useRef<HTMLDivElement>(null);
-  const kept = chosen ?? (warning === '' || newKeysOnly ? plan?.position : null) ?? null;
+  const kept = chosen ?? (warning === '' ? plan?.position : null) ?? null;
   useEffect(() => {
     list.current?.querySelector('input:checked')?.scrollIntoView({ block: 'center' });
   }, [timeline.data === null, kept === null]);
@@ -74,7 +74,7 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
       onPlan={planned => {
         setPlan(planned.restart ?? null);
         setWarning(planned.warning ?? '');
-        setNewKeysOnly(planned.newKeysOnly === true);
+        setKeyWarning(planned.keyWarning ?? '');
       }}
       onDone={() => {
         announce('The run was restarted from position ' + (kept ?? 0));
@@ -86,7 +86,12 @@ export function RestartDialog({ run, position, onClose }: { run: Run; position: 
       <p class="muted">This creates a new run with the same ID. Kept steps are not executed again.</p>
       {warning !== '' && (
         <p class="notice bad" role="alert">
-          <strong>{newKeysOnly ? 'A step may take effect twice.' : 'Choose the last step to keep.'}</strong> The <Text value={warning} max={600} />.
+          <strong>Choose the last step to keep.</strong> The <Text value={warning} max={600} />.
+        </p>
+      )}
+      {warning === '' && keyWarning !== '' && (
+        <p class="notice bad">
+          <strong>A step may take effect twice.</strong> The suggested <Text value={keyWarning} max={600} />.
         </p>
       )}
       <div class="restart">

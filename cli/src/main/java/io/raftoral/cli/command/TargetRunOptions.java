@@ -1,5 +1,6 @@
 package io.raftoral.cli.command;
 
+import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RestartPlan;
 import java.util.UUID;
@@ -46,5 +47,10 @@ final class TargetRunOptions {
   /** Returns the restart plan of the selected run. */
   RestartPlan restartPlan(RaftoralClient client, String id) {
     return client.restartPlan(id, number == null ? 0 : number);
+  }
+
+  /** Says which step the suggested restart may apply twice; empty if none. */
+  String restartKeyWarning(RaftoralClient client, String id) {
+    return ClientProvider.restartKeyWarning(client, id, number == null ? 0 : number);
   }
 }

@@ -36,6 +36,11 @@ public interface ClientProvider {
     return RestartPoint.forRetry(client, run, step);
   }
 
+  /** Says which step the suggested restart of a run may apply twice; empty if none. */
+  static String restartKeyWarning(RaftoralClient client, String id, long run) {
+    return RestartPoint.keyWarning(client, id, run);
+  }
+
   /** The calls that typed operations need beyond the public API. */
   interface JsonCalls {
     /**

@@ -79,8 +79,8 @@ final class RestartPoint {
     return plan.positionOrThrow();
   }
 
-  static RestartPlan plan(RaftoralClient client, String id, long run) {
-    RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
+  private static RestartPoint suggest(
+      RaftoralClient client, String id, long run, RunDescription description) {
     RestartPoint point =
         new RestartPoint(RestartJournal.read(client, id, run), description.problem() != null);
     point.moveBeforeSagasAndForks();
@@ -93,14 +93,28 @@ final class RestartPoint {
         point.doubt(false, "effect " + activity.name() + " is in flight, and would get a new key");
       }
     }
+    return point;
+  }
+
+  static String keyWarning(RaftoralClient client, String id, long run) {
+    RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
+    return suggest(client, id, run, description).newKeyWarning(client, description.summary());
+  }
+
+  static RestartPlan plan(RaftoralClient client, String id, long run) {
+    RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
+    RestartPoint point = suggest(client, id, run, description);
     point.logAssumptions(id);
+    // Not part of the plan: released programs restart only if its warning is empty.
+    String newKey = point.newKeyWarning(client, description.summary());
+    if (!newKey.isEmpty()) {
+      QueuedLog.of(RestartPoint.class).warn("the suggested {}", newKey);
+    }
     String warning = "workflow \"" + id + "\" has no clearly safe restart point: ";
 
     return new RestartPlan(
         point.position,
-        point.doubt.isEmpty()
-            ? point.newKeyWarning(client, description.summary())
-            : warning + point.doubt,
+        point.doubt.isEmpty() ? "" : warning + point.doubt,
         point.positionRequired
             || (!point.doubt.isEmpty() && client.edition(id, description.summary().run()) >= 2),
         point.steps.stream().map(Step::preview).toList());

@@ -1,7 +1,6 @@
 package io.raftoral.console;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import io.raftoral.console.Values.Payload;
 import io.raftoral.console.web.Call;
 import io.raftoral.console.web.Json;
@@ -23,7 +22,6 @@ import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.Scheduling;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.access.Permission;
-import io.raftoral.workflow.base.RestartWarnings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -301,6 +299,10 @@ final class ActionRoutes {
         requestedPosition != null
             ? requestedPosition
             : call.dryRun() ? plan.position() : plan.positionOrThrow();
+    String keyWarning =
+        requestedPosition == null || call.dryRun()
+            ? ClientProvider.restartKeyWarning(client, id, run)
+            : "";
     Shell shell = command("workflow restart", call).option("position", String.valueOf(position));
     String command = (later == LaterSignals.DROP ? shell.flag("drop-signals") : shell).about(id);
     if (call.dryRun()) {
@@ -310,6 +312,7 @@ final class ActionRoutes {
               false,
               command,
               plan.warning(),
+              keyWarning,
               RestartView.Plan.of(
                   journal,
                   plan.steps(),
@@ -318,7 +321,7 @@ final class ActionRoutes {
                   client.scheduling(id, client.describe(id).summary().run()))));
     }
     clientFor(call).restart(id, position, later, call.idempotencyKey());
-    return Json.ok(new RestartView(true, command, plan.warning(), null));
+    return Json.ok(new RestartView(true, command, plan.warning(), keyWarning, null));
   }
 
   private HttpAnswer delete(Call call) {
@@ -470,13 +473,8 @@ final class ActionRoutes {
       boolean done,
       String command,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) String warning,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) String keyWarning,
       @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Plan restart) {
-    /** Whether the warning concerns only operation keys, and not the position. */
-    @JsonProperty
-    @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-    boolean newKeysOnly() {
-      return !warning.isEmpty() && !RestartWarnings.isDoubt(warning);
-    }
 
     /**
      * A preview of a restart.

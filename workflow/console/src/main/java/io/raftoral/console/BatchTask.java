@@ -5,7 +5,6 @@ import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
-import io.raftoral.workflow.base.RestartWarnings;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -76,7 +75,7 @@ record BatchTask(
       return client.restartPoint(workflow);
     }
     RestartPlan plan = client.restartPlan(workflow, 0);
-    if (RestartWarnings.isDoubt(plan.warning())) {
+    if (!plan.warning().isEmpty()) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST, plan.warning() + ". Restart it individually");
     }

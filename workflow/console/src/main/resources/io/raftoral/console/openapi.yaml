@@ -1982,7 +1982,7 @@ components:
         done: {type: boolean}
         command: {type: string}
         warning: {type: string, description: "Why the default position is not clearly safe"}
-        newKeysOnly: {type: boolean, description: "The warning only says that a failed step gets a new operation key, which `retry-step` would keep"}
+        keyWarning: {type: string, description: "Which step the default position repeats with a new operation key, although it may have succeeded"}
         restart:
           type: object
           description: Only in a dry run
@@ -2053,7 +2053,7 @@ components:
         asOf: {type: string, format: date-time, description: "Leave out runs that started later"}
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
         position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. Defaults to the suggested point of each run"}
-        onlyIfSafe: {type: boolean, description: "For `RESTART` without a position: also refuse runs whose suggested point only has a warning, unless that is `newKeysOnly`"}
+        onlyIfSafe: {type: boolean, description: "For `RESTART` without a position: also refuse runs whose suggested point only has a warning"}
         step: {type: string, description: "The side effect's name; required for `FAIL_STEP`, optional for `RETRY_STEP`"}
         signal: {type: string, description: "The signal's name, for `SIGNAL`"}
         value: {description: "The signal's value"}

@@ -127,12 +127,8 @@ class StepRoutesTest {
           .hasMessageContaining("504");
       awaitWaiting("charge", "debit");
       assertThat(
-              console
-                  .post("/runs/c/restart?dryRun=true", null)
-                  .json()
-                  .get("newKeysOnly")
-                  .asBoolean())
-          .isTrue();
+              console.post("/runs/c/restart?dryRun=true", null).json().get("keyWarning").asString())
+          .contains("retryStep");
       down = false;
 
       assertThat(

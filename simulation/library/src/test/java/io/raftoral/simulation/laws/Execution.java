@@ -18,7 +18,6 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
-import io.raftoral.workflow.base.RestartWarnings;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import java.nio.file.Path;
@@ -255,7 +254,7 @@ final class Execution {
   private void restart() {
     var _ = stepper.advanceUntil(() -> client.describe(MAIN).summary().status().ended());
     long source = client.describe(MAIN).summary().run();
-    if (!RestartWarnings.isDoubt(client.restartPlan(MAIN, source).warning())) {
+    if (client.restartPlan(MAIN, source).warning().isEmpty()) {
       ledger.stopFailing();
       client.restart(MAIN, client.restartPoint(MAIN));
       restartedRun = source;

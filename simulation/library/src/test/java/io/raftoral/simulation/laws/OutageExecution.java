@@ -10,6 +10,7 @@ import io.raftoral.simulation.laws.OutageScenario.Event;
 import io.raftoral.simulation.laws.OutageScenario.Operator;
 import io.raftoral.simulation.laws.OutageScenario.TimedEvent;
 import io.raftoral.simulation.laws.Program.Topology;
+import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.QueueLimits;
@@ -295,11 +296,14 @@ final class OutageExecution {
 
   private boolean restart(RunSummary run) {
     RestartPlan plan = client.restartPlan(MAIN, run.run());
-    if (plan.warning().isEmpty()) {
+    boolean safe =
+        plan.warning().isEmpty()
+            && ClientProvider.restartKeyWarning(client, MAIN, run.run()).isEmpty();
+    if (safe) {
       log("restart at " + plan.position());
       client.restart(MAIN, plan.position(), requestId());
     }
-    return plan.warning().isEmpty();
+    return safe;
   }
 
   private void readRuns() {

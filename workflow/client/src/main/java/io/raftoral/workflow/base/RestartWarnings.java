@@ -22,11 +22,6 @@ public final class RestartWarnings {
         + "\" repeats a saga with new operation keys, although one of its steps may have taken effect after its compensation; check the outcome-unknown warnings of the run and its children";
   }
 
-  /** Whether the warning of a restart plan says that no position is clearly safe. */
-  public static boolean isDoubt(String warning) {
-    return !warning.isEmpty() && !warning.startsWith(NEW_KEY);
-  }
-
   /** Returns the message that refuses to retry a step of a finished run. */
   public static String notRetried(String workflowId, String reason) {
     return "workflow \""

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.HistoryEntry;
@@ -75,7 +76,8 @@ class FailedStepRetryTest {
     cluster.run(rules.type(this::checkout));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
-    assertThat(cluster.client.restartPlan("w", 0).warning()).contains("charge", "retryStep");
+    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0))
+        .contains("charge", "retryStep");
     cluster.down.clear();
     cluster.client.restart("w", cluster.client.restartPoint("w"));
     cluster.assertBooked("reserve", "charge", "charge", "ship");
@@ -112,7 +114,8 @@ class FailedStepRetryTest {
                       return call(context, "charge");
                     })));
     assertRefused("charge", "may have undone it");
-    assertThat(cluster.client.restartPlan("w", 0).warning()).doesNotContain("retryStep");
+    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0))
+        .doesNotContain("retryStep");
     cluster.client.restart("w", 0);
     assertThat(cluster.warnings()).noneMatch(warning -> warning.contains("retryStep"));
   }
@@ -253,7 +256,7 @@ class FailedStepRetryTest {
                     .withRetry(RetryPolicy.NONE.notOn(List.of(IllegalStateException.class)))
                     .call()));
     assertRefused("charge", "every attempt was rejected");
-    assertThat(cluster.client.restartPlan("w", 0).warning()).isEmpty();
+    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0)).isEmpty();
     cluster.client.restart("w", 0);
     assertThat(cluster.warnings()).isEmpty();
   }

@@ -93,7 +93,7 @@ class SuggestedRestartTest {
   }
 
   private void assertRestartCalls(String... expected) {
-    assertThat(client.restartPlan("w", 0).warning()).doesNotContain("no clearly safe");
+    assertThat(client.restartPlan("w", 0).warning()).isEmpty();
     ledger.clear();
     failing.clear();
     client.restart("w", client.restartPoint("w"));
@@ -694,7 +694,7 @@ class SuggestedRestartTest {
               }
               return call(context, "charge");
             }));
-    assertThat(client.restartPlan("c", 0).warning()).doesNotContain("no clearly safe");
+    assertThat(client.restartPlan("c", 0).warning()).isEmpty();
   }
 
   @ParameterizedTest
@@ -729,8 +729,7 @@ class SuggestedRestartTest {
       cluster.cancel();
       cluster.finish();
       if (compensated) {
-        assertThat(client.restartPlan("w", 0).warning()).contains("after its compensation");
-        assertThat(client.restartPoint("w")).isZero();
+        assertThat(client.restartPlan("w", 0).warning()).isEmpty();
       } else {
         assertDoubt(rules, "w", 0, "interrupted");
       }
