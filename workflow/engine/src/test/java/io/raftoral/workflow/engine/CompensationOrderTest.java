@@ -314,16 +314,7 @@ class CompensationOrderTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aParentReportsTheUnsettledStepOfAFinishedChild(boolean terminated) {
-    var child =
-        Rules.EDITION_2.type(
-            "child",
-            (context, _) -> {
-              try {
-                return charge(context).withTimeout(SECOND).call();
-              } catch (SideEffectFailedException _) {
-                return "fail";
-              }
-            });
+    var child = Rules.EDITION_2.type("child", (context, _) -> giveUpCharging(context));
     var parent =
         Rules.EDITION_2.type(
             (context, _) ->
@@ -385,7 +376,10 @@ class CompensationOrderTest {
     RacingCluster run =
         start(
             (context, _) -> {
-              context.onSignal("pay", String.class, _ -> charge(context).call());
+              context.onSignal(
+                  "pay",
+                  String.class,
+                  _ -> context.all(List.<Callable<String>>of(charge(context)::call)));
               return refundable(context, () -> context.receive("never", String.class));
             });
     run.signal("pay", "");
@@ -411,6 +405,63 @@ class CompensationOrderTest {
     assertThat(run.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
     assertThat(run.warningKinds())
         .containsExactly(RunWarning.COMPENSATION_INCOMPLETE, RunWarning.UNHANDLED_MESSAGE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"shielded", "handler", "grandchild"})
+  void aHandledTimeoutIsReportedWhereverItsRefundFollows(String place) {
+    var grandchild = Rules.EDITION_2.type("grandchild", (context, _) -> giveUpCharging(context));
+    var child =
+        Rules.EDITION_2.type(
+            "child", (context, _) -> context.startChild(grandchild, "g", "").result());
+    var type =
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              if (place.equals("shielded")) {
+                return giveUpCharging(context)
+                    + context.shielded(() -> call(context, ledger, "refund"));
+              }
+              context.onSignal("pay", String.class, _ -> giveUpCharging(context));
+              return refundable(
+                  context,
+                  () -> {
+                    if (place.equals("grandchild")) {
+                      var _ = context.startChild(child, "c", "").result();
+                    } else {
+                      context.sleep(SECOND);
+                    }
+                    return call(context, ledger, "fail");
+                  });
+            });
+    RacingCluster run = start(Format.NEWEST, 60_000, type, child, grandchild);
+    if (place.equals("handler")) {
+      run.signal("pay", "");
+    }
+    var _ = run.finish();
+
+    assertThat(ledger).endsWith("refund", "charge");
+    assertThat(run.warningKinds()).containsExactly(RunWarning.OUTCOME_UNKNOWN);
+  }
+
+  private String giveUpCharging(WorkflowContext context) {
+    try {
+      return charge(context).withTimeout(SECOND).call();
+    } catch (SideEffectFailedException _) {
+      return "fail";
+    }
+  }
+
+  @Test
+  void aRestartKeepsTheWarningOfTheStepsThatItCopies() {
+    RacingCluster run =
+        start(
+            (context, _) ->
+                refundable(context, () -> giveUpCharging(context) + call(context, ledger, "fail")));
+    long source = run.finish().summary().run();
+    run.deployed.execute(new Request.Restart("w", 3, 0, "restart"));
+
+    assertThat(run.finish().summary().run()).isGreaterThan(source);
+    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "step charge");
   }
 
   @Test

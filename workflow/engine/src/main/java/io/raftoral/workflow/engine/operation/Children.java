@@ -12,7 +12,6 @@ import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.ClusterCapabilities;
 import io.raftoral.workflow.engine.cluster.EditionRollout;
 import io.raftoral.workflow.engine.replica.Operation;
-import io.raftoral.workflow.engine.replica.UnsettledSteps;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -124,9 +123,8 @@ final class Children {
         && started.start().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END) {
       openOf(context.branch().path()).add(id);
     }
-    UnsettledSteps saga = context.branch().scope().sagaSteps();
-    if (saga != null && onClose.isCancelledWithParent()) {
-      saga.addChild(id);
+    if (onClose.isCancelledWithParent()) {
+      context.branch().scope().addChild(id);
     }
     return handleFor(id, type.resultType());
   }

@@ -75,8 +75,8 @@ final class EffectRetries<T extends @Nullable Object> {
             .scope()
             .unsettledSteps()
             .addInterrupted(options.name(), options.finishOnCancel());
-        if (context.branch().scope().isHandler()) {
-          // A handler is outside the main code's saga, which may undo its step nevertheless.
+        if (context.branch().scope().belongsToHandler()) {
+          // The main code may have compensated or returned already.
           context.branch().scope().unsettledSteps().warnAboutEffects(context.incarnation::warn);
         }
       }

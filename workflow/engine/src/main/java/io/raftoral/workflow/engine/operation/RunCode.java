@@ -238,11 +238,14 @@ public final class RunCode implements RunProgram {
   /** Reports the steps of a child that a compensation of its parent could overtake. */
   private void reportUnsettledSteps(Branch main, boolean completes) {
     UnsettledSteps steps = main.scope().unsettledSteps();
-    if (!completes) {
+    main.incarnation().handlerSteps().moveTo(steps);
+    boolean canNote =
+        FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format());
+    if (!completes || !canNote) {
       steps.warnAboutEffects(main.incarnation()::warn);
-    } else if (steps.hasEffects()
-        && FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format())) {
-      // The child has handled the failure, so it matters only if the parent compensates.
+    }
+    if (canNote && steps.hasEffects(services.reader())) {
+      // The failure was handled, so it matters only if an ancestor compensates.
       main.journal().annotateNext(EntryNotes.newBuilder().setHasUnsettledSteps(true).build());
     }
   }

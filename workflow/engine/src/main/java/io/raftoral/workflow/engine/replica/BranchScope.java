@@ -383,9 +383,7 @@ public final class BranchScope {
       }
       case Outcome.Cancelled cancelled -> {
         observedCancel = cancelled.reason();
-        BranchTurn turn = branch.turn();
-        if (cancelled.reason().equals(host.cancelReason())
-            && (turn == null || !turn.belongsToHandler())) {
+        if (cancelled.reason().equals(host.cancelReason()) && !belongsToHandler()) {
           branch.incarnation().markCutShort();
         }
         markCancelDelivered();
@@ -521,8 +519,8 @@ public final class BranchScope {
   public <T extends @Nullable Object, E extends Exception> T runShielded(Shielded.Call<T, E> code)
       throws E {
     checkNotNested();
-    if (observedCancel != null && shieldDepth == 0) {
-      // This cleanup may be meant to undo the step that the cancellation has interrupted.
+    if (!isShielded()) {
+      // This cleanup may be meant to undo a step that was interrupted or has timed out.
       unsettledSteps().warnAboutEffects(branch.incarnation()::warn);
     }
     shieldDepth++;
@@ -580,6 +578,10 @@ public final class BranchScope {
     if (!hasCompensations) {
       return;
     }
+    // Handlers are outside the saga, but its compensations may undo their steps too.
+    branch.incarnation().handlerSteps().warnAboutEffects(branch.incarnation()::warn);
+    // In this order, a child that ends between the two reads is not missed.
+    String child = steps.findOpenChild(branch.services().reader());
     String ended = steps.findUnsettledChild(branch.services().reader());
     if (ended != null) {
       branch
@@ -591,7 +593,7 @@ public final class BranchScope {
                   + "\" has an unknown outcome, and may take effect after the saga's compensations;"
                   + " find it in the child's history, and check with its service");
     }
-    String child = steps.takeOpenChild(branch.services().reader());
+    steps.forgetChildren();
     if (child != null) {
       branch
           .incarnation()
@@ -604,14 +606,27 @@ public final class BranchScope {
     }
   }
 
-  /** The steps of the innermost saga, or else those that the run's parent may compensate. */
+  /** The steps of the innermost saga, or else those of all handlers or of the main code. */
   public UnsettledSteps unsettledSteps() {
-    return sagaSteps == null ? branch.incarnation().unsettledSteps() : sagaSteps;
+    if (sagaSteps != null) {
+      return sagaSteps;
+    }
+    return belongsToHandler()
+        ? branch.incarnation().handlerSteps()
+        : branch.incarnation().unsettledSteps();
   }
 
-  /** The steps of the innermost saga or compensation; null outside them. */
-  public @Nullable UnsettledSteps sagaSteps() {
-    return sagaSteps;
+  /** Whether this branch is a handler of a cooperative run, or was forked by one. */
+  public boolean belongsToHandler() {
+    BranchTurn turn = branch.turn();
+    return turn != null && turn.belongsToHandler();
+  }
+
+  /** Tracks a new child, if a saga of this run or of an ancestor may compensate its steps. */
+  public void addChild(String id) {
+    if (sagaSteps != null || host.info().origin().onParentClose().isCancelledWithParent()) {
+      unsettledSteps().addChild(id);
+    }
   }
 
   public void setFailedStep(FailedStep step) {
@@ -658,7 +673,7 @@ public final class BranchScope {
       failedStep = null;
       try {
         compensations.pop().run();
-        String child = steps.takeOpenChild(branch.services().reader());
+        String child = steps.findOpenChild(branch.services().reader());
         if (child != null) {
           warnIncomplete(
               "did not wait for its child \""

@@ -130,6 +130,8 @@ public final class Incarnation {
   /** Created on first use. */
   @GuardedByRun private @Nullable UnsettledSteps unsettledSteps;
 
+  @GuardedByRun private @Nullable UnsettledSteps handlerSteps;
+
   Incarnation(RunHost host, RunServices services, long number) {
     this.host = host;
     this.services = services;
@@ -175,7 +177,17 @@ public final class Incarnation {
     }
   }
 
-  /** The steps outside any saga that may still take effect. */
+  /** Like {@link #unsettledSteps}, for handlers. */
+  public UnsettledSteps handlerSteps() {
+    try (ShortLock _ = host.hold()) {
+      if (handlerSteps == null) {
+        handlerSteps = new UnsettledSteps();
+      }
+      return handlerSteps;
+    }
+  }
+
+  /** The main code's steps outside any saga that may still take effect. */
   UnsettledSteps unsettledSteps() {
     try (ShortLock _ = host.hold()) {
       if (unsettledSteps == null) {

@@ -66,7 +66,7 @@ public final class UnsettledSteps {
   }
 
   /** Passes on what has not been reported to the enclosing saga. */
-  void moveTo(UnsettledSteps outer) {
+  public void moveTo(UnsettledSteps outer) {
     outer.warnings.addAll(warnings);
     outer.children.addAll(children);
     if (outlastedCancel) {
@@ -81,8 +81,9 @@ public final class UnsettledSteps {
     }
   }
 
-  public boolean hasEffects() {
-    return !warnings.isEmpty();
+  /** Whether a side effect, or a step of a finished child, may still take effect. */
+  public boolean hasEffects(StateReader reader) {
+    return !warnings.isEmpty() || findUnsettledChild(reader) != null;
   }
 
   /** Called if the saga succeeds, which leaves the steps of a branch that lost a race in place. */
@@ -113,11 +114,13 @@ public final class UnsettledSteps {
             .anyMatch(notes -> notes.getEffectInFlight() || notes.getHasUnsettledSteps());
   }
 
-  /** Forgets the children, and returns one that is still open, or null. Reads the store. */
-  @Nullable String takeOpenChild(StateReader reader) {
-    String open = children.stream().filter(id -> isOpen(reader, id)).findFirst().orElse(null);
+  /** Returns a child that is still open, or null. Reads the store. */
+  @Nullable String findOpenChild(StateReader reader) {
+    return children.stream().filter(id -> isOpen(reader, id)).findFirst().orElse(null);
+  }
+
+  void forgetChildren() {
     children.clear();
-    return open;
   }
 
   private static boolean isOpen(StateReader reader, String id) {

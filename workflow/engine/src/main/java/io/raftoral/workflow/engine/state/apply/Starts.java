@@ -378,6 +378,7 @@ final class Starts {
               systemAuthor,
               null,
               writer.updateTimer(info, prefix.branch(), head, position, outcome));
+      keepUnknownOutcomes(info, encoded);
       WaitingStepTable.onOutcome(
           writer,
           run,
@@ -391,5 +392,16 @@ final class Starts {
     }
     run.setBranch(prefix.branch(), head);
     run.addCheckpoints(prefix.outcomes().size());
+  }
+
+  /**
+   * A restart settles none of the steps that it copies, so their warnings stay with the new run.
+   */
+  private void keepUnknownOutcomes(RunInfo run, ByteString copied) {
+    if (FormatFeature.STEP_RETRIES.isIn(writer.meta.format())) {
+      OutcomeCodec.decodeTag(copied).notes().getWarningsList().stream()
+          .filter(each -> each.getKind().equals(RunWarning.OUTCOME_UNKNOWN))
+          .forEach(each -> writer.warnings.add(run, WarningCodec.decode(each)));
+    }
   }
 }
