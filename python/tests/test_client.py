@@ -21,8 +21,9 @@ class ClientTest(unittest.TestCase):
         self.assertEqual(self.second.next("paid"), request)
 
     def test_a_decision_about_a_step_names_the_step_and_its_request(self) -> None:
-        for route, decide in (("retry-step", self.client.retry_step), ("fail-step", self.client.fail_step)):
-            decide("a", "charge", request_id="once")
+        self.client.retry_step("a", "charge", request_id="once")
+        self.client.fail_step("a", "charge", request_id="once")
+        for route in ("retry-step", "fail-step"):
             request = self.first.next(route)
             self.assertEqual(request.path, f"/api/v1/runs/a/{route}")
             self.assertEqual((request.body, request.key), ({"step": "charge"}, "once"))
