@@ -401,7 +401,8 @@ public final class Transactions extends WorkflowStarts {
   }
 
   private String json(String what, Type type, @Nullable Object value) {
-    return checkSize(what, Payloads.text(Payloads.ofRequests().encode(what, type, value)));
+    return checkSize(
+        what, Payloads.text(Payloads.ofRequests().trusted().encode(what, type, value)));
   }
 
   private String checkSize(String what, String json) {
@@ -452,6 +453,7 @@ public final class Transactions extends WorkflowStarts {
     String what = "the recorded outcome of " + name;
     return (T)
         Payloads.ofRequests()
+            .trusted()
             .decode(
                 what,
                 type,

@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * must not be mutated in place, and keys and values must survive a JSON round trip. Entries and
  * iterators are read-only. Use the map only on the workflow's own thread. Outside a run it behaves
  * as an ordinary map.
+ *
+ * <p>Checkpoints are sorted by key, so clients, and queries that are not replayed, see that order.
+ * Use a {@link ReplicatedList} if they need the insertion order.
  */
 public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
   private final String name;

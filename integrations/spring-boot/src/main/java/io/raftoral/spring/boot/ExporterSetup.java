@@ -9,6 +9,7 @@ import io.raftoral.workflow.export.JsonLinesExporter;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.ListableBeanFactory;
 
@@ -37,7 +38,12 @@ final class ExporterSetup implements NodeBuilderCustomizer, DisposableBean {
 
   @Override
   public void customize(NodeBuilder node) {
-    if (jdbc.enabled()) {
+    if (jdbc.enabled()
+        && beans.containsBean(TEST_STORE)
+        && beans.getBeanProvider(DataSource.class).stream().findAny().isEmpty()) {
+      LoggerFactory.getLogger(ExporterSetup.class)
+          .info("The JDBC export is disabled, because this test has no DataSource");
+    } else if (jdbc.enabled()) {
       DataSource database = beans.getBeanProvider(DataSource.class).getIfUnique();
       if (database == null) {
         throw new ConfigurationException(

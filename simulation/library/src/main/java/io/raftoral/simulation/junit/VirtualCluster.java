@@ -411,8 +411,9 @@ public class VirtualCluster implements AutoCloseable {
                 "workflow \"" + id + "\"", runEnd.status(), failure.type(), failure.message()));
       }
       return (O)
-          payloads.decode(
-              "the result of " + id, type.resultType(), ((Result.Value) outcome).json());
+          payloads
+              .trusted()
+              .decode("the result of " + id, type.resultType(), ((Result.Value) outcome).json());
     }
 
     @Override

@@ -42,8 +42,8 @@ class ResultCheckpointsTest {
   static class Payment {
     @Replicated Result<String, Exception> last = new Ok<>("");
 
-    public Result<String, Exception> run(Result<String, Exception> input) {
-      last = returning(codeOf(input));
+    public Result<String, Exception> run(Err<String, Declined> input) {
+      last = returning(input.error().code);
       try {
         throwing(codeOf(last));
       } catch (Declined e) {
@@ -73,7 +73,7 @@ class ResultCheckpointsTest {
   @DistributedWorkflow(name = "Payment", edition = 2)
   static class MovedPayment extends Payment {
     @Override
-    public Result<String, Exception> run(Result<String, Exception> input) {
+    public Result<String, Exception> run(Err<String, Declined> input) {
       return Objects.requireNonNull(super.run(input));
     }
   }
@@ -87,7 +87,7 @@ class ResultCheckpointsTest {
 
   @Test
   void errorsKeepTheirClassThroughAFailoverARestartAndADeployment() {
-    Result<String, Exception> input = new Err<>(new Declined(50));
+    Err<String, Declined> input = new Err<>(new Declined(50));
     var run = cluster.start(Payment::run, "p", input);
     cluster.advance(Duration.ofSeconds(1));
     cluster.killLeader();
@@ -97,7 +97,12 @@ class ResultCheckpointsTest {
     cluster.restartAll();
     cluster.deploy(MovedPayment.class);
 
-    assertThat(codeOf(run.result())).isEqualTo(53);
+    // A worker chooses no classes, so only the declared one is kept.
+    assertThat(((Err<String, Exception>) run.result()).error())
+        .isInstanceOf(Declined.class)
+        .hasFieldOrPropertyWithValue("code", 53)
+        .cause()
+        .hasToString("java.lang.Throwable: bank");
   }
 
   private static int codeOf(Result<String, Exception> result) {

@@ -68,6 +68,7 @@ record TypedHandler(
   public <R extends @Nullable Object> R decodeResult(String id, String json) {
     return (R)
         Payloads.ofRequests()
+            .trusted()
             .decode(
                 "the result of " + name() + " of \"" + id + "\"",
                 returned().plainType(),

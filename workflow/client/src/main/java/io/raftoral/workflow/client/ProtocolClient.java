@@ -376,10 +376,12 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         startAndUpdateJson(
             type, id, input, update, json("the value of update " + update, value, type.edition()));
     return (R)
-        PAYLOADS.decode(
-            "the result of update " + update + " of workflow \"" + id + "\"",
-            resultClass,
-            bytes(result));
+        PAYLOADS
+            .trusted()
+            .decode(
+                "the result of update " + update + " of workflow \"" + id + "\"",
+                resultClass,
+                bytes(result));
   }
 
   @Override
@@ -1056,7 +1058,8 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   /** Decodes a result. The caller's type determines whether it may be null. */
   @SuppressWarnings({"unchecked", "NullAway", "TypeParameterUnusedInFormals"})
   private static <O extends @Nullable Object> O result(String id, Type resultType, byte[] json) {
-    Object value = PAYLOADS.decode("the result of workflow \"" + id + "\"", resultType, json);
+    Object value =
+        PAYLOADS.trusted().decode("the result of workflow \"" + id + "\"", resultType, json);
     return (O) value;
   }
 

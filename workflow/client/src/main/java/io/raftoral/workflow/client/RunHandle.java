@@ -214,8 +214,9 @@ final class RunHandle<O extends @Nullable Object> implements WorkflowHandle<O>, 
   }) // the result is null only if R is nullable
   private <R extends @Nullable Object> R decoded(String what, Type type, String json) {
     return (R)
-        ProtocolClient.PAYLOADS.decode(
-            what + " of workflow \"" + id + "\"", type, ProtocolClient.bytes(json));
+        ProtocolClient.PAYLOADS
+            .trusted()
+            .decode(what + " of workflow \"" + id + "\"", type, ProtocolClient.bytes(json));
   }
 
   @Override

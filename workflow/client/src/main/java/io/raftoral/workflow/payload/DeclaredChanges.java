@@ -10,10 +10,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.introspect.AnnotatedField;
 import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.AnnotatedMethod;
 import tools.jackson.databind.introspect.BeanPropertyDefinition;
 
 /**
@@ -21,11 +23,14 @@ import tools.jackson.databind.introspect.BeanPropertyDefinition;
  * LostState}.
  */
 final class DeclaredChanges {
-  /** By field name, whether only the getter reveals the field's value. */
-  private static final ClassValue<Map<String, Boolean>> ENCAPSULATED =
+  static final String MASK_ADVICE =
+      "annotate the field with @JsonProperty, and rename the getter so that it does not start with \"get\" or \"is\"; the JSON then has the unaltered value";
+
+  /** By field name, the code other than its getter that can observe a field; empty if none. */
+  private static final ClassValue<Map<String, String>> OTHER_READERS =
       new ClassValue<>() {
         @Override
-        protected Map<String, Boolean> computeValue(Class<?> type) {
+        protected Map<String, String> computeValue(Class<?> type) {
           return new ConcurrentHashMap<>();
         }
       };
@@ -34,16 +39,15 @@ final class DeclaredChanges {
 
   /** Whether a default value, a format or a normalizing getter explains why a field differs. */
   static boolean explain(AnnotatedField field, Object value, Object copy) {
-    BeanPropertyDefinition property =
-        BeanFields.of(copy.getClass()).written().stream()
-            .filter(each -> field.equals(each.getField()))
-            .findFirst()
-            .orElse(null);
+    BeanPropertyDefinition property = propertyOf(field, copy);
     if (property == null) {
       return false;
     }
     Object before = field.getValue(value);
     Object after = field.getValue(copy);
+    if (before == null && after != null && property.hasGetter()) {
+      warnIfDefaultIsVisible(field, property.getGetter(), value);
+    }
     if (before == null
         && (after instanceof Collection<?> elements && elements.isEmpty()
             || after instanceof Map<?, ?> map && map.isEmpty())) {
@@ -64,7 +68,8 @@ final class DeclaredChanges {
             && property.hasGetter()
             && property.getGetter().getAnnotated().trySetAccessible()
             && Objects.deepEquals(accessor.getValue(value), accessor.getValue(copy))
-            && isEncapsulated(field, accessor.getName());
+            && JavaRelease.RUNS_NODES
+            && otherReaders(field, accessor.getName()).isEmpty();
   }
 
   private static @Nullable Object jsonOf(BeanPropertyDefinition property, Object bean) {
@@ -72,16 +77,57 @@ final class DeclaredChanges {
     return json instanceof Map<?, ?> properties ? properties.get(property.getName()) : json;
   }
 
-  private static boolean isEncapsulated(AnnotatedField field, String getter) {
-    return JavaRelease.RUNS_NODES
-        && ENCAPSULATED
-            .get(field.getDeclaringClass())
-            .computeIfAbsent(
-                field.getName(),
-                name -> {
-                  Set<String> readers = FieldReaders.of(field.getAnnotated());
-                  return readers != null
-                      && List.of(getter, "equals", "hashCode", "toString").containsAll(readers);
-                });
+  /** Whether a bean's getter returns something other than its field. */
+  static boolean isMasked(AnnotatedField field, Object value) {
+    BeanPropertyDefinition property = propertyOf(field, value);
+    return !(value instanceof Record)
+        && property != null
+        && property.hasGetter()
+        && property.getGetter().getRawType() == field.getRawType()
+        && field.getAnnotated().trySetAccessible()
+        && property.getGetter().getAnnotated().trySetAccessible()
+        && !Objects.deepEquals(field.getValue(value), property.getGetter().getValue(value));
+  }
+
+  private static @Nullable BeanPropertyDefinition propertyOf(AnnotatedField field, Object bean) {
+    return BeanFields.of(bean.getClass()).written().stream()
+        .filter(each -> field.equals(each.getField()))
+        .findFirst()
+        .orElse(null);
+  }
+
+  private static void warnIfDefaultIsVisible(
+      AnnotatedField field, AnnotatedMethod getter, Object value) {
+    String readers = JavaRelease.RUNS_NODES ? otherReaders(field, getter.getName()) : "";
+    if (!readers.isEmpty()
+        && getter.getAnnotated().trySetAccessible()
+        && getter.getValue(value) != null) {
+      String warning =
+          UnwrittenFields.name(field)
+              + " is null, but is read back from JSON as the default of "
+              + getter.getName()
+              + "(), which "
+              + readers
+              + " can observe. To keep the null, return the field unchanged, and apply the default in another method";
+      ValueWarnings.once(warning, warning);
+    }
+  }
+
+  private static String otherReaders(AnnotatedField field, String getter) {
+    return OTHER_READERS
+        .get(field.getDeclaringClass())
+        .computeIfAbsent(
+            field.getName(),
+            name -> {
+              Set<String> readers = FieldReaders.of(field.getAnnotated());
+              return readers == null
+                  ? "code that reads the field directly"
+                  : readers.stream()
+                      .filter(
+                          each -> !List.of(getter, "equals", "hashCode", "toString").contains(each))
+                      .sorted()
+                      .map(each -> each + "()")
+                      .collect(Collectors.joining(", "));
+            });
   }
 }

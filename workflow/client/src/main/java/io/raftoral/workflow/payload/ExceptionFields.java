@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -116,6 +117,22 @@ public final class ExceptionFields {
   /** Returns whether a field is marked as omitted. */
   public static boolean isPartial(Map<String, String> json) {
     return json.containsValue(OMITTED);
+  }
+
+  /** Returns whether {@link #of} records a field of this name. */
+  static boolean hasField(Class<?> type, String name) {
+    return fields(type).containsKey(name)
+        || isSql(type) && (name.equals(SQL_STATE) || name.equals(SQL_CODE));
+  }
+
+  /** Explains why {@link ExceptionFactory} cannot create an exception, and gives the remedy. */
+  static String explainFailure(Map<String, String> json) {
+    List<String> omitted =
+        json.keySet().stream().filter(name -> OMITTED.equals(json.get(name))).toList();
+    return (omitted.isEmpty()
+            ? "its fields cannot be restored"
+            : "its fields " + omitted + " are too large or not serializable")
+        + ", and it has no usable constructor (String), (String, Throwable) or (). Declare the fields with value types, such as String or a record, mark them transient, or add such a constructor. If the class belongs to a library, store your own exception instead";
   }
 
   /** This JVM forbids rebuilding an exception that another replica's JVM may rebuild. */
@@ -361,7 +378,7 @@ public final class ExceptionFields {
   }
 
   /** Excludes types that hold system resources, such as threads and connections. */
-  private static boolean isValue(Class<?> type) {
+  static boolean isValue(Class<?> type) {
     if (type.isArray()) {
       return isValue(type.getComponentType());
     }

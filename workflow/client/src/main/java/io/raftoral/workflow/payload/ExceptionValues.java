@@ -2,12 +2,13 @@ package io.raftoral.workflow.payload;
 
 import com.fasterxml.jackson.annotation.JacksonAnnotation;
 import com.fasterxml.jackson.annotation.JsonFormat;
-import io.raftoral.workflow.RecordedException;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.base.Texts;
 import java.lang.reflect.AnnotatedElement;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -40,10 +40,16 @@ import tools.jackson.databind.module.SimpleSerializers;
 
 /**
  * Serializes exceptions inside values, such as {@code record Err(Exception e)}, like thrown ones:
- * by class name and {@linkplain ExceptionFields fields}. The other properties have Jackson's names,
- * so that older releases read the JSON as they read their own.
+ * by class name and {@linkplain ExceptionFields fields}. The JSON also has every property that
+ * Jackson writes for a bean, so that older releases read it as they read their own.
  */
 final class ExceptionValues {
+  /** The attribute of a {@linkplain Payloads#trusted trusted} reader. */
+  static final String TRUSTED = "raftoral.trusted";
+
+  /** The attribute of a writer whose JSON goes to a node or run of any release. */
+  static final String REQUEST = "raftoral.request";
+
   static final String CLASS = "@exception";
   static final String MESSAGE = "message";
   static final String STACK_TRACE = "stackTrace";
@@ -51,8 +57,11 @@ final class ExceptionValues {
   private static final String CAUSE = "cause";
   private static final String SUPPRESSED = "suppressed";
 
-  /** A field with one of these names is written with a dot in front. */
-  private static final Set<String> RESERVED =
+  /**
+   * A field is written with a dot in front if it has one of these names, or differs from its
+   * getter.
+   */
+  static final Set<String> RESERVED =
       Set.of(
           CLASS,
           MESSAGE,
@@ -66,6 +75,9 @@ final class ExceptionValues {
 
   /** Bounds an exception together with its causes and suppressed exceptions. */
   private static final int MAX_EXCEPTIONS = 16;
+
+  /** The bound for exceptions without a stack trace, which older releases write completely. */
+  private static final int MAX_STACKLESS = 100_000;
 
   private static final ClassValue<Boolean> HAS_OWN_MAPPING =
       new ClassValue<>() {
@@ -95,6 +107,21 @@ final class ExceptionValues {
     return Throwable.class.isAssignableFrom(type) && !HAS_OWN_MAPPING.get(type);
   }
 
+  /**
+   * Returns the properties that replicas do not compare: line numbers change with every deployment,
+   * and a getter may read transient state.
+   */
+  static Set<String> derivedProperties(@Nullable Class<?> type, Set<String> written) {
+    Set<String> derived = new HashSet<>(Set.of(STACK_TRACE, LOCALIZED_MESSAGE));
+    if (type != null) {
+      ExceptionGetters.properties(type).stream()
+          .map(each -> each.getName())
+          .filter(name -> written.contains("." + name) || !ExceptionFields.hasField(type, name))
+          .forEach(derived::add);
+    }
+    return derived;
+  }
+
   static JacksonModule module() {
     SimpleModule module = new SimpleModule("raftoral-exceptions");
     module.setSerializers(
@@ -107,7 +134,7 @@ final class ExceptionValues {
               JavaType type,
               BeanDescription.Supplier bean,
               JsonFormat.Value format) {
-            return handles(type.getRawClass()) ? new Writer() : null;
+            return handles(type.getRawClass()) ? new Writer(Set.of()) : null;
           }
         });
     module.setDeserializers(
@@ -126,10 +153,61 @@ final class ExceptionValues {
   private record Frame(
       String className, @Nullable String fileName, int lineNumber, String methodName) {}
 
+  /** Cuts cycles, and bounds the number of nested exceptions. */
+  private static final class Traversal {
+    private final Set<Throwable> path = Collections.newSetFromMap(new IdentityHashMap<>());
+    private int count;
+
+    /** Whether the class name and fields are omitted, because older strict checks reject them. */
+    private final boolean asBeans;
+
+    Traversal(Throwable root, SerializationContext context) {
+      asBeans =
+          context.getAttribute(REQUEST) instanceof Boolean isRequest
+              && isRequest
+              && survivesAsBean(root);
+    }
+
+    private static boolean survivesAsBean(Throwable root) {
+      if (root.getStackTrace().length > 0) {
+        return false;
+      }
+      try {
+        Throwable copy = Mappers.PRESENT.readValue(Mappers.text(root), root.getClass());
+        return Objects.equals(copy.getMessage(), root.getMessage())
+            && ExceptionFields.of(copy).equals(ExceptionFields.of(root));
+      } catch (RuntimeException notABean) {
+        return false;
+      }
+    }
+
+    boolean admits(Throwable nested) {
+      return !path.contains(nested)
+          && count < (nested.getStackTrace().length == 0 ? MAX_STACKLESS : MAX_EXCEPTIONS);
+    }
+  }
+
   static final class Writer extends ValueSerializer<Throwable> {
+    /** The names in a {@code @JsonIgnoreProperties} on the property that holds the exception. */
+    private final Set<String> ignored;
+
+    Writer(Set<String> ignored) {
+      this.ignored = ignored;
+    }
+
+    @Override
+    public ValueSerializer<?> createContextual(
+        SerializationContext context, @Nullable BeanProperty property) {
+      JsonIgnoreProperties annotation =
+          property == null ? null : property.getAnnotation(JsonIgnoreProperties.class);
+      return annotation == null
+          ? this
+          : new Writer(JsonIgnoreProperties.Value.from(annotation).findIgnoredForSerialization());
+    }
+
     @Override
     public void serialize(Throwable value, JsonGenerator generator, SerializationContext context) {
-      write(value, generator, context, Collections.newSetFromMap(new IdentityHashMap<>()));
+      write(value, generator, context, new Traversal(value, context));
     }
 
     @Override
@@ -140,16 +218,12 @@ final class ExceptionValues {
         TypeSerializer types) {
       var id =
           types.writeTypePrefix(generator, context, types.typeId(value, JsonToken.START_OBJECT));
-      writeProperties(
-          value, generator, context, Collections.newSetFromMap(new IdentityHashMap<>()));
+      writeProperties(value, generator, context, new Traversal(value, context));
       types.writeTypeSuffix(generator, context, id);
     }
 
-    private static void write(
-        Throwable value,
-        JsonGenerator generator,
-        SerializationContext context,
-        Set<Throwable> seen) {
+    private void write(
+        Throwable value, JsonGenerator generator, SerializationContext context, Traversal seen) {
       if (handles(value.getClass())) {
         generator.writeStartObject(value);
         writeProperties(value, generator, context, seen);
@@ -159,45 +233,49 @@ final class ExceptionValues {
       }
     }
 
-    private static void writeProperties(
-        Throwable value,
-        JsonGenerator generator,
-        SerializationContext context,
-        Set<Throwable> seen) {
-      seen.add(value);
-      Predicate<Throwable> fits = each -> seen.size() < MAX_EXCEPTIONS && !seen.contains(each);
-      generator.writeStringProperty(
-          CLASS,
-          value instanceof RecordedException recorded
-              ? recorded.type()
-              : value.getClass().getName());
+    private void writeProperties(
+        Throwable value, JsonGenerator generator, SerializationContext context, Traversal seen) {
+      seen.path.add(value);
+      seen.count++;
+      // A RecordedException stays one, because a worker may have chosen the class that it names.
+      if (!seen.asBeans) {
+        generator.writeStringProperty(CLASS, value.getClass().getName());
+      }
       // The JVM's own messages may name a twin, which a node with the weaving agent lacks.
-      String message =
-          Optional.ofNullable(value.getMessage())
-              .map(ApplicationFrames::withOriginalNames)
-              .orElse(null);
-      context.defaultSerializeProperty(MESSAGE, message, generator);
-      context.defaultSerializeProperty(LOCALIZED_MESSAGE, message, generator);
-      (value instanceof RecordedException recorded ? recorded.fields() : ExceptionFields.of(value))
+      for (String name : List.of(MESSAGE, LOCALIZED_MESSAGE)) {
+        String text = name.equals(MESSAGE) ? value.getMessage() : value.getLocalizedMessage();
+        if (!ignored.contains(name)) {
+          context.defaultSerializeProperty(
+              name, text == null ? null : ApplicationFrames.withOriginalNames(text), generator);
+        }
+      }
+      boolean isStackless = ignored.contains(STACK_TRACE) || value.getStackTrace().length == 0;
+      Map<String, String> properties = ExceptionGetters.of(value, isStackless, ignored);
+      ExceptionFields.of(value)
           .forEach(
-              (name, json) ->
-                  generator
-                      .writeName(RESERVED.contains(name) ? "." + name : name)
-                      .writeRawValue(json));
+              (name, json) -> {
+                boolean isTaken =
+                    RESERVED.contains(name) || !json.equals(properties.getOrDefault(name, json));
+                if (!seen.asBeans && !ignored.contains(name)) {
+                  properties.put(isTaken ? "." + name : name, json);
+                }
+              });
+      properties.forEach((name, json) -> generator.writeName(name).writeRawValue(json));
       generator.writeName(CAUSE);
       Optional.ofNullable(value.getCause())
-          .filter(fits)
+          .filter(each -> !ignored.contains(CAUSE) && seen.admits(each))
           .ifPresentOrElse(cause -> write(cause, generator, context, seen), generator::writeNull);
       generator.writeName(SUPPRESSED).writeStartArray();
       Stream.of(value.getSuppressed())
-          .filter(fits)
+          .filter(each -> !ignored.contains(SUPPRESSED) && seen.admits(each))
           .forEach(each -> write(each, generator, context, seen));
       generator.writeEndArray();
+      seen.path.remove(value);
       context.defaultSerializeProperty(
           STACK_TRACE,
           Stream.of(value.getStackTrace())
               .filter(ApplicationFrames::isApplicationLine)
-              .limit(MAX_FRAMES)
+              .limit(isStackless ? 0 : MAX_FRAMES)
               .map(
                   each ->
                       new Frame(
@@ -236,7 +314,10 @@ final class ExceptionValues {
     @Override
     public Throwable deserialize(JsonParser parser, DeserializationContext context) {
       try {
-        return read(declared.getRawClass(), remainingJson(parser));
+        return read(
+            declared.getRawClass(),
+            remainingJson(parser),
+            context.getAttribute(TRUSTED) instanceof Boolean isTrusted && isTrusted);
       } catch (JacksonException invalid) {
         throw invalid;
       } catch (RuntimeException failed) {
@@ -258,37 +339,57 @@ final class ExceptionValues {
       return rest;
     }
 
-    private Throwable read(Class<?> expected, Object json) {
+    private Throwable read(Class<?> expected, Object json, boolean isTrusted) {
       Map<String, Object> properties = JsonTrees.properties(json);
       if (properties == null || !(properties.get(CLASS) instanceof String name)) {
         return (Throwable) readPlain(expected, json);
       }
+      boolean isDeclared = name.equals(expected.getName());
+      if (!isTrusted && !isDeclared) {
+        String warning =
+            "an exception in an input, message, progress or worker's result is read as a plain "
+                + expected.getName()
+                + ", because a sender must not choose the class. Declare its exact class, or a sealed type (docs/values.md#exceptions-in-values)";
+        ValueWarnings.once(warning, warning);
+        return (Throwable) readPlain(expected, json);
+      }
       String message = properties.get(MESSAGE) instanceof String text ? text : null;
       Throwable cause =
-          properties.get(CAUSE) instanceof Map<?, ?> nested ? read(Throwable.class, nested) : null;
+          properties.get(CAUSE) instanceof Map<?, ?> nested
+              ? read(Throwable.class, nested, isTrusted)
+              : null;
       Map<String, String> fields = new TreeMap<>();
       properties.forEach(
           (key, value) -> {
-            if (!RESERVED.contains(key)) {
+            if (!RESERVED.contains(key) && !properties.containsKey("." + key)) {
               fields.put(key.replaceFirst("^[.]", ""), Payloads.text(JsonTrees.write(value)));
             }
           });
       Class<? extends Exception> type = findSubclass(expected, name);
-      Throwable result = type == null ? null : create(type, message, fields, cause);
-      if (result == null) {
-        ValueWarnings.once(
-            Texts.cut(name, 200),
-            "exception "
-                + Texts.cut(name, 200)
-                + " in a value is read as a plain "
-                + expected.getName()
-                + ", because its class is missing or cannot be rebuilt. Store your own exception with serializable fields instead");
+      Throwable created = type == null ? null : create(type, message, fields, cause);
+      if (created == null) {
+        if (!isDeclared || type != null) {
+          ValueWarnings.once(
+              Texts.cut(name, 200),
+              "exception "
+                  + Texts.cut(name, 200)
+                  + " in a value is read as a plain "
+                  + expected.getName()
+                  + ", because "
+                  + (type == null
+                      ? "its class is missing here, or is not an Exception of that type. Add it to the class path, or store your own exception instead"
+                      : Texts.cut(ExceptionFields.explainFailure(fields), 1_000)));
+        }
         return (Throwable) readPlain(expected, json);
       }
+      Throwable result =
+          isDeclared && !ExceptionGetters.match(created, properties)
+              ? readAsBean(created, properties, fields)
+              : created;
       if (properties.get(SUPPRESSED) instanceof List<?> suppressed) {
         suppressed.stream()
             .filter(Map.class::isInstance)
-            .forEach(each -> result.addSuppressed(read(Throwable.class, each)));
+            .forEach(each -> result.addSuppressed(read(Throwable.class, each, isTrusted)));
       }
       Object frames = properties.get(STACK_TRACE) instanceof List<?> list ? list : List.of();
       result.setStackTrace(
@@ -298,11 +399,34 @@ final class ExceptionValues {
       return result;
     }
 
+    /**
+     * Setters may restore what the fields cannot, such as an {@code Object}. Returns {@code
+     * created} if they do not.
+     */
+    private static Throwable readAsBean(
+        Throwable created, Map<String, Object> properties, Map<String, String> fields) {
+      Map<String, Object> own = new TreeMap<>(properties);
+      own.keySet().removeAll(Set.of(CAUSE, SUPPRESSED));
+      try {
+        Throwable bean = readPlain(created.getClass(), own);
+        ExceptionFields.restore(bean, fields, Payloads.ofRequests());
+        if (created.getCause() != null) {
+          bean.initCause(created.getCause());
+        }
+        return ExceptionGetters.match(bean, properties)
+                && Objects.equals(bean.getMessage(), created.getMessage())
+            ? bean
+            : created;
+      } catch (JacksonException | IllegalStateException notABean) {
+        return created;
+      }
+    }
+
     private static <T> T readPlain(Class<T> type, Object json) {
       return Mappers.PRESENT.readValue(JsonBytes.padded(JsonTrees.write(json)), type);
     }
 
-    /** The JSON may come from a client, so a class of another kind is not even initialized. */
+    /** A class of another kind is not even initialized. */
     private @Nullable Class<? extends Exception> findSubclass(Class<?> expected, String name) {
       for (ClassLoader each :
           Arrays.asList(

@@ -336,7 +336,7 @@ final class LostState {
             .get()
             .replace(
                 CHANGED,
-                " loses its comparator in JSON; use a final field without a setter, copy it into a sorted collection in the setter or constructor, or use a List");
+                " loses its comparator in JSON; in the record's compact constructor or the bean's setter, create a collection with the comparator and add the elements to it, or use a List. A bean may instead initialize a final field with the comparator");
       }
       if (value instanceof PriorityQueue
           && copy instanceof Queue
@@ -497,6 +497,12 @@ final class LostState {
             && !KEEPS_COMPONENTS.get(copy.getClass())) {
           return found
               + "; if the record's constructor or accessor changes it, move that code to another method";
+        }
+        if (found.equals(name + CHANGED) && DeclaredChanges.isMasked(field, value)) {
+          return name
+              + " changes when it is read back from JSON, because its getter alters it; "
+              + DeclaredChanges.MASK_ADVICE
+              + UnwrittenFields.LIBRARY_ADVICE;
         }
         // A nested field also changes if the enclosing one keeps its default value.
         return found.endsWith(CHANGED) && !found.contains(name) ? name + " or its " + found : found;

@@ -83,6 +83,7 @@ public final class Payloads {
 
   private final OnLoss onLoss;
   private final Payloads rejecting;
+  private final Payloads trusted;
 
   private final JsonMapper mapper;
   private final ObjectWriter writer;
@@ -96,10 +97,18 @@ public final class Payloads {
   private final Map<Type, Optional<String>> unreadable = new ConcurrentHashMap<>();
 
   private Payloads(JsonMapper mapper, OnLoss onLoss) {
+    this(mapper, onLoss, false);
+  }
+
+  private Payloads(JsonMapper mapper, OnLoss onLoss, boolean isTrusted) {
+    trusted = isTrusted || onLoss == OnLoss.IGNORE ? this : new Payloads(mapper, onLoss, true);
     this.onLoss = onLoss;
-    rejecting = onLoss == OnLoss.WARN ? new Payloads(mapper, OnLoss.REJECT) : this;
+    rejecting = onLoss == OnLoss.WARN ? new Payloads(mapper, OnLoss.REJECT, isTrusted) : this;
     this.mapper = mapper;
-    writer = mapper.writer();
+    writer =
+        mapper
+            .writer()
+            .withAttribute(ExceptionValues.REQUEST, !isTrusted && mapper.equals(Mappers.REQUESTS));
     stableWriter =
         writer
             .with(SerializationFeature.FAIL_ON_ORDER_MAP_BY_INCOMPARABLE_KEY)
@@ -130,6 +139,14 @@ public final class Payloads {
    */
   public Payloads inEdition(int edition) {
     return edition >= 2 ? rejecting : this;
+  }
+
+  /**
+   * Returns this codec for JSON that a node encodes from its own objects. Only such JSON may choose
+   * the class of an exception, so never use it for what a client or worker sent.
+   */
+  public Payloads trusted() {
+    return trusted;
   }
 
   /** Returns the codec for clients, which is compatible with runs of every format. */
@@ -186,7 +203,7 @@ public final class Payloads {
     try {
       return onLoss == OnLoss.IGNORE || type == Void.class
           ? null
-          : LostState.find(this, type, value, json);
+          : LostState.find(trusted, type, value, json);
     } catch (RuntimeException | Error failed) {
       // For example, another thread has changed an unmarked cache.
       return "the fields of "
@@ -366,7 +383,11 @@ public final class Payloads {
 
   private ObjectReader reader(Type type) {
     return readers.computeIfAbsent(
-        type, valueType -> mapper.readerFor(mapper.constructType(valueType)));
+        type,
+        valueType ->
+            mapper
+                .readerFor(mapper.constructType(valueType))
+                .withAttribute(ExceptionValues.TRUSTED, equals(trusted)));
   }
 
   private ObjectReader strictReader(Type type) {
@@ -514,7 +535,7 @@ public final class Payloads {
         return "";
       }
       byte[] written = stableWriter.forType(valueType).writeValueAsBytes(sample);
-      Object copy = mapper.readerFor(valueType).readValue(written);
+      Object copy = trusted.reader(type).readValue(written);
       byte[] again = stableWriter.forType(valueType).writeValueAsBytes(copy);
       List<String> lost = SampleValues.lost(sample, copy);
       if (isLossless()) {
@@ -531,8 +552,18 @@ public final class Payloads {
           ? "JSON serialization loses "
               + String.join(", ", lost)
               + "; make it a record, or add the accessors or annotations that Jackson needs"
+              + (isLossless()
+                      && BeanFields.of(sample.getClass()).state().stream()
+                          .anyMatch(
+                              field ->
+                                  lost.contains(field.getName())
+                                      && DeclaredChanges.isMasked(field, sample))
+                  ? ". For a getter that alters its field, " + DeclaredChanges.MASK_ADVICE
+                  : "")
               + UnwrittenFields.LIBRARY_ADVICE
           : Arrays.equals(written, again)
+                  || text(written).contains(ExceptionValues.CLASS)
+                      && new TypedValue(this, type, sample).differsOnlyInProperties(written, again)
               ? ""
               : text(written)
                   + " is read back as "

@@ -47,7 +47,7 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
    */
   private @Nullable Object reencodeRecorded(byte[] recorded) {
     try {
-      return JsonTrees.parse(payloads.reencode(type, recorded));
+      return JsonTrees.parse(payloads.trusted().reencode(type, recorded));
     } catch (PayloadException unreadable) {
       return null;
     }
@@ -89,9 +89,9 @@ public record TypedValue(Payloads payloads, Type type, @Nullable Object value) {
         return Objects.equals(
             properties.get(ExceptionValues.MESSAGE), others.get(ExceptionValues.MESSAGE));
       }
-      // Line numbers change with every deployment.
-      properties.remove(ExceptionValues.STACK_TRACE);
-      others.remove(ExceptionValues.STACK_TRACE);
+      Set<String> derived = ExceptionValues.derivedProperties(beans.get(path), properties.keySet());
+      properties.keySet().removeAll(derived);
+      others.keySet().removeAll(derived);
     }
     Class<?> bean = beans.get(path);
     if (bean != null && !properties.keySet().equals(others.keySet())) {

@@ -12,16 +12,20 @@ import java.util.Map;
 
 /** Reports which {@code @Replicated} fields of a workflow class cannot be replicated. */
 final class FieldChecks {
+  private static final String USE_MAP =
+      "remove @Replicated, declare it as ReplicatedMap, make it final with the value new ReplicatedMap<>(\"name\"), and call put instead of assigning it";
+  private static final String USE_LIST =
+      "remove @Replicated, declare it as ReplicatedList, make it final with the value new ReplicatedList<>(\"name\"), and call add instead of assigning it";
   private static final Map<String, String> ADVICE_BY_MUTABLE_TYPE = new LinkedHashMap<>();
 
   static {
     ADVICE_BY_MUTABLE_TYPE.put(
-        "java/util/Map", "declare it as ReplicatedMap, or wrap an immutable map in a record");
+        "java/util/Map", USE_MAP + "; or keep @Replicated, and wrap an immutable map in a record");
     ADVICE_BY_MUTABLE_TYPE.put(
         "java/lang/Iterable",
-        "declare it as ReplicatedList, or wrap an immutable value in a record");
+        USE_LIST + "; or keep @Replicated, and wrap an immutable value in a record");
     ADVICE_BY_MUTABLE_TYPE.put("java/lang/AbstractStringBuilder", "use String");
-    ADVICE_BY_MUTABLE_TYPE.put("java/util/Dictionary", "declare it as ReplicatedMap");
+    ADVICE_BY_MUTABLE_TYPE.put("java/util/Dictionary", USE_MAP);
     ADVICE_BY_MUTABLE_TYPE.put("java/util/Date", "use java.time.Instant");
     ADVICE_BY_MUTABLE_TYPE.put("java/util/Calendar", "use java.time.ZonedDateTime");
     ADVICE_BY_MUTABLE_TYPE.put("java/util/BitSet", "use a long, or an immutable record");
@@ -94,7 +98,9 @@ final class FieldChecks {
           owner,
           field.fieldName().stringValue(),
           fieldLabel
-              + " is an array, so changes to its elements are not replicated: declare it as ReplicatedList, or keep the"
+              + " is an array, so changes to its elements are not replicated: "
+              + USE_LIST
+              + "; or keep the"
               + " elements in a record");
     } else if (type.startsWith("L")) {
       String name = type.substring(1, type.length() - 1);

@@ -137,10 +137,12 @@ final class TaskRunner implements EffectProgress, EffectCounts {
     try {
       String what = "the input of " + type;
       input =
-          PAYLOADS.decode(
-              what,
-              type.inputType(),
-              retryDuringCodecOutage(() -> envelopes.open(what, execution.input()), stopped));
+          PAYLOADS
+              .trusted()
+              .decode(
+                  what,
+                  type.inputType(),
+                  retryDuringCodecOutage(() -> envelopes.open(what, execution.input()), stopped));
       progress =
           retryDuringCodecOutage(
               () -> envelopes.open("the progress of " + type, execution.progress()), stopped);

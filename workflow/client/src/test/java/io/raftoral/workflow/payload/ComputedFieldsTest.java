@@ -55,7 +55,7 @@ class ComputedFieldsTest {
     }
   }
 
-  private static String logOf(Runnable code) {
+  static String logOf(Runnable code) {
     PrintStream original = System.err;
     ByteArrayOutputStream log = new ByteArrayOutputStream();
     QueuedLog.awaitWritten();

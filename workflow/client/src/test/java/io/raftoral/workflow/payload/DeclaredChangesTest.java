@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.google.protobuf.Api;
@@ -15,18 +16,23 @@ import java.lang.reflect.Type;
 import java.sql.Timestamp;
 import java.time.Instant;
 import java.time.LocalTime;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A change that a class or its format declares is accepted, and real loss is still reported. */
 @SuppressWarnings("unused") // Jackson uses the members
+@Isolated // replaces System.err
 class DeclaredChangesTest {
   private static final Payloads STRICT = Payloads.of(Format.NEWEST).inEdition(2);
   private static final Instant NOW = Instant.parse("2020-02-03T04:05:06.789123Z");
@@ -158,5 +164,80 @@ class DeclaredChangesTest {
         Optional.of(value),
         new Generics.Parameterized(Holder.class, element, null),
         new Holder<>(value));
+  }
+
+  static class Profile {
+    private @Nullable String name;
+    private @Nullable List<String> tags;
+    private @Nullable String city;
+
+    public String getName() {
+      return name == null ? "anon" : name;
+    }
+
+    public List<String> getTags() {
+      return tags == null ? List.of() : tags;
+    }
+
+    public String getCity() {
+      return city == null ? "" : city;
+    }
+
+    boolean hasName() {
+      return name != null;
+    }
+
+    boolean hasTags() {
+      return tags != null;
+    }
+  }
+
+  @Test
+  void aDefaultIsLoggedOnlyIfOtherCodeReadsTheField() {
+    assertThat(ComputedFieldsTest.logOf(() -> STRICT.encode("it", Profile.class, new Profile())))
+        .contains("\"name\"", "hasName()", "hasTags()")
+        .doesNotContain("city");
+  }
+
+  static class Unmasked {
+    @JsonProperty private String data = "";
+
+    public String maskedData() {
+      return "****";
+    }
+  }
+
+  @Test
+  void theAdviceForAMaskingGetterWorks() {
+    assertThat(STRICT.roundTrip(Masking.class)).contains("rename the getter");
+    assertThatThrownBy(() -> STRICT.encode("it", Masking.class, new Masking()))
+        .hasMessageContainingAll("@JsonProperty", "rename the getter");
+    Unmasked fixed = new Unmasked();
+    fixed.data = "4111";
+
+    assertThat(STRICT.roundTrip(Unmasked.class)).isEmpty();
+    assertThat(STRICT.decode("it", Unmasked.class, STRICT.encode("it", Unmasked.class, fixed)))
+        .hasFieldOrPropertyWithValue("data", "4111");
+  }
+
+  record Scores(SortedSet<Integer> values) {}
+
+  record Ranked(SortedSet<Integer> values) {
+    Ranked {
+      SortedSet<Integer> sorted = new TreeSet<>(Comparator.reverseOrder());
+      sorted.addAll(values);
+      values = sorted;
+    }
+  }
+
+  @Test
+  void theAdviceForARecordsComparatorWorks() {
+    Ranked fixed = new Ranked(new TreeSet<>(List.of(1, 2)));
+
+    assertThatThrownBy(() -> STRICT.encode("it", Scores.class, new Scores(fixed.values())))
+        .hasMessageContainingAll("compact constructor", "with the comparator");
+    assertThat(STRICT.roundTrip(Ranked.class)).isEmpty();
+    assertThat(STRICT.decode("it", Ranked.class, STRICT.encode("it", Ranked.class, fixed)))
+        .hasToString("Ranked[values=[2, 1]]");
   }
 }

@@ -6,23 +6,28 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RecordedException;
 import io.raftoral.workflow.SideEffectFailedException;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @SuppressWarnings("serial")
+@Isolated // replaces System.err
 class ExceptionValuesTest {
   private static final Payloads OLD = Payloads.of(6);
-  private static final Payloads NEW = Payloads.of(7).inEdition(2);
+  private static final Payloads NEW = Payloads.of(7).inEdition(2).trusted();
 
   record Err(Exception e) {}
 
@@ -69,6 +74,7 @@ class ExceptionValuesTest {
         new Stolen(),
         new Decorated(1),
         new Expired(),
+        new WithGetters("m"),
         withSuppressed,
         new SideEffectFailedException("effect pay", "Gone", "gone"));
   }
@@ -171,5 +177,227 @@ class ExceptionValuesTest {
   private static Exception stackless(Exception error) {
     error.setStackTrace(new StackTraceElement[0]);
     return error;
+  }
+
+  static class WithGetters extends Exception {
+    private int status = 402;
+    private String card = "41111234";
+    transient int reads;
+
+    WithGetters(String message) {
+      super(message);
+    }
+
+    public int getHttpStatus() {
+      return status;
+    }
+
+    public String getCard() {
+      return "****" + card.substring(4);
+    }
+
+    public int getReads() {
+      return reads;
+    }
+
+    @Override
+    public String getLocalizedMessage() {
+      return "abgelehnt";
+    }
+  }
+
+  static class WithSetter extends Exception {
+    private @Nullable Object detail;
+
+    public WithSetter(String message) {
+      super(message);
+    }
+
+    public @Nullable Object getDetail() {
+      return detail;
+    }
+
+    public void setDetail(Object detail) {
+      this.detail = detail;
+    }
+  }
+
+  static Stream<Exception> writableBefore() {
+    Exception many = new Exception();
+    Exception repeated = stackless(new WithGetters("again"));
+    for (int i = 0; i < 20; i++) {
+      many.addSuppressed(repeated);
+    }
+    return Stream.of(
+            new WithGetters("m"),
+            new WithSetter("m"),
+            new Stolen(),
+            new IOException("m", repeated),
+            many)
+        .map(ExceptionValuesTest::stackless);
+  }
+
+  @ParameterizedTest
+  @MethodSource("writableBefore")
+  void everyPropertyOfTheOlderFormatIsStillWritten(Exception error) {
+    assertContains(
+        JsonTrees.parse(NEW.encode("it", Err.class, new Err(error))),
+        JsonTrees.parse(OLD.encode("it", Err.class, new Err(error))));
+  }
+
+  private static void assertContains(@Nullable Object actual, Object expected) {
+    if (actual instanceof Map<?, ?> all && expected instanceof Map<?, ?> some) {
+      some.forEach((name, value) -> assertContains(all.get(name), value));
+    } else if (actual instanceof List<?> all && expected instanceof List<?> some) {
+      assertThat(all).hasSameSizeAs(some);
+      for (int i = 0; i < some.size(); i++) {
+        assertContains(all.get(i), some.get(i));
+      }
+    } else {
+      assertThat(actual).isEqualTo(expected);
+    }
+  }
+
+  @Test
+  void fieldsAreRestoredAndComparedInsteadOfGetters() {
+    WithGetters error = new WithGetters("m");
+    byte[] json = NEW.encode("it", Exception.class, error);
+    TypedValue typed = new TypedValue(NEW, Exception.class, error);
+
+    assertThat(((WithGetters) Objects.requireNonNull(NEW.decode("it", Exception.class, json))).card)
+        .isEqualTo("41111234");
+    error.reads++;
+    assertThat(typed.differsOnlyInProperties(NEW.encode("it", Exception.class, error), json))
+        .isTrue();
+    error.card = "55551234";
+    assertThat(typed.differsOnlyInProperties(NEW.encode("it", Exception.class, error), json))
+        .isFalse();
+  }
+
+  @Test
+  void aSetterOfTheDeclaredClassStillRestoresItsProperty() {
+    WithSetter error = new WithSetter("m");
+    error.setDetail("why");
+
+    assertThat(
+            NEW.decode(
+                "it", WithSetter.class, NEW.encode("it", WithSetter.class, stackless(error))))
+        .hasFieldOrPropertyWithValue("detail", "why");
+  }
+
+  record Filtered(@JsonIgnoreProperties({"stackTrace", "card"}) Exception e) {}
+
+  @Test
+  void theEnclosingPropertyStillHidesFields() {
+    assertThat(Payloads.text(NEW.encode("it", Filtered.class, new Filtered(new WithGetters("m")))))
+        .contains("httpStatus")
+        .doesNotContain("1234");
+  }
+
+  private static final AtomicBoolean INITIALIZED = new AtomicBoolean();
+
+  static class Undeclared extends Exception {
+    static {
+      INITIALIZED.set(true);
+    }
+  }
+
+  @Test
+  void aSenderCannotInitializeAnUndeclaredClass() {
+    String name = Undeclared.class.getName();
+    for (Payloads codec :
+        List.of(Payloads.ofRequests(), Payloads.of(7), Payloads.of(7).inEdition(2))) {
+      for (String position :
+          List.of(
+              "X",
+              "{'@exception':'java.lang.Exception','cause':X}",
+              "{'@exception':'java.lang.Exception','suppressed':[X]}")) {
+        String json = position.replace("X", "{'@exception':'" + name + "'}").replace('\'', '"');
+        assertThat(codec.decode("it", Exception.class, Payloads.bytes(json)))
+            .isExactlyInstanceOf(Exception.class);
+      }
+    }
+    Exception reported =
+        new RecordedException(name, List.of(), "m", List.of(), null, Map.of("x", "}"));
+
+    assertThat(NEW.decode("it", Exception.class, NEW.encode("it", Exception.class, reported)))
+        .isInstanceOf(RecordedException.class)
+        .hasToString(name + ": m");
+    assertThat(INITIALIZED).isFalse();
+  }
+
+  @Test
+  void aSenderMayUseTheDeclaredClassOrASealedTypesSubclass() {
+    Payloads codec = Payloads.ofRequests();
+
+    assertThat(codec.decode("it", Refusal.class, codec.encode("it", Refusal.class, new Expired())))
+        .isInstanceOf(Expired.class);
+    assertThat(
+            codec.decode(
+                "it", Declined.class, codec.encode("it", Declined.class, new Declined(51, null))))
+        .hasFieldOrPropertyWithValue("code", 51);
+  }
+
+  static class Untyped extends Exception {
+    final Object detail;
+
+    Untyped(Object detail) {
+      this.detail = detail;
+    }
+  }
+
+  @Test
+  void theFallbackWarningNamesTheFieldAndTheConstructors() {
+    assertThat(
+            ComputedFieldsTest.logOf(
+                () ->
+                    NEW.decode(
+                        "it", Err.class, NEW.encode("it", Err.class, new Err(new Untyped(1))))))
+        .contains("Untyped", "[detail]", "constructor (String)");
+  }
+
+  static class Prefixed extends Exception {
+    private int mCode;
+
+    public int getCode() {
+      return mCode;
+    }
+
+    public void setCode(int code) {
+      mCode = code;
+    }
+  }
+
+  @Test
+  void aRequestThatOlderReleasesCouldSendPassesTheirStrictCheck() {
+    Prefixed error = new Prefixed();
+    error.setCode(51);
+    byte[] json = Payloads.ofRequests().encode("it", Prefixed.class, stackless(error));
+
+    for (Payloads reader : List.of(OLD, Payloads.of(7))) {
+      reader.checkFields("it", Prefixed.class, json);
+      assertThat(reader.decode("it", Prefixed.class, json)).hasFieldOrPropertyWithValue("code", 51);
+    }
+  }
+
+  static class WithTransient extends Exception {
+    private final transient int hint;
+
+    WithTransient(int hint) {
+      super("m", new IOException());
+      this.hint = hint;
+    }
+
+    public int getHint() {
+      return hint;
+    }
+  }
+
+  record Declared(WithTransient e) {}
+
+  @Test
+  void registrationAcceptsACauseAndAGetterOfTransientState() {
+    assertThat(NEW.roundTrip(Declared.class)).isEmpty();
+    assertThat(Payloads.of(7).roundTrip(Declared.class)).isEmpty();
   }
 }

@@ -52,7 +52,7 @@ class RefusedClassesTest {
         .hasMessageContaining("BadFields.items is a List")
         .hasMessageContaining("declare it as ReplicatedList")
         .hasMessageContaining("BadFields.map is a TreeMap")
-        .hasMessageContaining("declare it as ReplicatedMap")
+        .hasMessageContaining("remove @Replicated, declare it as ReplicatedMap, make it final")
         .hasMessageContaining("BadFields.numbers is an array")
         .hasMessageContaining(
             "BadFields.text is a StringBuilder, which can be changed in place, and only assignments"

@@ -129,8 +129,7 @@ final class ResultCodec<T extends @Nullable Object> {
   }
 
   private @Nullable Object read(Result.Value value) {
-    return context
-        .payloads()
+    return (fromWorker ? context.payloads() : context.payloads().trusted())
         .decodeResult(() -> "the outcome of " + kind + " " + name, type, value.json());
   }
 

@@ -96,7 +96,7 @@ record StoredValues(RunEnvironment context) {
         && reader.result(child, head) instanceof Result.Value stored) {
       byte[] json = context.decrypt("the result of child " + id, stored.json());
       try {
-        Object value = context.payloads().decodeResult(() -> "its value", type, json);
+        Object value = context.payloads().trusted().decodeResult(() -> "its value", type, json);
         blockIfPresent("the result of child " + id, findLossInResult(type, value, json, false));
       } catch (PayloadException unreadable) {
         blockIfPresent("the result of child " + id, unreadable.getMessage());

@@ -271,6 +271,7 @@ final class Queries {
       return seal(
           info.workflowId(),
           Payloads.ofRequests()
+              .trusted()
               .inEdition(info.rules().edition())
               .encode("the result of " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
@@ -322,17 +323,24 @@ final class Queries {
       "NullAway"
     }) // decoded as the given type; null only if I is nullable
     public <I extends @Nullable Object> I input(Class<? super I> type) {
-      return (I) decode("the input of " + info.workflowId(), type, info.input());
+      return (I) decodeInput(type);
     }
 
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // as for input(Class)
     public <I extends @Nullable Object> I input(TypeRef<I> type) {
-      return (I) decode("the input of " + info.workflowId(), type.type(), info.input());
+      return (I) decodeInput(type.type());
     }
 
-    private @Nullable Object decode(String what, Type type, byte[] json) {
-      Payloads payloads = Payloads.of(info.format(), info.rules().hasCorrections());
+    private Payloads payloads() {
+      return Payloads.of(info.format(), info.rules().hasCorrections());
+    }
+
+    private @Nullable Object decodeInput(Type type) {
+      return decode(payloads(), "the input of " + info.workflowId(), type, info.input());
+    }
+
+    private @Nullable Object decode(Payloads payloads, String what, Type type, byte[] json) {
       byte[] plain = open(what, json);
       Object value = payloads.decode(what, type, plain);
       refuseIfPresent(
@@ -362,7 +370,12 @@ final class Queries {
       byte[] json = stored(name);
       return json == null
           ? initial
-          : (T) decode("variable " + name + " of " + info.workflowId(), type, json);
+          : (T)
+              decode(
+                  payloads().trusted(),
+                  "variable " + name + " of " + info.workflowId(),
+                  type,
+                  json);
     }
 
     @Override
@@ -371,7 +384,12 @@ final class Queries {
       byte[] json = stored(name);
       return json == null
           ? initial
-          : (T) decode("variable " + name + " of " + info.workflowId(), type.type(), json);
+          : (T)
+              decode(
+                  payloads().trusted(),
+                  "variable " + name + " of " + info.workflowId(),
+                  type.type(),
+                  json);
     }
   }
 }

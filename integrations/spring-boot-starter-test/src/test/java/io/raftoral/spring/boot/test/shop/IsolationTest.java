@@ -23,7 +23,10 @@ import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.annotation.Import;
 import org.springframework.test.context.bean.override.mockito.MockitoBean;
 
-/** The context starts only if the bucket is replaced, because this module lacks the S3 client. */
+/**
+ * The context starts only if the bucket is replaced and the JDBC export is skipped, because it has
+ * neither an S3 client nor a DataSource.
+ */
 @WorkflowTest(
     resetRuns = true,
     simulateInterceptors = true,
