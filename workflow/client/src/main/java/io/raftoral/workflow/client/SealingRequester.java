@@ -230,7 +230,8 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
   private Answer.Changes.Entry opened(Answer.Changes.Entry entry) {
     byte[] json =
         needsOpening(entry.json()) ? envelopes.open("the variable", entry.json()) : entry.json();
-    return new Answer.Changes.Entry(json, entry.cursor(), entry.restarted(), entry.copied());
+    return new Answer.Changes.Entry(
+        json, entry.cursor(), entry.restarted(), entry.copied(), entry.causedByMessage());
   }
 
   private boolean needsOpening(byte[] stored) {

@@ -115,7 +115,8 @@ final class WaitCodec {
           .setValueJson(UnsafeByteOperations.unsafeWrap(entry.json()))
           .setCursor(entry.cursor())
           .setRestarted(entry.restarted())
-          .setCopied(entry.copied());
+          .setCopied(entry.copied())
+          .setCausedByMessage(entry.causedByMessage());
     }
     return out;
   }
@@ -125,7 +126,12 @@ final class WaitCodec {
     for (ClientProto.Changes.Entry each : in.getEntriesList()) {
       byte[] json = each.getValueJson().toByteArray();
       entries.add(
-          new Answer.Changes.Entry(json, each.getCursor(), each.getRestarted(), each.getCopied()));
+          new Answer.Changes.Entry(
+              json,
+              each.getCursor(),
+              each.getRestarted(),
+              each.getCopied(),
+              each.getCausedByMessage()));
     }
     return new Answer.Changes(entries, in.getCursor(), in.getEnded(), in.getUnsettled());
   }

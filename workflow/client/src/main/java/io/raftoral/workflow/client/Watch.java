@@ -107,8 +107,8 @@ final class Watch {
   }
 
   /**
-   * Waits until the run has processed earlier messages, and returns whether an assignment has
-   * followed the first page. Returns false if that takes too long.
+   * Waits until the run has processed earlier messages, and returns whether a message has caused
+   * the next assignment. Returns false if that takes too long.
    */
   private boolean isReplacedByEarlierMessage(Duration wait) {
     if (!unsettled || wait.isZero()) {
@@ -116,9 +116,9 @@ final class Watch {
     }
     Deadline deadline = Deadline.after(wait.compareTo(MAX_SETTLE) < 0 ? wait : MAX_SETTLE, clock);
     try {
-      return requester.ask(Request.Query.barrier(first.workflowId()), deadline)
-              instanceof Answer.Answered
-          && peekStored() != null;
+      Answer settled = requester.ask(Request.Query.barrier(first.workflowId()), deadline);
+      Answer.Changes.Entry next = settled instanceof Answer.Answered ? peekStored() : null;
+      return next != null && next.causedByMessage() && !next.copied();
     } catch (RequestOutcomeUnknownException | RefusedException notSettled) {
       return false;
     }

@@ -412,9 +412,12 @@ public sealed interface Answer {
      *
      * @param restarted whether it is the first one after a restart
      * @param copied whether a restart has copied it from an earlier run
+     * @param causedByMessage whether the page shows that a message since the previous assignment
+     *     caused it
      */
     @SuppressWarnings("ArrayRecordComponent")
-    public record Entry(byte[] json, String cursor, boolean restarted, boolean copied) {}
+    public record Entry(
+        byte[] json, String cursor, boolean restarted, boolean copied, boolean causedByMessage) {}
   }
 
   /** Answers {@link Request.AskExtensionAge} with a lower bound. */

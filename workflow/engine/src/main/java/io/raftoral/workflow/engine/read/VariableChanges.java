@@ -123,7 +123,7 @@ public final class VariableChanges {
     if (head.status().ended() || head.isAsleep()) {
       return head.status() == RunStatus.CONTINUED_AS_NEW;
     }
-    if (head.requests().pending() > 0 || head.requests().cancelReason() != null) {
+    if (head.requests().pending() > 0) {
       return true;
     }
     if (head.requests().signals() == 0) {
@@ -145,12 +145,14 @@ public final class VariableChanges {
     RunStatus status = reader.status(info);
     long last = lastAssignment(info, request.variable());
     WatchCursor at = given == null ? start(request, info, last) : given;
-    if (given != null && timeBefore(info, at.position()) != at.timeMs()) {
+    JournalEntry previous = given == null ? null : entryBefore(info, at.position());
+    if (given != null && timeBefore(info, at.position(), previous) != at.timeMs()) {
       throw foreignCursor(request);
     }
     List<Answer.Changes.Entry> entries = new ArrayList<>();
     int limit = Math.clamp(request.limit(), 1, Request.AwaitChanges.MAX_ENTRIES);
     long bytes = 0;
+    AssignmentCause cause = new AssignmentCause(previous);
     for (JournalEntry entry :
         reader.journal(info, BranchPath.MAIN, at.position(), last + 1, limit)) {
       if (entry.outcome() instanceof Outcome.Assigned(String name, Result.Value value)
@@ -162,9 +164,13 @@ public final class VariableChanges {
         boolean restarted = at.restarted();
         boolean copied = entry.author().incarnation() == 0;
         at = at.after(entry, true);
-        entries.add(new Answer.Changes.Entry(value.json(), at.encode(), restarted, copied));
+        entries.add(
+            new Answer.Changes.Entry(
+                value.json(), at.encode(), restarted, copied, cause.isMessage(entry)));
+        cause = new AssignmentCause(entry);
       } else {
         at = at.after(entry, false);
+        cause.add(entry);
       }
     }
     if (!status.ended() || hasMore(at, last)) {
@@ -189,7 +195,8 @@ public final class VariableChanges {
       checkDeclared(info, request.variable());
     }
     long position = request.cursor().isEmpty() ? 0 : Math.max(0, last);
-    return new WatchCursor(scope(request), info.run(), position, timeBefore(info, position), false);
+    long timeMs = timeBefore(info, position, entryBefore(info, position));
+    return new WatchCursor(scope(request), info.run(), position, timeMs, false);
   }
 
   /** Refuses a name that a workflow class lacks. Plain workflows declare variables as they run. */
@@ -264,12 +271,16 @@ public final class VariableChanges {
     return last[0];
   }
 
-  private long timeBefore(RunInfo info, long position) {
+  private static long timeBefore(RunInfo info, long position, @Nullable JournalEntry previous) {
+    return position == 0 ? info.startedMs() : previous == null ? -1 : previous.timeMs();
+  }
+
+  private @Nullable JournalEntry entryBefore(RunInfo info, long position) {
     if (position == 0) {
-      return info.startedMs();
+      return null;
     }
     List<JournalEntry> before = reader.journal(info, BranchPath.MAIN, position - 1, position, 1);
-    return before.isEmpty() ? -1 : before.getFirst().timeMs();
+    return before.isEmpty() ? null : before.getFirst();
   }
 
   private String scope(Request.AwaitChanges request) {
