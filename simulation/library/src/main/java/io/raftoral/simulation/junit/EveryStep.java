@@ -508,9 +508,14 @@ public final class EveryStep<I, O extends @Nullable Object> {
       session.control().restart(offlineFollower);
       session.await(
           "a leader to bring n" + offlineFollower + " up to date",
-          () -> session.control().active() == witness);
+          () -> session.control().active() != 0);
       if (session.snapshotsInstalled() == snapshots) {
         throw new IllegalStateException("n" + offlineFollower + " caught up without a snapshot");
+      }
+      if (session.control().active() == offlineFollower) {
+        // The witness lost its leadership during the transfer, and the returning node took over.
+        session.control().restart(leader);
+        return;
       }
       session.control().kill(witness);
       session.control().restart(leader);
