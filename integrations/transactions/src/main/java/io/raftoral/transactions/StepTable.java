@@ -29,11 +29,14 @@ final class StepTable {
   private static final long MIGRATION_CHECK_NANOS = Duration.ofMinutes(1).toNanos();
 
   private volatile boolean migrated;
-  private volatile long nextCheckNanos = System.nanoTime();
+
+  /** Null at first: workflow code may create this object, and must not read a clock. */
+  private volatile @Nullable Long nextCheckNanos;
 
   /** Whether the optional column for names exists. Its absence is cached only briefly. */
   private boolean storesNames(Connection connection) throws SQLException {
-    if (!migrated && System.nanoTime() - nextCheckNanos >= 0) {
+    Long dueNanos = nextCheckNanos;
+    if (!migrated && (dueNanos == null || System.nanoTime() - dueNanos >= 0)) {
       migrated = Tables.hasStepNames(connection);
       nextCheckNanos = System.nanoTime() + MIGRATION_CHECK_NANOS;
     }
