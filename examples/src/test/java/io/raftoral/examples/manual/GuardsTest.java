@@ -76,7 +76,7 @@ class GuardsTest {
   }
 
   @DistributedWorkflow(edition = 2)
-  static class Purchase {
+  static class PricedOrder {
     public long run(Line line) {
       return line.total();
     }
@@ -84,9 +84,9 @@ class GuardsTest {
 
   @Test
   void aRequestCannotSetAValueThatAMethodComputes() {
-    try (VirtualCluster cluster = VirtualCluster.of(1).register(Purchase.class).open()) {
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(PricedOrder.class).open()) {
       String forged = "{\"quantity\":3,\"cents\":500,\"total\":500}";
-      assertThat(cluster.client().start("Purchase", "w", forged).result()).isEqualTo("1500");
+      assertThat(cluster.client().start("PricedOrder", "w", forged).result()).isEqualTo("1500");
     }
   }
 }

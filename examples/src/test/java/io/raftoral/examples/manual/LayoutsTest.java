@@ -36,7 +36,7 @@ class LayoutsTest {
   private static final List<String> NAMES = List.of("n1", "n2", "n3");
 
   @DistributedWorkflow(edition = 2)
-  public static class Invoice {
+  public static class Invoicing {
     private boolean approved;
 
     public String run(boolean rendered) {
@@ -72,28 +72,29 @@ class LayoutsTest {
         NAMES.stream().map(name -> name + "=" + address(name)).collect(Collectors.joining(","));
     for (String name : NAMES) {
       RaftoralNode node =
-          node(name).peers(peers).owners(Owners.EVERY_NODE).register(Invoice.class).start();
+          node(name).peers(peers).owners(Owners.EVERY_NODE).register(Invoicing.class).start();
       nodes.add(node);
     }
   }
 
   private static String approve(RaftoralClient client, String id) {
-    client.find(Invoice.class, id).signal(Invoice::approve);
+    client.find(Invoicing.class, id).signal(Invoicing::approve);
     return client.handle(id, String.class).result();
   }
 
   @Test
   void oneNodeIsRecoveredFromItsStandby() {
-    RaftoralNode primary = node("n1").peers("n1=" + address("n1")).register(Invoice.class).start();
+    RaftoralNode primary =
+        node("n1").peers("n1=" + address("n1")).register(Invoicing.class).start();
     primary.client().addNode("dr1", address("dr1"), false);
     RaftoralNode standby = node("dr1").join(address("n1")).standby(true).start();
     nodes.addAll(List.of(primary, standby));
-    primary.client().start(Invoice::run, "i", false);
+    primary.client().start(Invoicing::run, "i", false);
     standby.client().describe("i"); // A read waits until the node has caught up.
     primary.close();
 
     standby.client().backup(disk.resolve("backup"), true);
-    NodeBuilder replacement = node("r1").peers("r1=" + address("r1")).register(Invoice.class);
+    NodeBuilder replacement = node("r1").peers("r1=" + address("r1")).register(Invoicing.class);
     replacement.restoreAndHold(disk.resolve("backup"));
     try (RaftoralNode restored = replacement.start()) {
       restored.client().recovery().resumeExcept(List.of());
@@ -105,7 +106,7 @@ class LayoutsTest {
   void threeEmbeddedNodesContinueWithoutARunsOwner() {
     startThreeNodes();
     RaftoralClient first = nodes.getFirst().client();
-    first.start(Invoice::run, "i", false);
+    first.start(Invoicing::run, "i", false);
     nodes
         .remove(
             NAMES.indexOf(
@@ -125,7 +126,7 @@ class LayoutsTest {
       Worker worker = client.worker().handle(RENDER, (name, effect) -> name + ".pdf").start();
       try (client;
           worker) {
-        client.start(Invoice::run, "i" + instance, true);
+        client.start(Invoicing::run, "i" + instance, true);
         if (instance > 0) {
           assertThat(approve(client, "i" + (instance - 1))).isEqualTo("invoice.pdf");
         }
