@@ -458,6 +458,12 @@ public final class EveryStep<I, O extends @Nullable Object> {
         session.control().restart(leader);
         session.await(
             "a leader without n" + offlineFollower, () -> session.control().active() != 0);
+        // The other follower must compact it too, which a simulated stall can delay.
+        int witness = other(session.control().active(), offlineFollower);
+        long initialEntry = session.applied(session.control().active());
+        session.await(
+            "n" + witness + " to compact its log",
+            () -> session.engine(witness).status().durableIndex() >= initialEntry);
       }
     }
 
@@ -513,7 +519,7 @@ public final class EveryStep<I, O extends @Nullable Object> {
         throw new IllegalStateException("n" + offlineFollower + " caught up without a snapshot");
       }
       if (session.control().active() == offlineFollower) {
-        // The witness lost its leadership during the transfer, and the returning node took over.
+        // The witness has stalled, and has transferred its leadership to the returning node.
         session.control().restart(leader);
         return;
       }

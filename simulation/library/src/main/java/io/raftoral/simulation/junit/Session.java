@@ -269,7 +269,7 @@ final class Session {
         .allMatch(node -> engine(node).ownership().share() > MIN_SHARE / size);
   }
 
-  private WorkflowEngine engine(int node) {
+  WorkflowEngine engine(int node) {
     return Objects.requireNonNull(control.engine(node));
   }
 
