@@ -24,7 +24,7 @@ import tools.jackson.databind.introspect.BeanPropertyDefinition;
  */
 final class DeclaredChanges {
   static final String MASK_ADVICE =
-      "annotate the field with @JsonProperty, and rename the getter so that it does not start with \"get\" or \"is\"; the JSON then has the unaltered value";
+      "add @JsonProperty to the field, and rename the getter so that it does not start with \"get\" or \"is\"; the JSON then has the unaltered value";
 
   /** By field name, the code other than its getter that can observe a field; empty if none. */
   private static final ClassValue<Map<String, String>> OTHER_READERS =

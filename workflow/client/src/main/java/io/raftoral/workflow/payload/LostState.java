@@ -336,7 +336,7 @@ final class LostState {
             .get()
             .replace(
                 CHANGED,
-                " loses its comparator in JSON; in the record's compact constructor or the bean's setter, create a collection with the comparator and add the elements to it, or use a List. A bean may instead initialize a final field with the comparator");
+                " loses its comparator in JSON; add the elements to a new collection with the comparator, in the record's compact constructor or the bean's setter, or use a List. A bean may instead initialize a final field with the comparator");
       }
       if (value instanceof PriorityQueue
           && copy instanceof Queue
