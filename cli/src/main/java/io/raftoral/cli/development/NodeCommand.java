@@ -177,6 +177,12 @@ final class NodeCommand implements Callable<Integer> {
   private boolean safeMode;
 
   @Option(
+      names = "--avoid-slow-nodes",
+      description =
+          "Move work away from a slow or failing node, once every member has this option.")
+  private boolean avoidSlowNodes;
+
+  @Option(
       names = "--standby",
       description =
           "Only replicate, for disaster recovery. Needs --join, after 'cluster add --learner'.")
@@ -284,7 +290,11 @@ final class NodeCommand implements Callable<Integer> {
     if (keys != null) {
       builder.valueCodec(AesGcm.withKeysIn(keys));
     }
-    builder.safeMode(safeMode).standby(standby).replayCheck(replayCheck);
+    builder
+        .safeMode(safeMode)
+        .standby(standby)
+        .replayCheck(replayCheck)
+        .avoidSlowNodes(avoidSlowNodes);
     if (insecure) {
       builder.insecure();
     }

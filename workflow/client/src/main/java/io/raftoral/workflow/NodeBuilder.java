@@ -43,6 +43,7 @@ public final class NodeBuilder {
   private @Nullable Path accessFile;
   private boolean insecure;
   private boolean safeMode;
+  private boolean avoidSlowNodes;
   private ReplayCheck replayCheck = ReplayCheck.ENFORCE;
   private boolean weaving = true;
   private LintPolicy lint = LintPolicy.DEFAULT;
@@ -264,6 +265,20 @@ public final class NodeBuilder {
    */
   public NodeBuilder safeMode(boolean enabled) {
     safeMode = enabled;
+    return this;
+  }
+
+  /**
+   * Moves work away from a node that is much slower than its peers, or whose side effects fail
+   * while theirs succeed. The cluster then sets at most one node aside until it recovers, which may
+   * transfer leadership, and normally retries a failed side effect on another node. A node that
+   * cannot serve its callers reports the {@linkplain RaftoralNode#health() health} problem {@code
+   * not-serving}.
+   *
+   * <p>Takes effect once every member has enabled it. Off by default: slow nodes are only reported.
+   */
+  public NodeBuilder avoidSlowNodes(boolean enabled) {
+    avoidSlowNodes = enabled;
     return this;
   }
 
@@ -740,6 +755,7 @@ public final class NodeBuilder {
                 valueCodec,
                 payloadStore,
                 safeMode,
+                avoidSlowNodes,
                 replayCheck,
                 bootstrap,
                 bootstrapWait,

@@ -44,6 +44,7 @@ import org.jspecify.annotations.Nullable;
  * @param valueCodec encodes values for storage; null to store them unencoded
  * @param payloadStore keeps large values; null if there is none
  * @param safeMode see {@code NodeBuilder.safeMode}
+ * @param avoidSlowNodes see {@code NodeBuilder.avoidSlowNodes}
  * @param replayCheck see {@code NodeBuilder.replayCheck}
  * @param bootstrap see {@code NodeBuilder.bootstrap}
  * @param bootstrapWait see {@code NodeBuilder.bootstrapWait}; null for the default
@@ -80,6 +81,7 @@ public record NodeSettings(
     @Nullable ValueCodec valueCodec,
     @Nullable PayloadStore payloadStore,
     boolean safeMode,
+    boolean avoidSlowNodes,
     ReplayCheck replayCheck,
     BootstrapPolicy bootstrap,
     @Nullable Duration bootstrapWait,

@@ -157,6 +157,7 @@ class NodeSettingsTest {
         null,
         null,
         false,
+        false,
         ReplayCheck.REPORT,
         BootstrapPolicy.MAJORITY,
         null,

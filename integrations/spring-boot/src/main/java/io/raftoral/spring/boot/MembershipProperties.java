@@ -19,6 +19,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  *     unless set
  * @param addresses local overrides for members that have moved, as host:port by node name
  * @param standby whether this learner only replicates the state, for disaster recovery
+ * @param avoidSlowNodes whether work moves away from a slow or failing node, once all nodes enable
+ *     it
  */
 @ConfigurationProperties("raftoral")
 record MembershipProperties(
@@ -26,6 +28,7 @@ record MembershipProperties(
     @Nullable Duration bootstrapWait,
     @DefaultValue @PeerList Map<String, String> addresses,
     @DefaultValue("false") boolean standby,
+    @DefaultValue("false") boolean avoidSlowNodes,
     @DefaultValue Kubernetes kubernetes) {
   /**
    * The settings of the Helm chart.
@@ -37,7 +40,7 @@ record MembershipProperties(
   record Kubernetes(@DefaultValue("false") boolean managed, @Nullable Path restoreRequest) {}
 
   void applyTo(NodeBuilder builder) {
-    builder.bootstrap(bootstrap).standby(standby);
+    builder.bootstrap(bootstrap).standby(standby).avoidSlowNodes(avoidSlowNodes);
     if (bootstrapWait != null) {
       builder.bootstrapWait(bootstrapWait);
     }

@@ -176,6 +176,9 @@ public enum FormatFeature {
   /** An attempt notes that it was allowed to finish after a cancellation. */
   FINISH_ON_CANCEL(Format.SEVENTH),
 
+  /** Members probe each other, and may be drained or set aside. */
+  SLOW_NODES(Format.SEVENTH),
+
   /** A run's end reports the compensations that it skips, and steps that may still take effect. */
   SKIPPED_COMPENSATION_WARNINGS(Format.SEVENTH),
 

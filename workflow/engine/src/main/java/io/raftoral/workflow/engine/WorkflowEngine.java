@@ -569,6 +569,11 @@ public final class WorkflowEngine implements StateMachine {
     replayCheck = mode;
   }
 
+  /** Sets {@code NodeBuilder.avoidSlowNodes} for this node. Call this before {@link #bind}. */
+  public void setAvoidSlowNodes(boolean enabled) {
+    capabilities.setLocalAvoidance(enabled);
+  }
+
   /**
    * Sets the ID of the backup that the cluster was restored from. Call this before {@link #bind}.
    */

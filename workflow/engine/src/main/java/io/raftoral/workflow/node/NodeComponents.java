@@ -190,6 +190,7 @@ final class NodeComponents {
               members.request(node, request, timeoutMs(request, settings.electionTimeout())));
       engine.guardAgainstCrashes(new CrashFiles(directory.path()), settings.safeMode());
       engine.setReplayCheck(settings.replayCheck());
+      engine.setAvoidSlowNodes(settings.avoidSlowNodes());
       engine.setExporters(settings.exporters());
       engine.setOrigin(members.origin());
       engine.sharedSettings().setLocal(settings);

@@ -77,6 +77,7 @@ final class FakeMachineCluster implements AutoCloseable {
                   null,
                   null,
                   false,
+                  false,
                   ReplayCheck.REPORT,
                   BootstrapPolicy.MAJORITY,
                   null,

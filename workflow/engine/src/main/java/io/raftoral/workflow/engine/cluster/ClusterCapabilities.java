@@ -62,6 +62,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile Set<Long> standbys = Set.of();
   private volatile List<TypeVersion> limitedTypes = List.of();
   private volatile boolean gated;
+  private volatile boolean localAvoidance;
+  private volatile boolean avoidanceAgreed;
   private final SharedSettings settings = new SharedSettings();
   private volatile List<String> localExporters = List.of();
   private volatile int format = Format.FIRST;
@@ -152,6 +154,16 @@ public final class ClusterCapabilities implements Ownership.Policy {
     gated = present;
   }
 
+  /** Sets whether this node is configured to avoid slow nodes. */
+  public void setLocalAvoidance(boolean enabled) {
+    localAvoidance = enabled;
+  }
+
+  @Override
+  public boolean avoidsSlowNodes() {
+    return localAvoidance && avoidanceAgreed;
+  }
+
   /** Sets the names of the exporters that this node is configured with. */
   public void setLocalExporters(List<String> names) {
     localExporters = names;
@@ -186,6 +198,10 @@ public final class ClusterCapabilities implements Ownership.Policy {
             TypePlacement.pseudoTypes(labels, types.registered()), settings.announcement());
     if (gated && deployments.dropsType()) {
       pseudoTypes = Stream.concat(pseudoTypes, Stream.of(Announcement.Flag.CANARY.entry()));
+    }
+    if (localAvoidance) {
+      pseudoTypes =
+          Stream.concat(pseudoTypes, Stream.of(Announcement.Flag.AVOID_SLOW_NODES.entry()));
     }
     return sharing.everyNode()
         ? Stream.concat(Stream.of(Announcement.Flag.OWNERS.entry()), pseudoTypes)
@@ -306,6 +322,10 @@ public final class ClusterCapabilities implements Ownership.Policy {
         nodes.values().stream().filter(node -> isMember(node.node())).toList();
     limitedTypes = TypePlacement.limitedTypes(ofMembers);
     settings.update(ofMembers);
+    avoidanceAgreed =
+        FormatFeature.SLOW_NODES.isIn(format)
+            && ofMembers.stream()
+                .allMatch(node -> node.announcement().has(Announcement.Flag.AVOID_SLOW_NODES));
   }
 
   /** Returns the problem message for a run that has no owner because no node can run its type. */

@@ -45,6 +45,7 @@ public final class Ownership {
   private final LeaseWitnesses witnesses;
   private final EngineRuntime timers;
   private final ApplyWatch applyWatch;
+  private final EffectStats effectStats;
   private final boolean everyNodeConfigured;
   private final Policy policy;
   private final LeaseTimes times;
@@ -79,6 +80,9 @@ public final class Ownership {
   public interface Policy {
     /** Whether every member supports and has enabled executing workflows on every node. */
     boolean isEveryNodeEnabled();
+
+    /** Whether every member supports and has enabled {@code NodeBuilder.avoidSlowNodes}. */
+    boolean avoidsSlowNodes();
 
     /** The cluster's format. */
     int format();
@@ -167,6 +171,7 @@ public final class Ownership {
             node -> connections.isGone(node),
             witnesses);
     applyWatch = new ApplyWatch(runtime.isolatedTimers(), times, group);
+    effectStats = new EffectStats(self.node(), runtime::nanoTime);
     this.group = group;
     leaderExecution = new LeaderExecution(group);
     // A process that has just started owns no slots.
@@ -257,6 +262,18 @@ public final class Ownership {
   /** The relay that forwards workflow commands to the leader. */
   public CommandRelay relay() {
     return relay;
+  }
+
+  /** The recent outcomes of side effects, on this node and its peers. */
+  public EffectStats effectStats() {
+    return effectStats;
+  }
+
+  /** Whether slots may be handed to a process without a request from the leader. */
+  public boolean isEligibleOwner(Holder holder) {
+    return owners().owners().contains(holder)
+        && policy.isMember(holder.node())
+        && !connections.isGone(holder.node());
   }
 
   /** This process's owner lease. */

@@ -54,6 +54,9 @@ public record Announcement(
     /** The node is configured to own a share of the workflows. */
     OWNERS("#owners"),
 
+    /** The node is configured to move work away from slow nodes. */
+    AVOID_SLOW_NODES("#avoid-slow-nodes"),
+
     /**
      * The node's new build lacks a type, and the replay check keeps work away from it. It executes
      * nothing, so it need not have every type.
