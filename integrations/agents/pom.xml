@@ -15,8 +15,6 @@
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.agents</module.name>
-    <!-- Test classes run sequentially: virtual time passes while a simulated thread waits for a Jackson lock that another test holds. -->
-    <tests.at-once>1</tests.at-once>
     <!-- Lets the simulator schedule workflow threads directly. Without these flags it uses a slower fallback. -->
     <surefire.extra>--add-opens java.base/java.lang=ALL-UNNAMED -Djdk.trackAllThreads=false</surefire.extra>
   </properties>

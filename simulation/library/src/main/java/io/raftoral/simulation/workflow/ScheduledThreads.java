@@ -4,10 +4,16 @@ import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.InaccessibleObjectException;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executor;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.AbstractOwnableSynchronizer;
+import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A thread may block on a monitor that is held outside the simulation, for example when two
  * simulations load the same class. The event then waits for the monitor, so that the run stays
- * deterministic.
+ * deterministic. It also waits for the locks of {@link #SHARED_LIBRARIES}. The holder of any other
+ * lock may be a simulated thread that needs a turn.
  *
  * <p>The JDK's builder that takes an executor is package-private, so this needs {@code --add-opens
  * java.base/java.lang=ALL-UNNAMED}. The threads of a dead process are never resumed or unwound, as
@@ -32,6 +39,10 @@ final class ScheduledThreads implements EngineThreads {
 
   /** The timeout for a monitor that is held outside the simulation. */
   private static final int MONITOR_SECONDS = 20;
+
+  /** Libraries that all simulations of a JVM use, and that hold their locks only briefly. */
+  private static final List<String> SHARED_LIBRARIES =
+      List.of("tools.jackson.", "com.fasterxml.", "ch.qos.logback.", "org.apache.logging.");
 
   private final Turns turns;
   private final Internals jdk;
@@ -90,8 +101,14 @@ final class ScheduledThreads implements EngineThreads {
     /** Whether the monitor was released before the thread had finished unmounting. */
     private boolean monitorReleased;
 
+    /** The threads that have resubmitted this one while its event found it parked on a lock. */
+    private final BlockingQueue<Thread> lockWakers = new LinkedBlockingQueue<>();
+
     @Override
     public void execute(Runnable continuation) {
+      if (isAtLock() && tryWakeCarrier()) {
+        return;
+      }
       if (!isAtMonitor()) {
         turns.soon(() -> run(continuation));
       } else if (Thread.currentThread() == carrier) {
@@ -116,8 +133,55 @@ final class ScheduledThreads implements EngineThreads {
       do {
         monitorReleased = false;
         continuation.run();
-      } while (isAtMonitor() && (monitorReleased || awaitMonitorRelease()));
+      } while (isAtMonitor()
+          ? monitorReleased || awaitMonitorRelease()
+          : isAtLock() && awaitLockRelease());
       carrier = null;
+    }
+
+    private boolean isAtLock() {
+      Object blocker = thread == null ? null : LockSupport.getBlocker(thread);
+      return blocker instanceof AbstractOwnableSynchronizer
+          && Lock.class.getPackageName().equals(blocker.getClass().getPackageName());
+    }
+
+    private synchronized boolean tryWakeCarrier() {
+      return carrier != null && lockWakers.add(Thread.currentThread());
+    }
+
+    /** Returns whether a thread that has parked on a lock continues in the same turn. */
+    private boolean awaitLockRelease() {
+      try {
+        if (lockWakers.isEmpty() && isInSharedLibrary()) {
+          Thread waker = lockWakers.poll(MONITOR_SECONDS, TimeUnit.SECONDS);
+          if (waker == carrier) {
+            // Reading its stack resubmits a thread that is being woken. The waker may do so too.
+            var _ = lockWakers.poll(1, TimeUnit.SECONDS);
+          }
+          if (waker != null) {
+            lockWakers.clear();
+            return true;
+          }
+        }
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+      }
+      synchronized (this) {
+        if (lockWakers.isEmpty()) {
+          carrier = null;
+        }
+        lockWakers.clear();
+        return carrier != null;
+      }
+    }
+
+    private boolean isInSharedLibrary() {
+      return thread != null
+          && Arrays.stream(thread.getStackTrace())
+              .map(StackTraceElement::getClassName)
+              .filter(name -> !name.startsWith("java.") && !name.startsWith("jdk."))
+              .limit(1)
+              .anyMatch(name -> SHARED_LIBRARIES.stream().anyMatch(name::startsWith));
     }
 
     private boolean isAtMonitor() {
