@@ -175,7 +175,7 @@ final class OutageLaws {
     List<Call> refunds = bank.calls(Endpoint.REFUND, item);
     Call charge = bank.calls(Endpoint.CHARGE, item).getLast();
     if (refunds.isEmpty()) {
-      require(hasCutOffARefundingChild(), OutageRule.FAILED_SAGA_IS_REFUNDED, item);
+      require(false, OutageRule.FAILED_SAGA_IS_REFUNDED, item);
       return;
     }
     Call refund = refunds.getLast();
@@ -186,8 +186,7 @@ final class OutageLaws {
           item);
       return;
     }
-    if (!execution.givenUp.contains(refund)
-        && !(item.endsWith("refund_in_child") && hasCutOffARefundingChild())) {
+    if (!execution.givenUp.contains(refund)) {
       require(
           refund.effect.attempt() >= PaymentSource.REFUND_ATTEMPTS,
           OutageRule.RETRYING_REFUND_IS_NOT_ABANDONED,
@@ -198,17 +197,6 @@ final class OutageLaws {
         isReported(RunWarning.COMPENSATION_INCOMPLETE, ""),
         OutageRule.FAILED_SAGA_IS_REFUNDED,
         item);
-  }
-
-  /** A timed-out run waits only an hour for a child, and then reports the skipped compensations. */
-  private boolean hasCutOffARefundingChild() {
-    return isReported(RunWarning.COMPENSATION_INCOMPLETE, "the hour after its timeout")
-        && execution.runs.stream()
-            .map(Run::summary)
-            .anyMatch(
-                run ->
-                    run.workflowId().endsWith("refund_in_child")
-                        && run.status() == RunStatus.TERMINATED);
   }
 
   /** Returns the tag of the innermost saga of the run that pays for an item, or an empty string. */

@@ -331,6 +331,29 @@ class CompensationOrderTest {
     assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "a step of child \"c\"");
   }
 
+  @Test
+  void aParentReportsAGrandchildThatOutlivesItsChild() {
+    var payment =
+        Rules.EDITION_2.type(
+            "payment", (context, _) -> charge(context).withFinishOnCancel().call());
+    var child =
+        Rules.EDITION_2.type(
+            "child",
+            (context, _) -> {
+              var _ = context.startChild(payment, "g", "");
+              context.sleep(Duration.ofMillis(100));
+              throw new IllegalStateException("out of stock");
+            });
+    var parent =
+        Rules.EDITION_2.type(
+            (context, _) -> refundable(context, () -> context.startChild(child, "c", "").result()));
+    RacingCluster run = start(Format.NEWEST, 60_000, parent, child, payment);
+
+    var _ = run.finish();
+    assertThat(ledger).containsExactly("refund", "charge");
+    assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "a step of child \"c\"");
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aSagaThatSucceedsReportsTheStepThatLostARace(boolean finishes) {

@@ -121,6 +121,62 @@ class TimeoutsDuringOutagesTest {
     assertThat(cluster.warningKinds()).isEmpty();
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "EDITION_2, 7, nothing",
+    "EDITION_2, 7, short",
+    "EDITION_2, 7, grandchild",
+    "EDITION_2, 7, failover",
+    "EDITION_2, 7, queue",
+    "EDITION_2, 6, restart",
+    "THREADS, 7, short",
+    "EDITION_1, 5, grandchild"
+  })
+  void aCompensationKeepsWaitingForAChildThatRetries(Rules rules, int format, String variant) {
+    RetryPolicy retry =
+        variant.equals("short")
+            ? RetryPolicy.exponential(10_000, SECOND).withMaxBackoff(Duration.ofSeconds(15))
+            : PATIENT;
+    var refund =
+        rules.type(
+            "refund",
+            (context, _) -> service(context, "refund").withRetry(retry).withLimit("bank").call());
+    var middle = rules.type("middle", (context, _) -> context.startChild(refund, "g", "").result());
+    var child = variant.equals("grandchild") ? middle : refund;
+    var order =
+        rules.type(
+            (context, _) ->
+                undoAtTimeout(
+                    context,
+                    () -> {
+                      var _ = context.startChild(child, "c", "").result();
+                      context.sleep(Duration.ofMinutes(50));
+                      return call(context, ledger, "release");
+                    }));
+    RacingCluster cluster = start(format, order, middle, refund);
+    cluster.deployed.execute(new Request.PutQueue("bank", QueueLimits.NONE, false, "put"));
+    if (variant.equals("queue")) {
+      cluster.deployed.execute(
+          new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.PAUSE, "pause"));
+    }
+
+    cluster.nodes.advance(80 * MINUTE_MS);
+    assertThat(cluster.run().summary().status()).isEqualTo(RunStatus.RUNNING);
+    switch (variant) {
+      case "failover" -> cluster.nodes.elect(cluster.nodes.leader() % 3 + 1);
+      case "restart" -> stopAllNodesFor(cluster, 120 * MINUTE_MS);
+      default -> {}
+    }
+    serviceIsUp = true;
+    cluster.deployed.execute(
+        new Request.ChangeQueue("bank", Request.ChangeQueue.Kind.RESUME, "resume"));
+    cluster.nodes.advance(150 * MINUTE_MS);
+
+    assertThat(ledger).containsExactly("refund", "release");
+    assertThat(cluster.finish().summary().status()).isEqualTo(RunStatus.TIMED_OUT);
+    assertThat(cluster.warningKinds()).isEmpty();
+  }
+
   @Test
   void aCompensationKeepsWaitingForItsPausedQueue() {
     serviceIsUp = true;

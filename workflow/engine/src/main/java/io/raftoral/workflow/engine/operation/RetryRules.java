@@ -48,7 +48,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
                 .setKind(kindOf(failed, failure))
                 .setOperationKey(failed.operationKey())
                 .setFirstPosition(failed.firstPosition)
-                .setHasTotalTimeout(failed.deadlineMs != EffectCall.NO_LIMIT)
+                .setDeadlineMs(failed.deadlineMs == EffectCall.NO_LIMIT ? 0 : failed.deadlineMs)
                 .build()
             : null;
     return applyRetryPolicy(failed, failure, rebuildable, call);

@@ -291,7 +291,7 @@ public final class BranchEffects {
   Outcome noteCancellation(Operation.Effect effect, long position, Outcome outcome) {
     BranchJournal journal = branch.journal();
     if (outcome instanceof Outcome.Cancelled && mayHaveBegunEarlier(effect, position)) {
-      journal.noteEffectInFlight();
+      journal.annotateNext(EntryNotes.newBuilder().setEffectMayHaveBegun(true).build());
     }
     String cancel = effect.finishesOnCancel() ? branch.scope().pendingCancel() : null;
     if (cancel == null || !(outcome instanceof Outcome.EffectDone)) {
@@ -311,6 +311,7 @@ public final class BranchEffects {
   /** Whether an earlier owner or incarnation may have started an attempt without recording it. */
   private boolean mayHaveBegunEarlier(Operation.Effect effect, long position) {
     return !effect.recordsIntent()
+        && host.info().rules().hasCorrections()
         && !branch.journal().followsOwnOutcome(position)
         && host.mayHaveLostEffects();
   }

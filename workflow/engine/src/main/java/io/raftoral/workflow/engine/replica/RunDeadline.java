@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
@@ -19,9 +20,10 @@ import org.jspecify.annotations.Nullable;
  * open saga: then it is cancelled and gets {@link DeadlineFacts#COMPENSATION_TIMEOUT_MS} to
  * compensate.
  *
- * <p>That time only limits code that hangs. It restarts whenever something else delays the run: a
- * change of owner, a blocked replica, a wait for memory, or a compensation that is retrying. A run
- * whose code has returned is cancelled too, which ends its handlers and keeps its result.
+ * <p>That time only limits code that hangs. It restarts whenever something else delays the run: an
+ * outage of its owner, a blocked replica, a wait for memory, or a compensation or its child that is
+ * retrying. A run whose code has returned is cancelled too, which ends its handlers and keeps its
+ * result.
  *
  * <p>Only the run's threads know whether a saga is open, and only after they have replayed the
  * journal. Once this class has decided that none is open, no saga can be opened. Guarded by the
@@ -60,6 +62,9 @@ final class RunDeadline {
    */
   @GuardedByRun private long delayedUntilMs;
 
+  /** When this replica became active, on the group's clock. */
+  @GuardedByRun private long activatedMs;
+
   /**
    * Whether a replica that a {@link Suspension} blocks has been replayed since the run timed out.
    */
@@ -81,9 +86,7 @@ final class RunDeadline {
     if (host.isActive() && !host.isClosed()) {
       replayChecks = 0;
       computingChecks = 0;
-      // The run may have been retrying or blocked until now, asleep or on another node. Even with
-      // an empty journal, it may have begun the first step of a saga.
-      delayedUntilMs = services.clock().nowMs();
+      activatedMs = services.clock().nowMs();
       awaitDeadline();
     }
   }
@@ -174,8 +177,12 @@ final class RunDeadline {
   }
 
   private void check(Epoch scheduledEpoch) {
+    long childrenDelayedUntilMs =
+        ChildRetries.delayedUntilMs(
+            services.reader(), childrenOfCleanup(), services.clock().nowMs());
     try (ShortLock _ = host.hold()) {
       if (host.activeEpoch().equals(scheduledEpoch) && !host.isClosed()) {
+        delayedUntilMs = Math.max(delayedUntilMs, childrenDelayedUntilMs);
         check();
       }
     }
@@ -194,6 +201,55 @@ final class RunDeadline {
       case QUEUED -> scheduleCheckIn(RETRY_MS);
       case DUE -> timeOutAfterReplay(nowMs);
     }
+  }
+
+  /** Returns the IDs of the children that a timed-out run's cleanup awaits. Takes the lock. */
+  private List<String> childrenOfCleanup() {
+    try (ShortLock _ = host.hold()) {
+      if (host.isClosed() || !host.isTimedOut()) {
+        return List.of();
+      }
+      Incarnation incarnation = host.incarnation();
+      if (incarnation == null) {
+        return host.residency().activities().stream()
+            .filter(wait -> wait.kind().equals("child"))
+            .map(RunActivity::name)
+            .toList();
+      }
+      List<String> ids = new ArrayList<>();
+      for (Branch branch : incarnation.branches()) {
+        if (branch.currentOperation() instanceof Operation.Wait wait
+            && wait.purpose() == Operation.Purpose.CHILD
+            && branch.scope().isShielded()) {
+          ids.add(wait.name());
+        }
+      }
+      return ids;
+    }
+  }
+
+  /**
+   * Until when the run may have been retrying or blocked before this replica became active, asleep
+   * or on another node. That is the activation, unless the run has only been waiting since an
+   * earlier time, and its hour had not yet passed.
+   */
+  private long inheritedDelayMs(long nowMs) {
+    Incarnation incarnation = host.incarnation();
+    if (incarnation == null || !host.isTimedOut()) {
+      return activatedMs;
+    }
+    long sinceMs = 0;
+    for (Branch branch : incarnation.branches()) {
+      Operation operation = branch.currentOperation();
+      if (operation instanceof Operation.Wait wait && branch.idleUntilMs() > nowMs) {
+        sinceMs = Math.max(sinceMs, wait.span().sinceMs());
+      } else if (!branch.isFinished() && !(operation instanceof Operation.AwaitJoin)) {
+        return activatedMs;
+      }
+    }
+    return activatedMs - sinceMs < DeadlineFacts.COMPENSATION_TIMEOUT_MS
+        ? Math.min(sinceMs, activatedMs)
+        : activatedMs;
   }
 
   /** Until when the run's present state has kept it from compensating; 0 if it has not. */
@@ -227,7 +283,7 @@ final class RunDeadline {
         mayNeedCompensation(),
         host.isTimedOut(),
         host.blockage().isBlocked(),
-        delayedUntilMs,
+        Math.max(delayedUntilMs, inheritedDelayMs(nowMs)),
         host.residency().isQueued());
   }
 

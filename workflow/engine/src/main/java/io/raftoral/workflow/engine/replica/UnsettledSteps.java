@@ -81,9 +81,11 @@ public final class UnsettledSteps {
     }
   }
 
-  /** Whether a side effect, or a step of a finished child, may still take effect. */
+  /** Whether a side effect, or a step of a child, may still take effect. */
   public boolean hasEffects(StateReader reader) {
-    return !warnings.isEmpty() || findUnsettledChild(reader) != null;
+    return !warnings.isEmpty()
+        || findOpenChild(reader) != null
+        || findUnsettledChild(reader) != null;
   }
 
   /** Called if the saga succeeds, which leaves the steps of a branch that lost a race in place. */

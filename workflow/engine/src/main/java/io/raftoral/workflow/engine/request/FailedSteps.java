@@ -51,7 +51,8 @@ final class FailedSteps {
     /** Whether any attempt may have succeeded. */
     boolean mayHaveSucceeded;
 
-    boolean hasTotalTimeout;
+    /** When its total timeout ends; 0 if none is recorded. */
+    long deadlineMs;
 
     /** Whether its branch had received a message before. */
     boolean followsMessage;
@@ -178,13 +179,14 @@ final class FailedSteps {
     call.last = newCall.first;
     if (call == newCall) {
       FailedCall recorded = call.recorded();
-      call.hasTotalTimeout =
-          recorded == null
-              ? attempt.handling() != null
-                  && attempt.handling().deadlineMs() != Outcome.FailureHandling.NO_DEADLINE
-              : recorded.getHasTotalTimeout();
+      if (recorded != null) {
+        call.deadlineMs = recorded.getDeadlineMs();
+      } else if (attempt.handling() != null
+          && attempt.handling().deadlineMs() != Outcome.FailureHandling.NO_DEADLINE) {
+        call.deadlineMs = attempt.handling().deadlineMs();
+      }
       // A total timeout reads the clock itself.
-      call.lastGenerated = call.hasTotalTimeout ? branch.generatedBefore : branch.generated;
+      call.lastGenerated = call.deadlineMs != 0 ? branch.generatedBefore : branch.generated;
       call.previous = branch.lastEffect;
       call.followsMessage = branch.hasMessages;
     }

@@ -121,7 +121,7 @@ final class KeyInheritance {
     if (call.lastGenerated > 0 && call.drops(position, call.lastGenerated)) {
       throw refusal("the times, IDs or computed values before " + step + " would change");
     }
-    if (call.hasTotalTimeout && !call.drops(position, call.first.position())) {
+    if (call.deadlineMs != 0 && !call.drops(position, call.first.position())) {
       throw refusal(
           "the total timeout of "
               + step
@@ -149,12 +149,13 @@ final class KeyInheritance {
         .build();
   }
 
-  /** Returns the positions of the main journal at which the calls' total timeouts started. */
-  List<Long> timeoutStarts() {
+  /** Returns where in the main journal the total timeouts started that expire by {@code endMs}. */
+  List<Long> timeoutStarts(long endMs) {
     return failed.calls.stream()
         .filter(
             call ->
-                call.hasTotalTimeout
+                call.deadlineMs != 0
+                    && call.deadlineMs <= endMs
                     && call.journal.equals(BranchPath.MAIN)
                     && call.drops(position, call.first.position()))
         .map(call -> call.firstPosition() - 1)

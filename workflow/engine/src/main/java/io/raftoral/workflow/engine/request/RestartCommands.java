@@ -235,7 +235,9 @@ final class RestartCommands {
       KeyInheritance inheritance = new KeyInheritance(reader, source, position);
       keys = chooseKeys.apply(inheritance, head);
       keys.getInheritedList().forEach(key -> copy.addBytes(source, key.getSerializedSize()));
-      inheritance.timeoutStarts().forEach(start -> copy.restartTimeout(start, clock.nowMs()));
+      // A retry renews every total timeout, and a restart only those that have expired.
+      long endMs = keys.getInheritedCount() > 0 ? Long.MAX_VALUE : clock.nowMs();
+      inheritance.timeoutStarts(endMs).forEach(start -> copy.restartTimeout(start, clock.nowMs()));
     }
     boolean replacesInputs = FormatFeature.REENCRYPTION.isIn(commands.format());
     byte[] input = replacesInputs ? copy.replacementOfInput(source.input()) : Reencrypted.UNCHANGED;

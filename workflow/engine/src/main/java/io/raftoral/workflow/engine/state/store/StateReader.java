@@ -50,6 +50,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
@@ -776,6 +777,18 @@ public sealed class StateReader permits StateWriter {
       run = isRestart && parent.rules().isEdition2() ? info(run.slot(), source) : null;
     }
     return run != null;
+  }
+
+  /** Returns some of the open children that a run has started or inherited. */
+  public List<RunInfo> openChildren(RunInfo parent, int limit) {
+    List<byte[]> found = new ArrayList<>();
+    scan(
+        keys.children(parent.slot(), parent.family()),
+        (key, _) -> found.size() < limit && found.add(key));
+    return found.stream()
+        .map(key -> info(KeyLayout.childSlot(key), KeyLayout.childRun(key)))
+        .filter(Objects::nonNull)
+        .toList();
   }
 
   /** Returns a reader for the indexes of time-triggered work. */
