@@ -131,6 +131,12 @@ final class RestartJournal {
   /** The position of the last cancellation; 0 if there is none. */
   long lastCancel;
 
+  /**
+   * The position of the last cancellation of a step that an earlier owner may have begun; 0 if
+   * none.
+   */
+  long lastDoubtfulCancel;
+
   /** The position of a fork that a restart cannot keep, because it has no join; 0 if none. */
   long unjoinedFork;
 
@@ -177,6 +183,9 @@ final class RestartJournal {
       case "signal", "update" -> messages.put(location + ".0.", entry.kind());
       case "cancel" -> {
         lastCancel = Math.max(lastCancel, position);
+        if (facts.getEffectMayHaveBegun()) {
+          lastDoubtfulCancel = Math.max(lastDoubtfulCancel, position);
+        }
         if (facts.getEffectInFlight()) {
           Step effect = new Step(entry, facts, position);
           effect.state = State.FAILED;

@@ -141,7 +141,14 @@ final class RestartPoint {
                             && step.kind.equals("child-start")
                             && hasUnknownOutcome(client, step.name, 0))
                     .isPresent());
-    return mayHaveOutlastedCompensation ? RestartWarnings.unknownOutcome(id) : "";
+    if (mayHaveOutlastedCompensation) {
+      return RestartWarnings.unknownOutcome(id);
+    }
+    return journal.lastDoubtfulCancel > position ? RestartWarnings.newKey(id, doubtfulStep()) : "";
+  }
+
+  private String doubtfulStep() {
+    return "the effect that was cancelled at position " + journal.lastDoubtfulCancel;
   }
 
   /** Whether a step has attempts left, which the new run would make with its own key. */
@@ -210,6 +217,9 @@ final class RestartPoint {
       point.moveBeforeAttempts(point.cause);
       point.checkRetriedSteps(point.cause, name);
       point.checkInterruptedEffects();
+      if (point.journal.lastDoubtfulCancel > point.position) {
+        point.doubt(false, point.doubtfulStep() + " may have succeeded, and would get a new key");
+      }
       point.checkChildren(client);
       point.checkParent(client, run);
     }
@@ -451,7 +461,9 @@ final class RestartPoint {
           && !child.mayHaveLeftEffects()
           && client.describe(step.name).previous() == 0) {
         step.unsettled =
-            child.steps.stream().anyMatch(each -> each.state == State.FAILED && each.unsettled);
+            child.lastDoubtfulCancel > 0
+                || child.steps.stream()
+                    .anyMatch(each -> each.state == State.FAILED && each.unsettled);
         step.state = State.UNDONE;
       }
     }

@@ -84,6 +84,27 @@ class FailedStepRetryTest {
     assertThat(cluster.warnings()).singleElement().asString().contains("charge", "retryStep");
   }
 
+  @Test
+  void aRestartWarnsAboutACancelledStepThatAnEarlierOwnerMayHaveBegun() {
+    var type =
+        Rules.EDITION_2.type(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(() -> call(context, "release"));
+                      return call(context, "reserve")
+                          + cluster.step(context, "charge").withLimit("absent").call();
+                    }));
+    cluster.run(type);
+    cluster.racing.deployed.deploy(type);
+    cluster.racing.cancel();
+    cluster.racing.finish();
+
+    assertThat(cluster.client.restartPlan("w", 0).warning()).isEmpty();
+    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0))
+        .contains("new operation key");
+  }
+
   @ParameterizedTest
   @EnumSource
   void otherIterationsAndContinuationsHaveTheirOwnKeys(Rules rules) {

@@ -400,7 +400,9 @@ public final class EngineViews {
 
   private @Nullable RestartFacts restartFacts(RunInfo info, Outcome.JournalEntry entry) {
     RestartFacts.Builder facts =
-        RestartFacts.newBuilder().setEffectInFlight(entry.tag().notes().getEffectInFlight());
+        RestartFacts.newBuilder()
+            .setEffectInFlight(entry.tag().notes().getEffectInFlight())
+            .setEffectMayHaveBegun(entry.tag().notes().getEffectMayHaveBegun());
     if (entry.tag().notes().hasCompensation()) {
       facts.setCompensation(entry.tag().notes().getCompensation());
     }
