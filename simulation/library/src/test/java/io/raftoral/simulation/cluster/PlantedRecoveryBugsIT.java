@@ -12,6 +12,7 @@ import java.lang.reflect.Constructor;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.util.Collections;
+import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -123,10 +124,15 @@ class PlantedRecoveryBugsIT {
 
   private static String failure(String test, Change... changes)
       throws ReflectiveOperationException {
+    return failure(test, Stream.of(changes).map(Change::toPatch).toList());
+  }
+
+  /** Runs {@code Class#method} of this package on patched classes, and returns its failure. */
+  static String failure(String test, List<PatchingLoader.CallPatch> patches)
+      throws ReflectiveOperationException {
     String[] name = test.split("#", -1);
     Class<?> type =
-        new PatchingLoader(Stream.of(changes).map(Change::toPatch).toList())
-            .loadClass("io.raftoral.simulation.cluster." + name[0]);
+        new PatchingLoader(patches).loadClass("io.raftoral.simulation.cluster." + name[0]);
     Constructor<?> constructor = type.getDeclaredConstructor();
     Method method =
         Stream.of(type.getDeclaredMethods())

@@ -323,6 +323,8 @@ public final class Runs {
         }
       }
       case Applied.Advanced advanced -> {
+        // Before the run is notified, because a retry without a backoff would start at once.
+        slotHandoff.onOutcomesApplied(advanced);
         RunHost host = cachedHost(advanced.info().run());
         if (host != null) {
           host.onOutcomesApplied(

@@ -7,13 +7,17 @@ import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.replica.HandoffBarrier;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.wire.Holder;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,9 +42,23 @@ final class SlotHandoff {
    */
   private static final long PAUSE_PER_RUN_NANOS = 10_000;
 
+  /** The pause between two handoffs for retries, which leaves time for the leader's requests. */
+  private static final long RETRY_BATCH_PAUSE_NANOS = 500_000_000;
+
+  private static final long RETRY_CHECK_MS = 20;
+
   private final RunServices services;
   private final HandoffBarrier barrier;
   private final Collection<RunHost> hosts;
+  private final RetryMoves retryMoves;
+  private final AtomicBoolean retryCheckScheduled = new AtomicBoolean();
+
+  /** Whether the latest handoff is one for retries, and is not decided yet. */
+  @GuardedBy("this")
+  private boolean retriesInFlight;
+
+  @GuardedBy("this")
+  private long nextRetryBatchNanos;
 
   /** The slots whose handoff is in flight. */
   @GuardedBy("this")
@@ -68,6 +86,8 @@ final class SlotHandoff {
   SlotHandoff(RunServices services, Collection<RunHost> hosts) {
     this.services = services;
     this.hosts = hosts;
+    retryMoves = new RetryMoves(services);
+    nextRetryBatchNanos = services.runtime().nanoTime();
     barrier = services.handoffBarrier();
     barrier.setReadyCallback(this::handOffReadySlots);
   }
@@ -98,6 +118,7 @@ final class SlotHandoff {
         ownedSlots.and(candidates);
       }
       ownedSlots.andNot(skippedSlots);
+      ownedSlots.andNot(retryMoves.pinnedSlots());
       long nowNanos = services.runtime().nanoTime();
       BitSet chosenSlots = barrier.pendingSlots();
       if (chosenSlots.isEmpty() || nowNanos - pendingSinceNanos > PENDING_TIMEOUT_NANOS) {
@@ -186,6 +207,52 @@ final class SlotHandoff {
     propose(slots, to, owners);
   }
 
+  /** Moves a run's slot if these outcomes call for it; see {@link RetryMoves}. Apply thread. */
+  void onOutcomesApplied(Applied.Advanced advanced) {
+    if (retryMoves.onApplied(advanced)) {
+      scheduleRetryCheck();
+    }
+  }
+
+  private void scheduleRetryCheck() {
+    if (retryCheckScheduled.compareAndSet(false, true)) {
+      services.runtime().schedule(RETRY_CHECK_MS, this::handOffRetries);
+    }
+  }
+
+  /** Hands off the idle slots that have a retry to move. Pending handoffs keep their target. */
+  private void handOffRetries() {
+    retryCheckScheduled.set(false);
+    Map<Holder, BitSet> moves = retryMoves.plan();
+    if (moves.isEmpty()) {
+      return;
+    }
+    scheduleRetryCheck();
+    BitSet wanted = new BitSet();
+    moves.values().forEach(wanted::or);
+    OwnerTable owners;
+    BitSet slots;
+    synchronized (this) {
+      if (!slotsInFlight.isEmpty() || services.runtime().nanoTime() - nextRetryBatchNanos < 0) {
+        return;
+      }
+      owners = services.ownership().owners();
+      wanted.and(owners.slots(services.ownership().self()));
+      slots = barrier.blockIdleSlots(wanted);
+      if (slots.isEmpty()) {
+        return;
+      }
+      slotsInFlight = (BitSet) slots.clone();
+      baseVersion = owners.version();
+      retriesInFlight = true;
+    }
+    BitSet busy = busySlots(slots);
+    release(busy);
+    slots.andNot(busy);
+    moves.values().forEach(share -> share.and(slots));
+    assign(moves, owners);
+  }
+
   /** Returns those of {@code slots} that have an effect in flight. */
   private BitSet busySlots(BitSet slots) {
     BitSet busy = new BitSet();
@@ -205,6 +272,21 @@ final class SlotHandoff {
     release(busy);
     BitSet slotsToAssign = (BitSet) slots.clone();
     slotsToAssign.andNot(busy);
+    assign(Map.of(to, slotsToAssign), owners);
+  }
+
+  /** Proposes new owners for slots that are blocked and have nothing in flight. */
+  private void assign(Map<Holder, BitSet> moves, OwnerTable owners) {
+    BitSet slotsToAssign = new BitSet();
+    List<Command.AssignSlots.Assignment> assignments = new ArrayList<>();
+    moves.forEach(
+        (to, share) -> {
+          // An empty assignment would stand for all slots.
+          if (!share.isEmpty()) {
+            slotsToAssign.or(share);
+            assignments.add(new Command.AssignSlots.Assignment(share, to));
+          }
+        });
     if (slotsToAssign.isEmpty()) {
       return;
     }
@@ -213,10 +295,7 @@ final class SlotHandoff {
     services
         .proposer()
         .proposeAsOwner(
-            new Command.AssignSlots(
-                nowMs,
-                owners.version(),
-                List.of(new Command.AssignSlots.Assignment(slotsToAssign, to))),
+            new Command.AssignSlots(nowMs, owners.version(), assignments),
             new ProposalListener() {
               @Override
               public void appended(long term, long index) {
@@ -257,6 +336,13 @@ final class SlotHandoff {
       BitSet remainingSlots = (BitSet) slotsInFlight.clone();
       remainingSlots.andNot(slots);
       slotsInFlight = remainingSlots;
+      if (retriesInFlight && remainingSlots.isEmpty()) {
+        retriesInFlight = false;
+        nextRetryBatchNanos =
+            services.runtime().nanoTime()
+                + RETRY_BATCH_PAUSE_NANOS
+                + hosts.size() * PAUSE_PER_RUN_NANOS;
+      }
     }
     barrier.unblockSlots(slots);
     for (RunHost host : hosts) {

@@ -12,10 +12,13 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.base.InheritedVariables;
+import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
+import io.raftoral.workflow.engine.owners.EffectStats;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchEffects;
+import io.raftoral.workflow.engine.replica.HandoffBarrier;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.WorkflowLog;
@@ -37,6 +40,8 @@ import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +58,8 @@ final class AttemptRunner<T extends @Nullable Object> {
   static final int MAX_VERIFY_ATTEMPTS = 5;
 
   static final long VERIFY_RETRY_DELAY_MS = 1_000;
+
+  private static final long MOVE_POLL_MS = 20;
 
   private static final Logger LOG = QueuedLog.of(AttemptRunner.class);
 
@@ -88,6 +95,9 @@ final class AttemptRunner<T extends @Nullable Object> {
 
   private volatile long startNanos;
 
+  /** The attempt as the slow-node detector sees it; null unless the body runs on this node. */
+  private volatile EffectStats.@Nullable Attempt observed;
+
   /** The counters that the body updates; null unless it runs on this node. */
   private volatile RunCounts.@Nullable AttemptCounts counts;
 
@@ -111,9 +121,41 @@ final class AttemptRunner<T extends @Nullable Object> {
     if (adopted != null) {
       return adopted;
     }
+    if (mayMove() && !awaitMove()) {
+      return cancelBeforeStart();
+    }
     return options.queueEntry() == null
         ? runWhenThreadIsFree(null, 0)
         : runInQueue(options.queueEntry());
+  }
+
+  private boolean mayMove() {
+    return attempt.number > 1
+        && attempt.number <= 1 + HandoffBarrier.MOVED_RETRIES
+        && options.task() == null
+        && context.services().capabilities().avoidsSlowNodes();
+  }
+
+  /**
+   * Delays a retry while its slot is about to move to another node, for at most half of what is
+   * left of the total timeout. The move discards this thread.
+   *
+   * @return false if the branch was cancelled
+   */
+  private boolean awaitMove() {
+    GroupClock clock = context.services().clock();
+    BooleanSupplier cancelled = () -> branch.scope().pendingCancel() != null;
+    long nowMs = clock.nowMs();
+    long untilMs =
+        nowMs + Math.min(HandoffBarrier.MAX_RETRY_DELAY_MS, (attempt.deadlineMs - nowMs) / 2);
+    // The move is requested when the failure is applied.
+    branch.journal().awaitOutputCommit();
+    while (context.services().handoffBarrier().holdsRetries(branch.ownerSlot())
+        && clock.nowMs() < untilMs
+        && !cancelled.getAsBoolean()) {
+      attempt.handleSignalsUntil(cancelled, Math.min(untilMs, clock.nowMs() + MOVE_POLL_MS), false);
+    }
+    return !cancelled.getAsBoolean();
   }
 
   /**
@@ -348,7 +390,12 @@ final class AttemptRunner<T extends @Nullable Object> {
               + unreadable;
       return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
     }
-    return conclude(executeBody(effectiveTimeoutMs(), permitRequest));
+    try {
+      return conclude(executeBody(effectiveTimeoutMs(), permitRequest));
+    } finally {
+      // Has no effect if the attempt has succeeded or failed.
+      report(EffectStats.Attempt::ignore);
+    }
   }
 
   private Execution<T> executeBody(long limitMs, EffectPermits.@Nullable PermitRequest permit) {
@@ -395,6 +442,11 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
     Result result = toResult(execution);
     recordLatency(classifyEnd(result, execution.timedOut()));
+    if (execution.thrown() == null) {
+      report(EffectStats.Attempt::succeeded);
+    } else if (!execution.cancelled() && !rules.isRejection(result)) {
+      report(EffectStats.Attempt::failed);
+    }
     return toOutcome(result instanceof Result.Unknown ? verify() : result);
   }
 
@@ -450,6 +502,24 @@ final class AttemptRunner<T extends @Nullable Object> {
   private void startTimer() {
     startNanos = context.services().runtime().nanoTime();
     timerRunning.set(true);
+    if (options.task() == null) {
+      observed =
+          context
+              .services()
+              .ownership()
+              .effectStats()
+              .begin(
+                  context.workflowType() + "." + options.name(),
+                  context.info().run(),
+                  attempt.number == 1);
+    }
+  }
+
+  private void report(Consumer<EffectStats.Attempt> end) {
+    EffectStats.Attempt local = observed;
+    if (local != null) {
+      end.accept(local);
+    }
   }
 
   private void recordLatency(LatencyRecorder.EffectEnd endKind) {
@@ -468,6 +538,7 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private Outcome recordTimeout(Throwable timeoutException) {
     recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
+    report(EffectStats.Attempt::failed);
     return toOutcome(logTimeout(timeoutException));
   }
 

@@ -98,6 +98,12 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     return atMostOnce ? FailedCall.Kind.KIND_UNCERTAIN : FailedCall.Kind.KIND_REPEATABLE;
   }
 
+  /** Whether the retry policy lists a failure as final, so that another node would fail too. */
+  boolean isRejection(Result result) {
+    return result instanceof Result.Failure failure
+        && options.retry().nonRetryable().stream().anyMatch(failure::isA);
+  }
+
   /** Whether this build can recreate the exception for the workflow code. */
   boolean canRebuild(Result.Failure failure) {
     return options.body() instanceof ExceptionRebuilder rebuilder

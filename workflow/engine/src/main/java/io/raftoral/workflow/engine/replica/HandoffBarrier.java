@@ -16,6 +16,12 @@ import java.util.BitSet;
  * finding a slot idle and blocking it.
  */
 public final class HandoffBarrier {
+  /** How many retries of one call may move its slot to another node. */
+  public static final int MOVED_RETRIES = 2;
+
+  /** How long a retry may wait for that move after its backoff. */
+  public static final long MAX_RETRY_DELAY_MS = 1_000;
+
   /** How long ready slots are collected into one batch. */
   private static final long BATCH_MS = 2;
 
@@ -36,6 +42,10 @@ public final class HandoffBarrier {
   /** Formerly pending slots that are now blocked and can be handed off. */
   @GuardedBy("lock")
   private BitSet readySlots = new BitSet();
+
+  /** Slots that are about to move because of a failed attempt. Only their retries wait. */
+  @GuardedBy("lock")
+  private final BitSet heldRetrySlots = new BitSet();
 
   /** The earliest time at which a pending slot may become ready. */
   @GuardedBy("lock")
@@ -107,6 +117,26 @@ public final class HandoffBarrier {
     }
   }
 
+  /** Sets whether the retries in a slot should wait for it to move. */
+  public void setRetriesHeld(int slot, boolean held) {
+    lock.lock();
+    try {
+      heldRetrySlots.set(slot, held);
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Returns whether the retries in a slot should wait for it to move. */
+  public boolean holdsRetries(int slot) {
+    lock.lock();
+    try {
+      return heldRetrySlots.get(slot);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Replaces the pending slots. They can become ready until {@code untilNanos}. */
   public void setPendingSlots(BitSet slots, long untilNanos) {
     lock.lock();
@@ -158,7 +188,9 @@ public final class HandoffBarrier {
     lock.lock();
     try {
       int slot = branch.ownerSlot();
+      // A blocked slot is part of another handoff, whose end would unblock it too early.
       if (!pendingSlots.get(slot)
+          || blockedSlots.get(slot)
           || runtime.nanoTime() - deadlineNanos > 0
           || runtime.nanoTime() - notBeforeNanos < 0
           || effects.hasRunningIn(slot)) {

@@ -1,0 +1,139 @@
+package io.raftoral.workflow.engine.lifecycle;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftoral.workflow.engine.owners.Ownership;
+import io.raftoral.workflow.engine.replica.HandoffBarrier;
+import io.raftoral.workflow.engine.replica.RunServices;
+import io.raftoral.workflow.engine.state.model.Applied;
+import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.TypeVersion;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which slots move so that a failed side effect is retried on another node. The backoff is
+ * in the journal, so the slot's next owner simply continues it.
+ *
+ * <p>Every node sees the failures as it applies them. The owner uses them to move the slot, and the
+ * recipient to keep rebalancing from returning the slot before the retry has started.
+ *
+ * <p>Thread-safe. Holds at most one failure per slot.
+ */
+final class RetryMoves {
+  /** A move is tried, and protected from rebalancing, for at most this part of a backoff. */
+  private static final long MAX_BACKOFF_MS = 60_000;
+
+  private final RunServices services;
+  private final Ownership ownership;
+
+  /** The failures of this process whose slots have yet to move. */
+  @GuardedBy("this")
+  private final Map<Integer, Failure> pending = new TreeMap<>();
+
+  /** For slots with a failure in another process, the time by which the retry should start. */
+  @GuardedBy("this")
+  private final Map<Integer, Long> pinnedUntilNanos = new TreeMap<>();
+
+  private record Failure(String effect, int attempt, long untilNanos) {}
+
+  RetryMoves(RunServices services) {
+    this.services = services;
+    ownership = services.ownership();
+  }
+
+  /** Notes the failed attempts among applied outcomes, and returns whether a slot should move. */
+  boolean onApplied(Applied.Advanced advanced) {
+    boolean requested = false;
+    for (int i = 0; i < advanced.entries().size(); i++) {
+      if (advanced.entries().get(i).outcome() instanceof Outcome.EffectDone done
+          && done.handling() != null
+          && done.handling().allowsRetry()
+          && done.attempt() <= HandoffBarrier.MOVED_RETRIES
+          && done.worker().isEmpty()
+          && services.capabilities().avoidsSlowNodes()
+          && ownership.isShared()) {
+        long validMs =
+            Math.min(done.handling().backoffMs(), MAX_BACKOFF_MS)
+                + HandoffBarrier.MAX_RETRY_DELAY_MS;
+        requested |=
+            add(
+                advanced.info().ownerSlot(),
+                new Failure(
+                    advanced.info().type() + "." + done.name(),
+                    done.attempt(),
+                    services.runtime().nanoTime() + TimeUnit.MILLISECONDS.toNanos(validMs)));
+      }
+    }
+    return requested;
+  }
+
+  private synchronized boolean add(int slot, Failure failure) {
+    if (!ownership.owns(slot)) {
+      pinnedUntilNanos.merge(slot, failure.untilNanos, (a, b) -> a - b > 0 ? a : b);
+    }
+    if (recipient(slot, failure) == null) {
+      return false;
+    }
+    pending.put(slot, failure);
+    services.handoffBarrier().setRetriesHeld(slot, true);
+    return true;
+  }
+
+  /** Returns the slots to move, by recipient, and releases the retries of all other slots. */
+  synchronized Map<Holder, BitSet> plan() {
+    Map<Holder, BitSet> moves = new LinkedHashMap<>();
+    for (var entries = pending.entrySet().iterator(); entries.hasNext(); ) {
+      Map.Entry<Integer, Failure> entry = entries.next();
+      int slot = entry.getKey();
+      Holder recipient = recipient(slot, entry.getValue());
+      if (recipient == null) {
+        entries.remove();
+        services.handoffBarrier().setRetriesHeld(slot, false);
+      } else {
+        moves.computeIfAbsent(recipient, _ -> new BitSet()).set(slot);
+      }
+    }
+    return moves;
+  }
+
+  /** Returns the process that should retry; null if there is none, or no reason to move. */
+  private @Nullable Holder recipient(int slot, Failure failure) {
+    if (!ownership.owns(slot)
+        || services.runtime().nanoTime() - failure.untilNanos > 0
+        // The effect has succeeded here since. Moving after every sporadic failure would be costly.
+        || failure.attempt == 1 && !isFailingOn(ownership.self(), failure)) {
+      return null;
+    }
+    OwnerTable table = ownership.owners();
+    TypeVersion type = table.type(slot);
+    List<Holder> candidates =
+        table.owners().stream()
+            .filter(owner -> !owner.equals(ownership.self()) && ownership.isEligibleOwner(owner))
+            .filter(owner -> type == null || services.capabilities().canRun(owner.node(), type))
+            .filter(owner -> !isFailingOn(owner, failure))
+            .toList();
+    return candidates.isEmpty() ? null : candidates.get(slot % candidates.size());
+  }
+
+  private boolean isFailingOn(Holder owner, Failure failure) {
+    return ownership.effectStats().lastAttemptFailed(owner.node(), failure.effect);
+  }
+
+  /** Returns the slots that rebalancing must skip; none if this process is being drained. */
+  synchronized BitSet pinnedSlots() {
+    long nowNanos = services.runtime().nanoTime();
+    pinnedUntilNanos.values().removeIf(untilNanos -> nowNanos - untilNanos > 0);
+    BitSet slots = new BitSet();
+    if (ownership.isEligibleOwner(ownership.self())) {
+      pinnedUntilNanos.keySet().forEach(slots::set);
+    }
+    return slots;
+  }
+}
