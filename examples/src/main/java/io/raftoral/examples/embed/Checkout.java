@@ -1,32 +1,54 @@
 package io.raftoral.examples.embed;
 
-import io.raftoral.examples.embed.EmbeddingExample.Bank;
 import io.raftoral.examples.embed.EmbeddingExample.Order;
+import io.raftoral.examples.samples.CardDeclinedException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
 import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
+import io.raftoral.workflow.annotation.SideEffectDefaults;
 import java.time.Duration;
 
-/** The same workflow as an annotated class, for the README. */
-// README begin
+/** The README's workflow: charges an order once, and refunds it if the run is cancelled. */
 @DistributedWorkflow(edition = 2)
+@SideEffectDefaults(
+    timeout = "10s",
+    finishOnCancel = true,
+    retry =
+        @Retry(
+            attempts = 30,
+            maxBackoff = "10m",
+            thenWait = true,
+            notOn = CardDeclinedException.class))
 public class Checkout {
+  private final Payments payments;
   @Replicated private String status = "NEW";
 
-  public String run(Order order) {
-    String receipt = charge(order); // runs on one node only; the outcome is checkpointed
-    status = "PAID"; // a replicated checkpoint; does not wait
-    Workflow.sleep(Duration.ofSeconds(2)); // durable: survives the death of every node
-    return receipt;
+  public Checkout(Payments payments) {
+    this.payments = payments;
   }
 
-  // In an outage, retries for three hours, and then waits for an operator.
-  @SideEffect(timeout = "10s", retry = @Retry(attempts = 30, maxBackoff = "10m", thenWait = true))
+  public String run(Order order) {
+    return Workflow.saga(
+        saga -> {
+          saga.compensateWith(() -> refund(order));
+          String receipt = charge(order);
+          status = "PAID";
+          Workflow.sleep(Duration.ofSeconds(2));
+          return receipt;
+        });
+  }
+
+  @SideEffect
   private String charge(Order order) {
-    return Bank.charge(order.cents(), Workflow.operationKey());
+    return payments.charge(order, Workflow.operationKey());
+  }
+
+  @SideEffect
+  private void refund(Order order) {
+    payments.refundIfCharged(order);
   }
 
   @Query
@@ -34,4 +56,3 @@ public class Checkout {
     return status;
   }
 }
-// README end

@@ -7,26 +7,34 @@ import io.raftoral.workflow.RaftoralNode;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** The life of a service that embeds a node, for the README. {@link CheckoutServer} puts it behind HTTP. */
-// README begin
+/** A service that embeds a node, as in the README. {@link CheckoutServer} puts it behind HTTP. */
 public final class CheckoutService implements AutoCloseable {
-  private final RaftoralNode node;            // one per process
+  private final Payments payments = new Payments.Demo();
+  private final RaftoralNode node;
 
+  /** Starts this process's node. */
   public CheckoutService(String name, String listen, String peers, Path data) {
     node =
-        Raftoral.node(name).listen(listen).peers(peers).dataDir(data)
-            .owners(Owners.EVERY_NODE)        // each node runs a share of the workflows
-            .retention(Duration.ofDays(30))   // keep finished runs for 30 days
-            .register(Checkout.class)
+        Raftoral.node(name)
+            .listen(listen)
+            .peers(peers)
+            .dataDir(data)
+            .owners(Owners.EVERY_NODE)
+            .avoidSlowNodes(true)
+            .retention(Duration.ofDays(30))
+            .register(Checkout.class, payments)
             .start();
   }
 
-  public String checkout(Order order) {       // any thread, any node; repeating an ID returns the same run
-    return node.client().start(Checkout::run, "order-" + order.id(), order).result();
+  /** Works on any thread and any node. Repeating an order's ID returns the same receipt. */
+  public String checkout(Order order) {
+    var run = node.client().start(Checkout::run, "order-" + order.id(), order);
+    return run.result();
   }
 
-  @Override public void close() {             // the other nodes take over its open workflows
-    node.close();
+  /** Lets running side effects finish. The other nodes take over the open workflows. */
+  @Override
+  public void close() {
+    node.close(Duration.ofSeconds(20));
   }
 }
-// README end

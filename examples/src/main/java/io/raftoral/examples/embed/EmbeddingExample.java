@@ -6,11 +6,10 @@ import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
 import java.time.Duration;
 
-/** A workflow in the plain style, for the README; a test compares the two. */
+/** A workflow in the plain style, for docs/plain-api.md. */
 public final class EmbeddingExample {
   private EmbeddingExample() {}
 
-  // README begin
   record Order(String id, int cents) {}
 
   static final WorkflowType<Order, String> CHECKOUT =
@@ -28,8 +27,6 @@ public final class EmbeddingExample {
     ctx.sleep(Duration.ofSeconds(2)); // durable: survives the death of every node
     return receipt;
   }
-
-  // README end
 
   /** Stands for a payment service that knows idempotency keys. */
   static final class Bank {

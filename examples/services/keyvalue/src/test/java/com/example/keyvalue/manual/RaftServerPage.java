@@ -5,20 +5,8 @@ import io.raftoral.server.RaftClient;
 import io.raftoral.server.RaftServer;
 import java.nio.file.Path;
 
-/** The Raft server examples of README.md and docs/raft-server.md. They are only compiled. */
+/** The Raft server examples of docs/raft-server.md. They are only compiled. */
 interface RaftServerPage {
-  default void readme(String peers, Path dir, byte[] command, byte[] query) {
-    try (RaftServer server =
-        RaftServer.builder("n1")
-            .peers(peers)
-            .dataDir(dir)
-            .stateMachine(new KeyValueStore())
-            .start()) {
-      byte[] result = server.submit(command).join();
-      byte[] value = server.read(query).join();
-    }
-  }
-
   default void threeServers(byte[] command, byte[] query) {
     try (RaftServer server =
         RaftServer.builder("n1")
