@@ -9,6 +9,7 @@ import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.BackupFile;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -123,6 +124,18 @@ public final class ClusterStepper {
           ClusterControl control = new ClusterControl(next);
           control.skipTime((session.nowMs() - control.nowMs(1) + 60_000) * 1_000_000);
           SimBackups.install(next, session.size(), backup, true);
+        };
+    // Real nodes take their generation from the clock, so the backup never names a new process.
+    UnaryOperator<EngineConfig> configured = builder.engineConfig;
+    long restoredMs = session.nowMs();
+    builder.engineConfig =
+        config -> {
+          EngineConfig.Sharing old = config.sharing();
+          Holder self = new Holder(old.self().node(), restoredMs + old.self().life());
+          return configured
+              .apply(config)
+              .withSharing(
+                  new EngineConfig.Sharing(old.everyNode(), self, old.electionMs(), old.labels()));
         };
     cluster.open(Session.SNAPSHOT_ENTRIES);
     cluster.client().recovery().resumeExcept(List.of());

@@ -232,12 +232,7 @@ final class OutageExecution {
     return "request" + log.size();
   }
 
-  private void inject(Event planned) {
-    // A virtual cluster cannot open a backup that has an owner table.
-    Event event =
-        planned == Event.RESTORE && scenario.topology() == Topology.THREE_OWNERS
-            ? Event.FAILOVER
-            : planned;
+  private void inject(Event event) {
     log(event);
     try {
       switch (event) {

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 class OutageLawsTest {
   private final Path directory;
+  private Topology topology = Topology.ONE_NODE;
 
   OutageLawsTest(@TempDir Path directory) {
     this.directory = directory;
@@ -112,6 +113,21 @@ class OutageLawsTest {
         .hasSize(1);
   }
 
+  @Test
+  void threeOwnersFinishAPaymentAfterARestore() {
+    topology = Topology.THREE_OWNERS;
+    assertThat(
+            execute(
+                Form.PLAIN,
+                PAY.of(),
+                Operator.RETRIES,
+                new Incident(Endpoint.CHARGE, 0, Fault.SLOW, Duration.ZERO),
+                new TimedEvent(Event.RESTORE, 700)))
+        .extracting(call -> call.result)
+        .hasSize(2)
+        .containsOnlyOnce(Bank.Result.PROCESSED);
+  }
+
   /** Checks the laws on one execution, and returns its calls. */
   private List<Bank.Call> execute(
       Form form, Step main, Operator operator, Incident incident, TimedEvent... events) {
@@ -120,8 +136,7 @@ class OutageLawsTest {
     Class<?> compiled =
         Builds.compile(List.of(PaymentSource.render(program)), directory).getFirst();
     OutageScenario scenario =
-        new OutageScenario(
-            Topology.ONE_NODE, Set.of(), List.of(incident), List.of(events), operator);
+        new OutageScenario(topology, Set.of(), List.of(incident), List.of(events), operator);
     OutageExecution execution =
         new OutageExecution(program, WorkflowType.of(compiled, bank), bank, scenario).run();
     assertThat(execution.violations).as("%s", execution).isEmpty();
