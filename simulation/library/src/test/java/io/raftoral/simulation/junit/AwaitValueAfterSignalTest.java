@@ -7,6 +7,7 @@ import io.raftoral.workflow.Owners;
 import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.annotation.Replicated;
 import io.raftoral.workflow.annotation.Retry;
 import io.raftoral.workflow.annotation.SideEffect;
@@ -36,6 +37,28 @@ class AwaitValueAfterSignalTest {
     @Signal
     public void useCard() {
       status = "CHARGING";
+    }
+
+    @Signal
+    public void verifyCard(List<Integer> latenciesMs) {
+      latenciesMs.forEach(ms -> verify(ms));
+      status = "CHARGING";
+    }
+
+    @Signal
+    public void useCardAndVerify(int ms) {
+      status = "CHARGING";
+      verify(ms);
+    }
+
+    @Query
+    public String status() {
+      return status;
+    }
+
+    @SideEffect
+    private void verify(int ms) {
+      SimulatedCall.taking(Duration.ofMillis(ms)).run(() -> {});
     }
 
     @Signal
@@ -81,7 +104,14 @@ class AwaitValueAfterSignalTest {
       String id = "w" + i;
       decline(id);
       cluster.advance(Duration.ofSeconds(random.nextInt(20)));
-      useCardAfter(id, random.nextInt(100, 400));
+      if (i % 2 == 0) {
+        useCardAfter(id, random.nextInt(100, 400));
+      } else {
+        cluster
+            .client()
+            .signal(
+                id, "verifyCard", "1", random.ints(1 + i % 3, 0, 150).boxed().toList().toString());
+      }
       Instant called = cluster.now();
       if (awaitOutcome(id).equals("PAID")) {
         paid++;
@@ -90,7 +120,21 @@ class AwaitValueAfterSignalTest {
         assertThat(cluster.now()).as(id).isAfterOrEqualTo(called.plusSeconds(1));
       }
     }
-    assertThat(paid).isGreaterThan(10);
+    assertThat(paid).isGreaterThanOrEqualTo(18);
+  }
+
+  @Test
+  void aHandlersSlowSideEffectDelaysNoQueryAndHidesNoAssignment() {
+    decline("after");
+    cluster.client().signal("after", "verifyCard", "1", "[20000]");
+    assertThat(cluster.client().find(Order.class, "after").query(Order::status))
+        .isEqualTo("DECLINED");
+    assertThat(awaitOutcome("after")).isEqualTo("DECLINED");
+
+    decline("before");
+    cluster.client().signal("before", "pause", "1", "200");
+    cluster.client().signal("before", "useCardAndVerify", "2", "20000");
+    assertThat(awaitOutcome("before")).isEqualTo("PAID");
   }
 
   @Test

@@ -3,8 +3,9 @@ package io.raftoral.workflow.base;
 import java.time.Duration;
 
 /**
- * Keeps a workflow waiting while its side effect commits a transaction, so that a cancellation or timeout cannot overtake the commit.
- * Not for applications: the engine's {@code EffectProgress} implements this interface for raftoral-transactions.
+ * Keeps a workflow waiting while its side effect commits a transaction, so that a cancellation or
+ * timeout cannot overtake the commit. Not for applications: the engine's {@code EffectProgress}
+ * implements this interface for raftoral-transactions.
  */
 public interface CommitGuard {
   /** For side effects that do not run in the engine, as in unit tests. */
@@ -25,14 +26,21 @@ public interface CommitGuard {
    * Defers the interrupt for a cancellation or timeout until {@link #endCommit}.
    *
    * @param grace the longest time by which the interrupt is deferred
-   * @return false if the workflow has already continued without this side effect; the caller must roll back
+   * @return false if the workflow has already continued without this side effect; the caller must
+   *     roll back
    */
   boolean beginCommit(Duration grace);
 
   /**
    * Delivers a deferred interrupt.
    *
-   * @param committed if true and the side effect returns normally, its result is recorded even if its timeout has expired
+   * @param committed if true and the side effect returns normally, its result is recorded even if
+   *     its timeout has expired
    */
   void endCommit(boolean committed);
+
+  /** The request ID of the last message that the calling code has received; empty if none. */
+  default String lastRequestId() {
+    return "";
+  }
 }

@@ -71,10 +71,19 @@ public record ProtocolRecovery(Function<Request, Answer> sender) implements Clus
 
   /** Removes pending messages of a held workflow. Resending them then has no effect. */
   public void discardMessages(String workflowId, List<String> requestIds) {
+    editInbox(Kind.DISCARD_MESSAGES, workflowId, requestIds);
+  }
+
+  /** Moves pending messages of a held workflow behind the others, in the given order. */
+  public void requeueMessages(String workflowId, List<String> requestIds) {
+    editInbox(Kind.REQUEUE_MESSAGES, workflowId, requestIds);
+  }
+
+  private void editInbox(Kind kind, String workflowId, List<String> requestIds) {
     int size = Request.ChangeRecovery.MAX_IDS - 1;
     for (int from = 0; from < requestIds.size(); from += size) {
       send(
-          Kind.DISCARD_MESSAGES,
+          kind,
           Stream.concat(Stream.of(workflowId), requestIds.stream().skip(from).limit(size))
               .toList());
     }

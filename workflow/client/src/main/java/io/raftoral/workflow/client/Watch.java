@@ -107,8 +107,8 @@ final class Watch {
   }
 
   /**
-   * Waits until the run has processed earlier messages, and returns whether a message has caused
-   * the next assignment. Returns false if that takes too long.
+   * Waits briefly until the run has processed earlier messages, and returns whether a message has
+   * caused the next assignment.
    */
   private boolean isReplacedByEarlierMessage(Duration wait) {
     if (!unsettled || wait.isZero()) {
@@ -116,26 +116,30 @@ final class Watch {
     }
     Deadline deadline = Deadline.after(wait.compareTo(MAX_SETTLE) < 0 ? wait : MAX_SETTLE, clock);
     try {
-      Answer settled = requester.ask(Request.Query.barrier(first.workflowId()), deadline);
-      Answer.Changes.Entry next = settled instanceof Answer.Answered ? peekStored() : null;
-      return next != null && next.causedByMessage() && !next.copied();
+      var ignored = requester.ask(Request.Query.barrier(first.workflowId()), deadline);
     } catch (RequestOutcomeUnknownException | RefusedException notSettled) {
+      // A slow handler may have assigned the variable already.
+    }
+    try {
+      Answer.Changes.Entry next = peekStored(MIN_READ);
+      return next != null && next.causedByMessage() && !next.copied();
+    } catch (RequestOutcomeUnknownException | RefusedException unavailable) {
       return false;
     }
   }
 
   /** Whether no further copy follows. A restart resumes with only the last value that it copies. */
   private boolean isLastCopy() {
-    Answer.Changes.Entry next = peekStored();
+    Answer.Changes.Entry next = peekStored(timeout);
     return next == null || !next.copied() || next.restarted();
   }
 
   /** Returns the next assignment, without waiting for one. */
-  private Answer.Changes.@Nullable Entry peekStored() {
+  private Answer.Changes.@Nullable Entry peekStored(Duration limit) {
     try {
       for (String before = ""; unread.isEmpty() && !before.equals(cursor); ) {
         before = cursor;
-        read(timeout);
+        read(limit);
       }
     } catch (WorkflowFailedException reportedByNextRead) {
       return null;

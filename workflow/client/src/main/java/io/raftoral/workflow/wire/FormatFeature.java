@@ -170,7 +170,7 @@ public enum FormatFeature {
   /** Steps may wait for an operator, and keep their operation keys through a restart. */
   STEP_RETRIES(Format.SEVENTH),
 
-  /** An operator may discard pending messages of a held run. */
+  /** An operator may discard or reorder pending messages of a held run. */
   DISCARDED_MESSAGES(Format.SEVENTH),
 
   /** An attempt notes that it was allowed to finish after a cancellation. */

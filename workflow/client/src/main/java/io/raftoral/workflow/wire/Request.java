@@ -712,7 +712,13 @@ public sealed interface Request {
       /** Proposed only by the leader, with the restore ID as the request ID. */
       ASSIGN_ID,
       /** Removes pending messages. The IDs are a held workflow, and then their request IDs. */
-      DISCARD_MESSAGES
+      DISCARD_MESSAGES,
+      /** Like {@link #DISCARD_MESSAGES}, but moves them to the end of the inbox, in this order. */
+      REQUEUE_MESSAGES;
+
+      public boolean editsInbox() {
+        return this == DISCARD_MESSAGES || this == REQUEUE_MESSAGES;
+      }
     }
 
     @Override
@@ -833,6 +839,16 @@ public sealed interface Request {
     /** Creates a query that only waits for the run to process earlier messages. */
     public static Query barrier(String workflowId) {
       return new Query(workflowId, BARRIER, new byte[] {'0'});
+    }
+
+    /** Whether the run settles only after the side effects of its current handler. */
+    public boolean awaitsHandler() {
+      return asksForPosition() && argumentJson.length > 0;
+    }
+
+    /** Returns the {@link #settle} request for this query. Older owners ignore its argument. */
+    public Query forOwner() {
+      return awaitsHandler() ? new Query(workflowId, SETTLE, argumentJson) : settle(workflowId);
     }
 
     /** Whether the response is only the settled position, for which no query code runs. */

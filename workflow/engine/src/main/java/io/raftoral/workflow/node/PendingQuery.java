@@ -108,10 +108,7 @@ final class PendingQuery {
     if (response == null || owner != contactedOwner) {
       response =
           members
-              .request(
-                  owner,
-                  Request.Query.settle(query.workflowId()),
-                  Math.max(1, pending.deadline().leftMs()))
+              .request(owner, query.forOwner(), Math.max(1, pending.deadline().leftMs()))
               .exceptionally(_ -> task.timeoutResponse());
       ownerResponse = response;
       contactedOwner = owner;

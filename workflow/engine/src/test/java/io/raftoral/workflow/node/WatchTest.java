@@ -42,6 +42,10 @@ class WatchTest {
               String.class,
               (context, first) -> {
                 ReplicatedVar<String> value = context.replicated("value", String.class, "");
+                context.onSignal(
+                    "check",
+                    String.class,
+                    next -> value.set(context.sideEffect("check", String.class, _ -> next).call()));
                 for (String next = first;
                     !next.equals("end");
                     next = context.receive("set", String.class)) {
@@ -117,7 +121,7 @@ class WatchTest {
               .untilAsserted(
                   () -> {
                     for (int i = 0; i < 20; i++) {
-                      run.signal("set", address + i);
+                      run.signal(i % 2 == 0 ? "set" : "check", address + i);
                       assertThat(run.awaitValue("value", String.class, _ -> true, WAIT))
                           .isEqualTo(address + i);
                     }

@@ -237,6 +237,11 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   }
 
   @Override
+  public String lastRequestId() {
+    return branch.scope().lastRequestId;
+  }
+
+  @Override
   public boolean beginCommit(Duration grace) {
     return branch.effects().beginCommit(running, RunEnvironment.saturatedMs(grace));
   }

@@ -274,6 +274,11 @@ final class SignalDispatcher {
 
   /** Decodes a value for the workflow's code, which may keep it. */
   @Nullable Object deliver(InboxEntry entry, Type type) {
+    BranchScope scope = context.branch().scope();
+    // With the THREADS scheduler, a handler borrows the scope of unrelated code.
+    if (scope.runningHandler == null || scope.isHandler()) {
+      scope.lastRequestId = entry.requestId();
+    }
     context.branch().incarnation().chargeJsonBytes(ValueReference.sizeOf(entry.value()));
     if (entry.update() || !RunFeature.MESSAGE_PAYLOAD_ERRORS.isIn(context.info().format())) {
       // The journal does not say whether the writer could decode these.

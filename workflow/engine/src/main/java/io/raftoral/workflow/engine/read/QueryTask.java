@@ -233,7 +233,8 @@ public final class QueryTask implements AutoCloseable {
       return Settlement.UNSETTLED;
     }
     if (settlement == null || settlement.host() != host) {
-      settlement = new Settlement(host, reader, head.requests(), lastMessage);
+      settlement =
+          new Settlement(host, reader, head.requests(), lastMessage, query.awaitsHandler());
     }
     return settlement.poll();
   }

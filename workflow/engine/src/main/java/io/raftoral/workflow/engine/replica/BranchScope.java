@@ -121,6 +121,11 @@ public final class BranchScope {
   /** The signal or update that is being handled, or null. */
   public @Nullable String runningHandler;
 
+  /**
+   * The request ID of the last message that this branch, or its parent before the fork, received.
+   */
+  public String lastRequestId;
+
   /** The error message, set once the journal is full. */
   private @Nullable String limitReached;
 
@@ -205,6 +210,7 @@ public final class BranchScope {
     limits = services.config().limits();
     this.parent = parent;
     this.latestMs = latestMs;
+    lastRequestId = parent == null ? "" : parent.lastRequestId;
     if (parent == null) {
       handledByAncestors = Set.of();
     } else {

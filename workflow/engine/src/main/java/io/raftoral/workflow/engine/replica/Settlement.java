@@ -40,6 +40,7 @@ public final class Settlement {
   private final StateReader reader;
   private final RunHead.Requests requests;
   private final long lastMessage;
+  private final boolean awaitsHandler;
 
   /** The message names for which the inbox is known to hold no message that preceded the query. */
   private final Set<String> drainedNames = new HashSet<>();
@@ -63,12 +64,19 @@ public final class Settlement {
   /** The cancellations that the current round awaits, if the branches take turns. */
   private Set<Branch> cancelling = Set.of();
 
+  /** The {@link Pause#handler} of the last round. */
+  private long exclusiveHandler;
+
+  /** The handler that was exclusive once no earlier message was left, or 0. */
+  private long awaitedHandler;
+
   /**
    * A point at which all branches of a cooperative run have yielded.
    *
    * @param cancelling the branches that are about to receive a cancellation
+   * @param handler the message position of the handler that excludes all other code, or 0
    */
-  record Pause(YieldPoint point, Set<Branch> cancelling) {}
+  record Pause(YieldPoint point, Set<Branch> cancelling, long handler) {}
 
   /** A branch's last yield point and last applied position at the start of a round. */
   private record Baseline(@Nullable YieldPoint point, long applied) {}
@@ -77,12 +85,19 @@ public final class Settlement {
    * Creates the settlement for a query that has passed its read barrier.
    *
    * @param lastMessage the sequence number of the last message that preceded the query
+   * @param awaitsHandler whether to wait for the side effects of the last handler too
    */
-  public Settlement(RunHost host, StateReader reader, RunHead.Requests requests, long lastMessage) {
+  public Settlement(
+      RunHost host,
+      StateReader reader,
+      RunHead.Requests requests,
+      long lastMessage,
+      boolean awaitsHandler) {
     this.host = host;
     this.reader = reader;
     this.requests = requests;
     this.lastMessage = lastMessage;
+    this.awaitsHandler = awaitsHandler;
   }
 
   public RunHost host() {
@@ -109,7 +124,7 @@ public final class Settlement {
         }
         unchecked = uncheckedNames();
         if (unchecked.isEmpty()) {
-          return committedPosition();
+          return keepAwaitingHandler() ? UNSETTLED : committedPosition();
         }
       }
       // A message leaves the inbox before its handler has run, so the branches must yield again.
@@ -120,6 +135,21 @@ public final class Settlement {
       }
       drainedNames.addAll(unchecked);
     }
+  }
+
+  /**
+   * Requests another round until the awaited handler has ended or waits. Ignores later handlers.
+   */
+  private boolean keepAwaitingHandler() {
+    if (!awaitsHandler
+        || exclusiveHandler == 0
+        || (awaitedHandler != 0 && awaitedHandler != exclusiveHandler)) {
+      return false;
+    }
+    awaitedHandler = exclusiveHandler;
+    needsRound = true;
+    rounds = 0;
+    return true;
   }
 
   /** The names that the branches accept, and for which the inbox may hold an earlier message. */
@@ -189,6 +219,7 @@ public final class Settlement {
     }
     awaitedBranches.clear();
     yieldPoints.put(main(current), pause.point);
+    exclusiveHandler = pause.handler;
     return true;
   }
 

@@ -350,6 +350,8 @@ final class Turns {
         halted
             ? null
             : new Settlement.Pause(
-                new YieldPoint(YieldPoint.Kind.WAIT, reader.position(), messages), cancelling);
+                new YieldPoint(YieldPoint.Kind.WAIT, reader.position(), messages),
+                cancelling,
+                exclusive == null ? 0 : exclusive.messagePosition());
   }
 }

@@ -168,9 +168,7 @@ final class Commands {
         }
         change.ids().forEach(RunInfo::checkId);
         requireFormatOrFailFast(
-            change.kind() == Request.ChangeRecovery.Kind.DISCARD_MESSAGES
-                ? FormatFeature.DISCARDED_MESSAGES
-                : FormatFeature.RECOVERY,
+            change.kind().editsInbox() ? FormatFeature.DISCARDED_MESSAGES : FormatFeature.RECOVERY,
             change.shown());
         yield new Command.ChangeRecovery(clock.nowMs(), change);
       }

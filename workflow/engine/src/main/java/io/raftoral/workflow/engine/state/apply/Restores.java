@@ -5,6 +5,7 @@ import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Applied.RequestStatus;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.engine.state.store.IdFilter;
@@ -12,6 +13,7 @@ import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
@@ -96,7 +98,7 @@ public final class Restores {
           }
         }
       }
-      case DISCARD_MESSAGES -> status = discardMessages(writer, request.ids());
+      case DISCARD_MESSAGES, REQUEUE_MESSAGES -> status = editInbox(writer, request);
       case CONFIRM_ORIGINAL_GONE -> next.setOriginalGone(true);
       case ASSIGN_ID ->
           next.setRestoreId(
@@ -107,8 +109,9 @@ public final class Restores {
         new Applied.RequestHandled(request.workflowId(), request.requestId(), status));
   }
 
-  /** The request IDs stay known, so the messages cannot be delivered again. */
-  private static RequestStatus discardMessages(StateWriter writer, List<String> ids) {
+  /** The request IDs stay known, so discarded messages cannot be delivered again. */
+  private static RequestStatus editInbox(StateWriter writer, Request.ChangeRecovery request) {
+    List<String> ids = request.ids();
     if (ids.isEmpty() || !writer.isHeld(writer.recovery, ids.getFirst())) {
       return RequestStatus.NOT_HELD;
     }
@@ -118,10 +121,14 @@ public final class Restores {
       Set<String> requestIds = Set.copyOf(ids.subList(1, ids.size()));
       Signals signals = new Signals(writer);
       writer.recordChange(run);
-      for (var entry : writer.inbox(run.info)) {
-        if (requestIds.contains(entry.requestId())) {
-          signals.markReceived(run, entry.sequence());
-        }
+      List<InboxEntry> named =
+          writer.inbox(run.info).stream()
+              .filter(entry -> requestIds.contains(entry.requestId()))
+              .sorted(Comparator.comparingInt(entry -> ids.lastIndexOf(entry.requestId())))
+              .toList();
+      named.forEach(entry -> signals.markReceived(run, entry.sequence()));
+      if (request.kind() == Request.ChangeRecovery.Kind.REQUEUE_MESSAGES) {
+        signals.redeliver(run, named);
       }
     }
     return RequestStatus.ACCEPTED;

@@ -13,7 +13,6 @@ import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
-import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WarningCodec;
@@ -306,8 +305,7 @@ public final class CommandCodec {
           2;
       case Command.ExpireFinished _, Command.MigrateFinished _ -> 6;
       case Command.AdvanceExport _, Command.ChangeExporter _ -> 6;
-      case Command.ChangeRecovery c ->
-          c.request().kind() == Request.ChangeRecovery.Kind.DISCARD_MESSAGES ? 8 : 7;
+      case Command.ChangeRecovery c -> c.request().kind().editsInbox() ? 8 : 7;
       case Command.Delete _ -> 5;
       case Command.AssignSlots a when a.marked() != null -> 5;
       case Command.AssignSlots _,
