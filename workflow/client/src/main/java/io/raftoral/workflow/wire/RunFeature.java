@@ -63,6 +63,9 @@ public enum RunFeature {
   /** The run is only ever in the time-ordered expiry index, which may list its keys. */
   EXPIRY_MANIFEST(Format.FIFTH),
 
+  /** The run records the format in which its journal was started. */
+  JOURNAL_FORMAT(Format.SEVENTH),
+
   /** Calls of services' side effects with Kotlin's default arguments are always steps. */
   DEFAULT_ARGUMENT_STEPS(Format.SEVENTH);
 

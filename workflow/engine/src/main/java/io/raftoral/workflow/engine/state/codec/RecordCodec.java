@@ -153,6 +153,7 @@ public final class RecordCodec {
             .setStartedMs(info.startedMs())
             .setCooperative(info.cooperative())
             .setEdition(info.rules().recordedEdition())
+            .setJournalFormat(info.rules().journalFormat())
             .setHasStartMessage(info.hasStartMessage());
     RunInfo.Origin origin = info.origin();
     if (origin.deadlineMs() != RunInfo.Origin.NO_DEADLINE) {
@@ -232,7 +233,7 @@ public final class RecordCodec {
             info.getInheritedKeysList()),
         Math.max(info.getFormat(), Format.FIRST),
         info.getOwnerSlot() == 0 ? slot : info.getOwnerSlot(),
-        new ExecutionRules(info.getCooperative(), info.getEdition()),
+        new ExecutionRules(info.getCooperative(), info.getEdition(), info.getJournalFormat()),
         info.getHasStartMessage());
   }
 

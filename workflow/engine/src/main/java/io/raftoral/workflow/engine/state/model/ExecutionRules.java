@@ -6,8 +6,9 @@ package io.raftoral.workflow.engine.state.model;
  *
  * @param cooperative whether its branches and handlers take turns and share the main journal
  * @param recordedEdition its edition, or {@link #BEFORE_EDITIONS}
+ * @param journalFormat the format in which the journal was started; 0 before format 7
  */
-public record ExecutionRules(boolean cooperative, int recordedEdition) {
+public record ExecutionRules(boolean cooperative, int recordedEdition, int journalFormat) {
   /** The recorded edition of a journal that was started before format 6. */
   public static final int BEFORE_EDITIONS = 0;
 

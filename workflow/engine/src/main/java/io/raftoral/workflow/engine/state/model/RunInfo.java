@@ -425,7 +425,7 @@ public record RunInfo(
         Origin.CLIENT,
         Format.FIRST,
         slot,
-        new ExecutionRules(false, ExecutionRules.BEFORE_EDITIONS),
+        new ExecutionRules(false, ExecutionRules.BEFORE_EDITIONS, 0),
         false);
   }
 

@@ -20,6 +20,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.WriteBuffer.Write;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -560,7 +561,8 @@ public final class StateWriter extends StateReader {
     int edition = edition2Types.contains(key) ? 2 : 1;
     return new ExecutionRules(
         FormatFeature.COOPERATIVE_RUNS.isIn(meta.format()) && cooperativeTypes.contains(key),
-        FormatFeature.EDITIONS.isIn(meta.format()) ? edition : ExecutionRules.BEFORE_EDITIONS);
+        FormatFeature.EDITIONS.isIn(meta.format()) ? edition : ExecutionRules.BEFORE_EDITIONS,
+        RunFeature.JOURNAL_FORMAT.isIn(meta.format()) ? meta.format() : 0);
   }
 
   /** Starts a run, which becomes the newest run of its workflow ID. */
