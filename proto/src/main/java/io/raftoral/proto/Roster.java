@@ -28,8 +28,15 @@ public record Roster(long revision, List<Node> nodes) {
    * @param standing its intended role
    * @param moved whether the address was changed explicitly, so that it takes precedence over peer
    *     lists
+   * @param drained whether an operator keeps work away from it
    */
-  public record Node(long id, String name, String address, Standing standing, boolean moved) {
+  public record Node(
+      long id, String name, String address, Standing standing, boolean moved, boolean drained) {
+    /** Creates a node that is not drained. */
+    public Node(long id, String name, String address, Standing standing, boolean moved) {
+      this(id, name, address, standing, moved, false);
+    }
+
     /** Creates a node that has not moved. */
     public Node(long id, String name, String address, Standing standing) {
       this(id, name, address, standing, false);
@@ -37,7 +44,12 @@ public record Roster(long revision, List<Node> nodes) {
 
     /** Returns a copy with another standing. */
     public Node withStanding(Standing changed) {
-      return new Node(id, name, address, changed, moved);
+      return new Node(id, name, address, changed, moved, drained);
+    }
+
+    /** Returns a copy that is drained, or no longer is. */
+    public Node withDrained(boolean changed) {
+      return new Node(id, name, address, standing, moved, changed);
     }
   }
 
@@ -106,6 +118,7 @@ public record Roster(long revision, List<Node> nodes) {
               .setName(node.name())
               .setAddress(node.address())
               .setMoved(node.moved())
+              .setDrained(node.drained())
               .setStanding(
                   switch (node.standing()) {
                     case VOTER -> WorkflowProto.Roster.Standing.STANDING_VOTER;
@@ -132,7 +145,13 @@ public record Roster(long revision, List<Node> nodes) {
             case UNRECOGNIZED -> throw unknown.apply("the standing of node " + node.getName());
           };
       nodes.add(
-          new Node(node.getId(), node.getName(), node.getAddress(), standing, node.getMoved()));
+          new Node(
+              node.getId(),
+              node.getName(),
+              node.getAddress(),
+              standing,
+              node.getMoved(),
+              node.getDrained()));
     }
     return new Roster(in.getRevision(), nodes);
   }

@@ -100,6 +100,11 @@ public final class MemberChanges {
     return attempt(() -> moveMember(name, memberId, address));
   }
 
+  /** Marks a member as drained, or removes that mark. At least one voter stays undrained. */
+  public CompletableFuture<@Nullable Void> setDrained(String name, long memberId, boolean drained) {
+    return attempt(() -> drainMember(name, memberId, drained));
+  }
+
   /** Promotes a learner that has caught up. */
   public CompletableFuture<@Nullable Void> promote(String name) {
     return attempt(() -> promoteLearner(member(name)));
@@ -175,7 +180,8 @@ public final class MemberChanges {
     }
     requireUpgrade("changing an address");
     requireUsableAddress(roster, name, address);
-    Roster.Node moved = new Roster.Node(node.id(), name, address, node.standing(), true);
+    Roster.Node moved =
+        new Roster.Node(node.id(), name, address, node.standing(), true, node.drained());
     if (moved.equals(node)) {
       return done();
     }
@@ -186,6 +192,27 @@ public final class MemberChanges {
             ? done()
             : requireMajority(voters, node.id(), "while " + name + " moves"))
         .thenCompose(safe -> commitRoster(roster.with(moved)));
+  }
+
+  private CompletableFuture<@Nullable Void> drainMember(
+      String name, long memberId, boolean drained) {
+    Roster roster = rosterWith(memberId);
+    Roster.Node node = member(name);
+    if (wasReplaced(roster, name, memberId)) {
+      throw refused(Kind.BAD_REQUEST, name + " was replaced after this request was made");
+    }
+    Roster next = roster.with(node.withDrained(drained));
+    List<Long> voters = state.configuration().voters();
+    if (drained
+        && next.members().stream()
+            .allMatch(each -> each.drained() || !voters.contains(each.id()))) {
+      throw refused(
+          Kind.BAD_REQUEST,
+          name
+              + " cannot be drained, because no other voter would take its work: undrain or add one first");
+    }
+    // Even an unchanged mark is committed, because this node's roster may be out of date.
+    return commitRoster(next);
   }
 
   /** Returns the roster, unless it is older than the one that the sender has seen. */

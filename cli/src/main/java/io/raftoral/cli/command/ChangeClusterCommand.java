@@ -150,6 +150,47 @@ abstract class ChangeClusterCommand implements Callable<Integer> {
   }
 
   @Command(
+      name = "drain",
+      description = {
+        "Move workflows and leadership away from a node until cluster undrain, also across restarts.",
+        "The node keeps voting and serving requests, and keeps the work that no other node can take."
+      },
+      mixinStandardHelpOptions = true)
+  static final class Drain extends ChangeClusterCommand {
+    @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
+    private String node = "";
+
+    Drain(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String change(RaftoralClient cluster) {
+      cluster.drainNode(node);
+      return node + " is draining; raftoral cluster status shows its remaining share";
+    }
+  }
+
+  @Command(
+      name = "undrain",
+      description = "Let a drained node take work again.",
+      mixinStandardHelpOptions = true)
+  static final class Undrain extends ChangeClusterCommand {
+    @Parameters(index = "0", paramLabel = "NAME", description = "The node's name.")
+    private String node = "";
+
+    Undrain(Screen screen, ConnectionOptions client) {
+      super(screen, client);
+    }
+
+    @Override
+    String change(RaftoralClient cluster) {
+      cluster.undrainNode(node);
+      return node + " is no longer drained";
+    }
+  }
+
+  @Command(
       name = "accept-build",
       description = {
         "Let a node take work although its replay check has failed. Runs that it cannot replay will block.",

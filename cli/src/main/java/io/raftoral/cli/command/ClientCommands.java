@@ -81,6 +81,8 @@ public final class ClientCommands {
         .addSubcommand(
             new ChangeClusterCommand.AcceptBuild(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeClusterCommand.Add(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new ChangeClusterCommand.Drain(screen, new ConnectionOptions(environment)))
+        .addSubcommand(new ChangeClusterCommand.Undrain(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeClusterCommand.Move(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeClusterCommand.Promote(screen, new ConnectionOptions(environment)))
         .addSubcommand(new ChangeClusterCommand.Remove(screen, new ConnectionOptions(environment)))

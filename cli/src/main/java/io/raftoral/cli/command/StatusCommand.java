@@ -7,6 +7,7 @@ import io.raftoral.cli.text.ScreenTable.Column;
 import io.raftoral.cli.text.ScreenTable.Fit;
 import io.raftoral.cli.text.Tone;
 import io.raftoral.workflow.ClusterStatus;
+import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
 import java.util.ArrayList;
@@ -54,10 +55,11 @@ final class StatusCommand implements Callable<Integer> {
         return report.leader().isPresent() ? ExitCode.OK : ExitCode.FAILED;
       }
       ClusterStatus status = cluster.clusterStatus();
+      List<ImpairedNode> impaired = cluster.impairedNodes();
       if (client.json()) {
-        screen.line(Json.text(json(status)));
+        screen.line(Json.text(json(status).putPOJO("impaired", impaired)));
       } else {
-        print(status);
+        print(status, impaired);
       }
       return leader(status).isPresent() ? ExitCode.OK : ExitCode.FAILED;
     }
@@ -140,7 +142,7 @@ final class StatusCommand implements Callable<Integer> {
     return json;
   }
 
-  private void print(ClusterStatus status) {
+  private void print(ClusterStatus status, List<ImpairedNode> impaired) {
     ScreenTable table =
         new ScreenTable(
             List.of(
@@ -195,6 +197,11 @@ final class StatusCommand implements Callable<Integer> {
     }
     for (NodeStatus node : status.nodes()) {
       node.warnings().forEach(warning -> screen.line(node.node() + ": " + warning, Tone.BAD));
+      for (ImpairedNode each : impaired) {
+        if (each.node().equals(node.node()) && !node.warnings().contains(each.message())) {
+          screen.line(each.node() + ": " + each.message(), Tone.BAD);
+        }
+      }
     }
     differences(status).forEach(difference -> screen.line(difference, Tone.BAD));
     if (leader(status).isEmpty()) {

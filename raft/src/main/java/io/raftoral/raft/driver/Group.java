@@ -157,6 +157,14 @@ public interface Group {
         .toList();
   }
 
+  /**
+   * Returns the duration of this node's latest log sync, or the age of an unfinished write if that
+   * is longer; 0 if the log has been idle for a second.
+   */
+  default long logSyncNanos() {
+    return 0;
+  }
+
   /** Returns the state of this node's outgoing snapshot transfers as of the last tick. */
   default TransferStatus transfers() {
     return TransferStatus.NONE;

@@ -243,6 +243,11 @@ final class GroupHandle implements Group {
     return loop.checksums.applyLag(node);
   }
 
+  @Override
+  public long logSyncNanos() {
+    return loop.syncTimer.syncNanos(driver.host.nanoTime());
+  }
+
   void publishTransfers(TransferStatus current) {
     transfers = current;
   }

@@ -51,6 +51,7 @@ final class GroupLoop {
   private final BootstrapControl bootstrap;
   private final int electionTicks;
   final ChecksumExchange checksums;
+  final SyncTimer syncTimer = new SyncTimer();
 
   // The newest read index and snapshot announcement that wait for a comparison of checksums.
   private @Nullable ReadState unverifiedRead;
@@ -369,6 +370,7 @@ final class GroupLoop {
   void written() {
     boolean awaitedByCompaction = compaction.appliedIndex() > persistence.lastIndex();
     Persistence.Part part = persistence.written();
+    syncTimer.completed(part.write.sync(), driver.host.nanoTime());
     if (!part.write.entries().isEmpty()) {
       proposals.rounds.written(part.write.entries().getLast().index());
     }
@@ -519,7 +521,11 @@ final class GroupLoop {
   /** Returns the next log write, or null if there is none. */
   @Nullable LogWrite nextWrite() {
     Persistence.Part part = persistence.hasNext() ? persistence.next() : persistence.nextCommit();
-    return part == null ? null : part.write;
+    if (part == null) {
+      return null;
+    }
+    syncTimer.submitted(driver.host.nanoTime());
+    return part.write;
   }
 
   /** Returns whether the group can stop without interrupting any work. */

@@ -117,6 +117,9 @@ public final class PlanGenerator {
           1_000,
           0);
     }
+    if (profile == Profile.SLOW) {
+      return SlowPlans.generate(seed, nodes);
+    }
     if (profile == Profile.SERVER) {
       return ServerPlans.from(generate(seed, Profile.SWARM, nodes));
     }
@@ -159,6 +162,7 @@ public final class PlanGenerator {
               QUEUES,
               OPERATIONS,
               WAKEUPS,
+              SLOW,
               SERVER ->
               0;
         };
@@ -378,7 +382,7 @@ public final class PlanGenerator {
           kinds.addAll(
               List.of(Kind.CRASH, Kind.PARTITION, Kind.TRANSFER, Kind.PAUSE, Kind.SLOW_APPLY));
       case UPGRADE -> kinds.addAll(List.of(Kind.CRASH, Kind.TRANSFER, Kind.RECONFIGURE));
-      case BOOTSTRAP, OWNERS, QUEUES, OPERATIONS, WAKEUPS, SERVER ->
+      case BOOTSTRAP, OWNERS, QUEUES, OPERATIONS, WAKEUPS, SLOW, SERVER ->
           throw new IllegalArgumentException("these plans have scenarios alone");
     }
     return kinds;
@@ -400,6 +404,7 @@ public final class PlanGenerator {
           QUEUES,
           OPERATIONS,
           WAKEUPS,
+          SLOW,
           SERVER ->
           0;
     };

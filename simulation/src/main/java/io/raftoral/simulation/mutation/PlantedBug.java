@@ -77,6 +77,38 @@ public enum PlantedBug {
                 .invokestatic(
                     future, "completedFuture", MethodTypeDesc.of(future, ConstantDescs.CD_Object));
           })),
+  ELECTION_FORGETS_EJECTION(
+      "only the leader that has set a node aside knows of that",
+      Profile.SLOW,
+      new Skips(Names.OWNERS + "EjectionPolicy", "adoptFromPeers")),
+  MISSING_REPORT_IS_HEALTHY(
+      "a node that sends no report counts towards a healthy majority",
+      Profile.SLOW,
+      new Returns(Names.OWNERS + "Outliers", "isHealthy", 1)),
+  UNFINISHED_SYNC_IGNORED(
+      "a log sync is measured only when it has finished",
+      Profile.SLOW,
+      new Returns(Names.RAFT + "driver.SyncTimer", "unfinishedNanos", 0)),
+  LAST_ELIGIBLE_OWNER_EXCLUDED(
+      "a node that is set aside loses the workflows that no other node can run",
+      Profile.SLOW,
+      new CallAnswers(Names.OWNERS + "LeaseGrantor", "withoutAvoided", "isEmpty", 0)),
+  RECOVERY_COUNTS_FROM_EJECTION(
+      "a node returns a fixed time after it was set aside",
+      Profile.SLOW,
+      new Returns(Names.OWNERS + "EjectionPolicy", "hasRecovered", 1)),
+  LEADERLESS_CLUSTER_UNREADY(
+      "a node without a leader stops serving although no peer has one",
+      Profile.SLOW,
+      new Returns(Names.OWNERS + "HealthProbes", "anyHasLeader", 1)),
+  EJECTION_CHASES_LOAD(
+      "one leader after another is set aside for slowness that follows leadership",
+      Profile.SLOW,
+      new Returns(Names.OWNERS + "EjectionPolicy", "hasSlownessMoved", 0)),
+  STEP_ASIDE_INTERRUPTS_EFFECT(
+      "a slow leader transfers leadership while an at-most-once effect runs",
+      Profile.SLOW,
+      new Returns(Names.LIFECYCLE + "Runs", "pauseAtMostOnce", 1)),
   LOST_LAST_APPEND_NOT_RESENT(
       "a lost final append is not resent until the next proposal",
       new CallsOther(Names.RAFT + "Replication", "heartbeatAnswered", "match", "next")),

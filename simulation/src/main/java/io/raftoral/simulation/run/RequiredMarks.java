@@ -49,7 +49,7 @@ public record RequiredMarks(int seeds, Set<Mark> marks) {
                   Mark.ELECTED_BY_JOINT_CONFIGURATION,
                   Mark.COMMITTED_BY_JOINT_CONFIGURATION);
           // Each scenario waits for the states that it covers.
-          case BOOTSTRAP -> EnumSet.noneOf(Mark.class);
+          case BOOTSTRAP, SLOW -> EnumSet.noneOf(Mark.class);
           case SERVER -> common(Mark.CONFIGURATION_CHANGED, Mark.NODE_BACK_AFTER_DATA_LOSS);
           case WORKFLOW -> EnumSet.range(Mark.ENGINE_ACTIVATED, Mark.SCHEDULE_TIME_MISSED);
           case UPGRADE, DEPLOY ->

@@ -18,6 +18,7 @@ import io.raftoral.simulation.workflow.WorkflowCluster;
 import io.raftoral.simulation.workload.OperationsWorkload;
 import io.raftoral.simulation.workload.RandomWorkflows;
 import io.raftoral.simulation.workload.ReferenceState;
+import io.raftoral.simulation.workload.SlowNodeWorkload;
 import io.raftoral.simulation.workload.WakeupWorkload;
 import io.raftoral.simulation.world.World;
 import java.util.function.Consumer;
@@ -118,6 +119,9 @@ public final class Simulation {
     }
     if (plan.profile() == SimPlan.Profile.WAKEUPS) {
       return new WakeupWorkload(world, nodes, marks, plan, reference, threads);
+    }
+    if (plan.profile() == SimPlan.Profile.SLOW) {
+      return new SlowNodeWorkload(world, nodes, marks, plan, reference, threads);
     }
     return new RandomWorkflows(world, nodes, marks, reference, leasesHold, threads, plan);
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.check.Marks.Mark;
 import io.raftoral.simulation.cluster.ClusterControl;
+import io.raftoral.simulation.generator.PlanGenerator;
 import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.Fault.Target;
 import io.raftoral.simulation.plan.SimPlan;
@@ -28,6 +29,7 @@ import net.jqwik.api.statistics.Statistics;
 class SlowNodeProperties {
   private static final long SLOW_FROM_MS = 1_000;
   private static final long SLOW_FOR_MS = 1_500;
+  private static final long SICK_FROM_MS = 63_000;
 
   @Property(tries = 8, edgeCases = EdgeCasesMode.NONE)
   void slowDiskDelaysNoNode(@ForAll("oneSlowDisk") SimPlan plan) {
@@ -53,6 +55,35 @@ class SlowNodeProperties {
   @Property(tries = 2, edgeCases = EdgeCasesMode.NONE)
   void workflowsSurvivePowerLossWithASlowDisk(@ForAll("workflows") SimPlan plan) {
     assertThat(ClusterObserver.of(plan).result().counts().workflows()).isPositive();
+  }
+
+  /** The profile's rules require the move within ten seconds, and the return after healing. */
+  @Property(tries = 1, edgeCases = EdgeCasesMode.NONE)
+  void workLeavesOnlyTheSickNodeAndReturns(@ForAll("oneSickNode") SimPlan plan) {
+    RunResult run = Simulation.run(plan);
+    assertThat(run.violation()).isNull();
+    assertThat(run.counts().workflows()).isPositive();
+  }
+
+  @Provide
+  Arbitrary<SimPlan> oneSickNode() {
+    Arbitrary<Fault> fault =
+        Combinators.combine(
+                Arbitraries.integers().between(1, 3).map(Target::node),
+                Arbitraries.longs().between(11_000, 15_000),
+                Arbitraries.longs().between(40, 200))
+            .flatAs(
+                (node, forMs, ms) ->
+                    Arbitraries.<Fault>of(
+                        new Fault.LinksSlow(SICK_FROM_MS, node, forMs, ms),
+                        new Fault.DiskSlow(SICK_FROM_MS, node, forMs, forMs),
+                        new Fault.EffectsFail(SICK_FROM_MS, node, forMs, ms)));
+    return Combinators.combine(Arbitraries.longs().between(1, 1_000_000), fault)
+        .as(
+            (seed, sickness) ->
+                PlanGenerator.generate(seed, SimPlan.Profile.SLOW, 3)
+                    .withFaults(List.of(sickness))
+                    .withTimes(130_000, 15_000));
   }
 
   @Provide

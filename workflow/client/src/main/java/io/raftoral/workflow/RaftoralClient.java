@@ -900,6 +900,30 @@ public interface RaftoralClient extends AutoCloseable {
   }
 
   /**
+   * Moves workflows and leadership away from a node until {@link #undrainNode}, also across
+   * restarts. The node keeps voting and serving requests, and keeps the work that no other node can
+   * take. Returns once the decision is committed; {@link NodeStatus#share()} shows the progress.
+   *
+   * @throws RefusedException if the node is not a member, or is the last undrained voter
+   */
+  default void drainNode(String name) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot drain nodes");
+  }
+
+  /** Lets a {@linkplain #drainNode drained} node take work again. */
+  default void undrainNode(String name) {
+    throw new UnsupportedOperationException(getClass().getName() + " cannot undrain nodes");
+  }
+
+  /**
+   * Returns the members that are slow, failing or drained, as the responding node sees them. For
+   * nodes that are down, see {@link #clusterStatus()}. Empty while a member runs release 0.6.0.
+   */
+  default List<ImpairedNode> impairedNodes() {
+    return List.of();
+  }
+
+  /**
    * Lets a node take work although its {@linkplain ReplayCheck#ENFORCE replay check} has failed.
    * Runs that its build cannot replay will block. Other nodes that start with the same build are
    * accepted too, while a node that has accepted it is running.

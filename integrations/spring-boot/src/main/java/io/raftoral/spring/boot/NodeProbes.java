@@ -8,7 +8,8 @@ import io.raftoral.workflow.RaftoralNode;
  * Decides whether the node is ready and live. It is ready once it has caught up with a leader. It
  * stays ready if the leader is lost, because all instances would otherwise become unready together;
  * requests wait for the next leader. With {@code raftoral.replay-check=enforce}, the node is also
- * unready ("gated") until its build has replayed the open runs successfully.
+ * unready ("gated") until its build has replayed the open runs successfully. With {@code
+ * raftoral.avoid-slow-nodes}, it is unready while only its peers can serve.
  */
 final class NodeProbes {
   private final RaftoralNode node;
@@ -24,6 +25,7 @@ final class NodeProbes {
       caughtUp |= health.caughtUp();
       return caughtUp
           && !health.gated()
+          && health.problems().stream().noneMatch(problem -> problem.kind().equals("not-serving"))
           && health.failure() == null
           && health.applyLag() <= maxApplyLag;
     } catch (NodeStoppedException notRunning) {

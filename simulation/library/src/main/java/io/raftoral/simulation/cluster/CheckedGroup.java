@@ -252,6 +252,11 @@ final class CheckedGroup implements Group {
   }
 
   @Override
+  public long logSyncNanos() {
+    return group.logSyncNanos();
+  }
+
+  @Override
   public void waiveLease() {
     group.waiveLease();
   }

@@ -137,6 +137,20 @@ final class FaultInjector {
           after(f.durationMs(), () -> node.slowApplyNanos = 0);
         }
       }
+      case Fault.LinksSlow f -> {
+        SimNode node = find(f.target(), random);
+        if (node != null) {
+          cluster.network().addDelay(node.id, f.delayMs());
+          after(f.durationMs(), () -> cluster.network().addDelay(node.id, -f.delayMs()));
+        }
+      }
+      case Fault.EffectsFail f -> {
+        SimNode node = find(f.target(), random);
+        EngineWorkload workload = cluster.workload();
+        if (node != null && workload != null) {
+          workload.failEffects(node.id, f);
+        }
+      }
       case Fault.BitFlip f -> flipBit(f, random);
       case Fault.Wipe f -> wipe(f, random);
       case Fault.NewDisk f -> {

@@ -104,7 +104,13 @@ public final class SimCluster implements ClusterInspection, WorkflowCluster {
     this.triggers = new Triggers(this, world);
     this.checksDecisions = applicationSetup == null;
     List<Long> bootstrap = LongStream.rangeClosed(1, plan.nodes()).boxed().toList();
-    this.configs = new NodeConfigs(this, world, knobs, bootstrap, applicationSetup != null);
+    this.configs =
+        new NodeConfigs(
+            this,
+            world,
+            knobs,
+            bootstrap,
+            applicationSetup != null || plan.profile() == SimPlan.Profile.SLOW);
     this.nodes = new SimNode[plan.allNodes() + 1];
     boolean leasesHold =
         plan.faults().stream()

@@ -38,6 +38,9 @@ final class SimNetwork {
   private final long[] lastDeliveryNanos;
   private final int[] machineGenerations;
 
+  /** By node: the extra delay of its links. */
+  private final long[] delayNanos;
+
   /** Decides whether a sender is notified of a lost snapshot. */
   private final SimRandom lossReports;
 
@@ -65,6 +68,7 @@ final class SimNetwork {
     this.cuts = new int[links];
     this.lastDeliveryNanos = new long[links];
     this.machineGenerations = new int[nodes + 1];
+    this.delayNanos = new long[nodes + 1];
     this.lossReports = world.random("mail");
     this.conflicting = new Message.@Nullable AppendRequest[nodes + 1];
     for (int from = 1; from <= nodes; from++) {
@@ -90,6 +94,10 @@ final class SimNetwork {
     cluster.health().disturb(0);
   }
 
+  void addDelay(int node, long ms) {
+    delayNanos[node] += ms * 1_000_000;
+  }
+
   boolean isCut(int from, int to) {
     return cuts[link(from, to)] > 0;
   }
@@ -107,6 +115,7 @@ final class SimNetwork {
   /** Restores all links, and ends all message loss. */
   void heal() {
     Arrays.fill(cuts, 0);
+    Arrays.fill(delayNanos, 0);
     faults.heal();
     quality(0, 0, 0, 0, 1);
   }
@@ -175,7 +184,9 @@ final class SimNetwork {
     for (int i = 0; i < copies; i++) {
       double nanos =
           (knobs.latencyMicros() * 1_000 + linkRandom.exponential(knobs.jitterMicros() * 1_000.0))
-              * slowdown;
+                  * slowdown
+              + delayNanos[from]
+              + delayNanos[to];
       long lateNanos = linkRandom.chance(late) ? linkRandom.exponential(LATE_MEAN_NANOS) : 0;
       cluster.health().onDelay((long) nanos + extraDelayNanos);
       world.after(
@@ -218,7 +229,9 @@ final class SimNetwork {
     boolean veryLate = linkRandom.chance(late);
     double nanos =
         (knobs.latencyMicros() * 1_000 + linkRandom.exponential(knobs.jitterMicros() * 1_000.0))
-            * slowdown;
+                * slowdown
+            + delayNanos[from]
+            + delayNanos[to];
     long at = world.nowNanos() + (long) nanos;
     if (veryLate) {
       at += linkRandom.exponential(LATE_MEAN_NANOS);

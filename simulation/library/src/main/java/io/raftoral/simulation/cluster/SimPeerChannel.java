@@ -34,7 +34,8 @@ final class SimPeerChannel implements PeerChannel, PeerConnections {
     int to = (int) peer;
     CompletableFuture<Answer> responseFuture = new CompletableFuture<>();
     world.after(
-        cluster.knobs().electionTimeoutMs() * 500_000,
+        cluster.knobs().electionTimeoutMs()
+            * (request instanceof Request.Probe ? 3_000_000 : 500_000),
         node,
         EventKind.CLIENT,
         () ->

@@ -122,7 +122,10 @@ final class SimRequestHost implements HostedRequestServer.Host {
   /** An application's test needs no barrier, because its client picks an up-to-date node. */
   @Override
   public CompletableFuture<@Nullable Void> readBarrier() {
-    return instant ? CompletableFuture.<@Nullable Void>completedFuture(null) : engine.readBarrier();
+    boolean outOfDate = engine.ownership().slowNodes().relay() != 0;
+    return instant && !outOfDate
+        ? CompletableFuture.<@Nullable Void>completedFuture(null)
+        : engine.readBarrier();
   }
 
   @Override

@@ -26,6 +26,8 @@ import java.util.Locale;
   @JsonSubTypes.Type(value = Fault.DiskSlow.class, name = "disk-slow"),
   @JsonSubTypes.Type(value = Fault.DiskError.class, name = "disk-error"),
   @JsonSubTypes.Type(value = Fault.SlowApply.class, name = "slow-apply"),
+  @JsonSubTypes.Type(value = Fault.LinksSlow.class, name = "links-slow"),
+  @JsonSubTypes.Type(value = Fault.EffectsFail.class, name = "effects-fail"),
   @JsonSubTypes.Type(value = Fault.BitFlip.class, name = "bit-flip"),
   @JsonSubTypes.Type(value = Fault.Wipe.class, name = "wipe"),
   @JsonSubTypes.Type(value = Fault.NewDisk.class, name = "new-disk"),
@@ -153,6 +155,14 @@ public sealed interface Fault {
 
   /** Each step of a node's state machine takes {@code stepMs} longer for a while. */
   record SlowApply(long atMs, Target target, long durationMs, long stepMs) implements Fault {}
+
+  /**
+   * Each message from or to a node takes {@code delayMs} longer. From time 0, it models distance.
+   */
+  record LinksSlow(long atMs, Target target, long durationMs, long delayMs) implements Fault {}
+
+  /** The side effects of the {@code slow} profile fail on one node, each after {@code afterMs}. */
+  record EffectsFail(long atMs, Target target, long durationMs, long afterMs) implements Fault {}
 
   /**
    * A node and its disks are lost permanently. A joint membership change, which is retried until it

@@ -467,7 +467,9 @@ public record SimPlan(
      * Busy queues, and a node that crashes or is partitioned while its side effects wait for
      * permits.
      */
-    QUEUES;
+    QUEUES,
+    /** Steady orders, and nodes with slow disks, slow links or failing side effects. */
+    SLOW;
 
     /** Reads a profile's name in lower case. */
     public static Profile parse(String text) {

@@ -77,6 +77,10 @@ public final class Describe {
           "the next " + (f.sync() ? "sync" : "write") + " of " + f.target() + " fails";
       case Fault.SlowApply f ->
           f.target() + " applies each batch " + f.stepMs() + " ms later" + durationText;
+      case Fault.LinksSlow f ->
+          "the links of " + f.target() + " take " + f.delayMs() + " ms longer" + durationText;
+      case Fault.EffectsFail f ->
+          "effects fail on " + f.target() + " after " + f.afterMs() + " ms" + durationText;
       case Fault.NewDisks f ->
           f.lost()
               + " nodes after "

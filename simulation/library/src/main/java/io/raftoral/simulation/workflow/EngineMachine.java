@@ -128,6 +128,7 @@ public final class EngineMachine implements StateMachine {
 
   public void bind(Group group) {
     engine.bind(group);
+    setup.bound(engine);
   }
 
   /** Stops the engine and discards its store, because the process has crashed. */

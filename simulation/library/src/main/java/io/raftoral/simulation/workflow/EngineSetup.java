@@ -36,6 +36,9 @@ public interface EngineSetup {
 
   NodeListener listener(int node);
 
+  /** Called when the engine of a new process has been bound to its group. */
+  default void bound(WorkflowEngine engine) {}
+
   /** Where a node records its crashes; null if it does not. */
   default @Nullable CrashStore crashStore(int node) {
     return null;

@@ -1,6 +1,7 @@
 package io.raftoral.simulation.workflow;
 
 import io.raftoral.raft.membership.ConfState;
+import io.raftoral.simulation.plan.Fault;
 import io.raftoral.simulation.plan.SimPlan;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,9 @@ public interface EngineWorkload extends EngineSetup {
 
   /** Sends a burst of requests. */
   default void rush(int requests) {}
+
+  /** Lets side effects fail on a node, if the workload supports that. */
+  default void failEffects(int node, Fault.EffectsFail fault) {}
 
   /**
    * Called when a leader has appended a reassignment of this node's slots (partitions of the

@@ -246,6 +246,7 @@ class RetryElsewhereTest {
     cluster = new RestorableCluster(seed, true, order, longType()).start();
     for (int node = 1; node <= nodesWithSwitch; node++) {
       cluster.engine(node).setAvoidSlowNodes(true);
+      cluster.engine(node).startProbes();
       cluster.announce(node);
     }
     cluster.run(1_000);

@@ -194,7 +194,7 @@ public record RequestKind(
       case Request.AskNode ignored -> "the status";
       case Request.AskMembers ignored -> "the status";
       case Request.AcceptBuild accept -> "the acceptance of the build of " + accept.node();
-      case Request.OfOwner owner -> "owner " + owner.holder() + "'s request";
+      case Request.OfOwner owner -> "a request of member " + owner.holder().node();
     };
   }
 }

@@ -259,6 +259,7 @@ public final class ClientCodec {
                   .setOwner(ask.owner().encode()));
       case Request.OfStore store -> out.setStore(StoreCodec.encode(store));
       case Request.ReadExport export -> out.setReadExport(StoreCodec.encode(export));
+      case Request.Probe probe -> out.setProbe(probe.holder().encode());
       case Request.ReplayRuns replay -> out.setReplayRuns(BuildCodec.encode(replay));
       case Request.AcceptBuild accept ->
           out.setAcceptBuild(ClientProto.AcceptBuild.newBuilder().setNode(accept.node()));
@@ -477,6 +478,7 @@ public final class ClientCodec {
                   Holder.decode(in.getAskExtensionAge().getOwner()));
           case STORE -> StoreCodec.decode(in.getStore());
           case READ_EXPORT -> StoreCodec.decode(in.getReadExport());
+          case PROBE -> new Request.Probe(Holder.decode(in.getProbe()));
           case REPLAY_RUNS -> BuildCodec.decode(in.getReplayRuns());
           case ACCEPT_BUILD -> new Request.AcceptBuild(in.getAcceptBuild().getNode());
           case BUNDLE ->
@@ -547,10 +549,7 @@ public final class ClientCodec {
                   .setNext(wrap(backup.next())));
       case Answer.Members members -> out.setMembers(ClusterCodec.encode(members));
       case Answer.Cluster cluster -> out.setCluster(ClusterCodec.encode(cluster.status()));
-      case Answer.Node node ->
-          out.setNode(ClusterCodec.encode(node.status()))
-              .getNodeBuilder()
-              .setAccessDigest(node.accessDigest());
+      case Answer.Node node -> out.setNode(ClusterCodec.encode(node));
       case Answer.TaskBatch batch -> out.setTaskBatch(TaskCodec.encode(batch));
       case Answer.OpenTasks open -> out.setTaskStatus(TaskCodec.encode(open));
       case Answer.Types types -> out.setTypes(ClusterCodec.encode(types.types()));
@@ -572,6 +571,7 @@ public final class ClientCodec {
       case Answer.Changes changes -> out.setChanges(WaitCodec.encode(changes));
       case Answer.EndedWaits ended -> out.setEndedWaits(WaitCodec.encode(ended));
       case Answer.ExtensionAge age -> out.setExtensionAgeMs(age.ageMs());
+      case Answer.Probed probed -> out.setProbed(probed.report());
       case Answer.Replayed replayed -> out.setReplayed(BuildCodec.encode(replayed));
       case Answer.BundleReceipt receipt ->
           out.setTaken(
@@ -617,8 +617,7 @@ public final class ClientCodec {
                   in.getBackupPart().getNext().toByteArray());
           case MEMBERS -> ClusterCodec.decode(in.getMembers());
           case CLUSTER -> new Answer.Cluster(ClusterCodec.decode(in.getCluster()));
-          case NODE ->
-              new Answer.Node(ClusterCodec.decode(in.getNode()), in.getNode().getAccessDigest());
+          case NODE -> ClusterCodec.decodeNode(in.getNode());
           case TASK_BATCH -> TaskCodec.decode(in.getTaskBatch());
           case TASK_STATUS -> TaskCodec.decode(in.getTaskStatus());
           case TYPES -> new Answer.Types(ClusterCodec.decode(in.getTypes()));
@@ -636,6 +635,7 @@ public final class ClientCodec {
           case CHANGES -> WaitCodec.decode(in.getChanges());
           case ENDED_WAITS -> WaitCodec.decode(in.getEndedWaits());
           case EXTENSION_AGE_MS -> new Answer.ExtensionAge(in.getExtensionAgeMs());
+          case PROBED -> new Answer.Probed(in.getProbed());
           case REPLAYED -> BuildCodec.decode(in.getReplayed());
           case TAKEN ->
               new Answer.BundleReceipt(in.getTaken().getIndexesList(), in.getTaken().getRefusal());

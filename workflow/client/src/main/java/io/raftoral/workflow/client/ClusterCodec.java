@@ -6,6 +6,7 @@ import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RunMatches.IndexState;
 import io.raftoral.workflow.RunStatistics;
@@ -34,6 +35,8 @@ final class ClusterCodec {
   static ClientProto.MemberChange kind(Request.ChangeMember.Kind kind) {
     return switch (kind) {
       case MOVE -> ClientProto.MemberChange.MEMBER_CHANGE_MOVE;
+      case DRAIN -> ClientProto.MemberChange.MEMBER_CHANGE_DRAIN;
+      case UNDRAIN -> ClientProto.MemberChange.MEMBER_CHANGE_UNDRAIN;
       case ADD -> ClientProto.MemberChange.MEMBER_CHANGE_ADD;
       case PROMOTE -> ClientProto.MemberChange.MEMBER_CHANGE_PROMOTE;
       case REMOVE -> ClientProto.MemberChange.MEMBER_CHANGE_REMOVE;
@@ -44,6 +47,8 @@ final class ClusterCodec {
       throws InvalidProtocolBufferException {
     return switch (kind) {
       case MEMBER_CHANGE_MOVE -> Request.ChangeMember.Kind.MOVE;
+      case MEMBER_CHANGE_DRAIN -> Request.ChangeMember.Kind.DRAIN;
+      case MEMBER_CHANGE_UNDRAIN -> Request.ChangeMember.Kind.UNDRAIN;
       case MEMBER_CHANGE_ADD -> Request.ChangeMember.Kind.ADD;
       case MEMBER_CHANGE_PROMOTE -> Request.ChangeMember.Kind.PROMOTE;
       case MEMBER_CHANGE_REMOVE -> Request.ChangeMember.Kind.REMOVE;
@@ -197,6 +202,27 @@ final class ClusterCodec {
     } catch (ConfigurationException | UnknownCommandException invalid) {
       throw new InvalidProtocolBufferException(String.valueOf(invalid.getMessage()));
     }
+  }
+
+  static ClientProto.NodeStatus encode(Answer.Node node) {
+    ClientProto.NodeStatus.Builder out = encode(node.status()).toBuilder();
+    for (ImpairedNode each : node.impaired()) {
+      out.addImpairedBuilder()
+          .setNode(each.node())
+          .setState(each.state())
+          .setCause(each.cause())
+          .setMessage(each.message());
+    }
+    return out.setAccessDigest(node.accessDigest()).build();
+  }
+
+  static Answer.Node decodeNode(ClientProto.NodeStatus in) {
+    List<ImpairedNode> impaired = new ArrayList<>();
+    for (ClientProto.NodeStatus.Impaired each : in.getImpairedList()) {
+      impaired.add(
+          new ImpairedNode(each.getNode(), each.getState(), each.getCause(), each.getMessage()));
+    }
+    return new Answer.Node(decode(in), in.getAccessDigest(), List.copyOf(impaired));
   }
 
   static ClientProto.NodeStatus encode(NodeStatus status) {

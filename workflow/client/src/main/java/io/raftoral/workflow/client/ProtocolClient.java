@@ -11,6 +11,7 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.HistoryDetails;
 import io.raftoral.workflow.HistoryPage;
 import io.raftoral.workflow.HostPort;
+import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.Names;
 import io.raftoral.workflow.PayloadException;
@@ -696,6 +697,21 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
   @Override
   public void removeNode(String name) {
     changeMember(Request.ChangeMember.Kind.REMOVE, name, "", false);
+  }
+
+  @Override
+  public void drainNode(String name) {
+    changeMember(Request.ChangeMember.Kind.DRAIN, name, "", false);
+  }
+
+  @Override
+  public void undrainNode(String name) {
+    changeMember(Request.ChangeMember.Kind.UNDRAIN, name, "", false);
+  }
+
+  @Override
+  public List<ImpairedNode> impairedNodes() {
+    return ask(new Request.AskNode(true), Answer.Node.class).impaired();
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.wire;
 
 import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.ClientProto.HealthReport;
 import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.proto.v1.ClientProto.RestartFacts;
 import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
@@ -10,6 +11,7 @@ import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.HistoryDetails;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.HistoryPage;
+import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.NodeStoppedException;
@@ -452,11 +454,15 @@ public sealed interface Answer {
     public record Frontier(long run, long positions, int rank) {}
   }
 
+  /** Answers {@link Request.Probe}. */
+  record Probed(HealthReport report) implements Answer {}
+
   /** Answers {@link Request.AskNode}. */
-  record Node(NodeStatus status, String accessDigest) implements Answer {
+  record Node(NodeStatus status, String accessDigest, List<ImpairedNode> impaired)
+      implements Answer {
     /** Creates a response without the digest of an access file, which only members receive. */
     public Node(NodeStatus status) {
-      this(status, "");
+      this(status, "", List.of());
     }
   }
 }

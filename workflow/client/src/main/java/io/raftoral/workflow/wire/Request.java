@@ -356,6 +356,9 @@ public sealed interface Request {
     public record Run(int slot, long number, String subject) {}
   }
 
+  /** Asks any member for its measurements. */
+  record Probe(Holder holder) implements OfOwner {}
+
   /** Overrides the replay check of the named node. Any node forwards it there. */
   record AcceptBuild(String node) implements Request {}
 
@@ -757,7 +760,11 @@ public sealed interface Request {
       /** Removes the node. */
       REMOVE,
       /** Its address changes. */
-      MOVE
+      MOVE,
+      /** Keeps work away from the node. */
+      DRAIN,
+      /** Lets it take work again. */
+      UNDRAIN
     }
 
     @Override
@@ -777,6 +784,8 @@ public sealed interface Request {
         case PROMOTE -> "the promotion of node " + node;
         case REMOVE -> "the removal of node " + node;
         case MOVE -> "the address change of node " + node;
+        case DRAIN -> "the draining of node " + node;
+        case UNDRAIN -> "the undraining of node " + node;
       };
     }
   }

@@ -11,6 +11,7 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotStaging;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.membership.ConfState;
+import io.raftoral.raft.message.Message;
 import io.raftoral.raft.message.SnapshotMetadata;
 import io.raftoral.storage.StateStore;
 import io.raftoral.storage.StorageException;
@@ -44,6 +45,7 @@ import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.owners.LeaseTimes;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.owners.PeerChannel;
+import io.raftoral.workflow.engine.owners.SlowNodes;
 import io.raftoral.workflow.engine.quarantine.CrashGuard;
 import io.raftoral.workflow.engine.quarantine.CrashStore;
 import io.raftoral.workflow.engine.read.EngineViews;
@@ -263,7 +265,26 @@ public final class WorkflowEngine implements StateMachine {
     runs.startReplicas(reader.awakeRuns());
     new CatchUpWatch(runtime, group, leadership, waits, crashGuard, runs::recovered).start();
     restoreQueueAlarms();
+    SlowNodes slowNodes = ownership.slowNodes();
+    slowNodes.setRoster(roster);
+    healthChecks.register("slow-node", NodeProblem.Severity.DEGRADED, slowNodes::slowProblem);
+    healthChecks.register(
+        "not-serving", NodeProblem.Severity.UNAVAILABLE, slowNodes::notServingProblem);
     ownership.onMembersChanged();
+  }
+
+  /** Starts looking for {@link SlowNodes}. Call this once, after {@link #bind}. */
+  public void startProbes() {
+    BoundComponents bound = components();
+    StepAside stepAside =
+        new StepAside(
+            config.node(),
+            runtime,
+            bound.ownership,
+            bound.proposer,
+            bound.runs,
+            node -> leadership.transfer(bound.group, bound.proposer, bound.runs, node));
+    bound.ownership.slowNodes().start(stepAside::poll);
   }
 
   /**
@@ -732,7 +753,7 @@ public final class WorkflowEngine implements StateMachine {
   /**
    * Transfers leadership to {@code node}. Following the rule <b>Transfer</b>, side effects are
    * stopped first and never restart in this term. Always request a transfer through this method,
-   * not directly from the group.
+   * not directly from the group. If {@code node} is drained or set aside, a fit voter is preferred.
    */
   public void transferLeadership(long node) {
     BoundComponents now = components;
@@ -741,7 +762,10 @@ public final class WorkflowEngine implements StateMachine {
           RefusedException.Code.UNAVAILABLE,
           "node " + config.node() + " is not running; try another node");
     }
-    leadership.transfer(now.group, now.proposer, now.runs, node);
+    SlowNodes slowNodes = now.ownership.slowNodes();
+    long preferred = slowNodes.isAvoidedAsLeader(node) ? slowNodes.successor() : Message.NOBODY;
+    leadership.transfer(
+        now.group, now.proposer, now.runs, preferred == Message.NOBODY ? node : preferred);
   }
 
   /** Lets the {@link ReplayGate} observe this engine and keep work away from it. */
@@ -981,6 +1005,7 @@ public final class WorkflowEngine implements StateMachine {
     BoundComponents now = components;
     if (now != null) {
       now.formatUpgrader.maybeRaise();
+      now.ownership.slowNodes().setRoster(roster);
       now.ownership.onMembersChanged();
     }
     onRosterChanged.run();

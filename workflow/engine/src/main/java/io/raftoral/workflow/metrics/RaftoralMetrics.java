@@ -15,6 +15,7 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.engine.HealthChecks;
 import io.raftoral.workflow.engine.export.Exports;
+import io.raftoral.workflow.engine.owners.SlowNodes;
 import io.raftoral.workflow.node.Measurements;
 import io.raftoral.workflow.node.MetricsSource;
 import java.time.Duration;
@@ -135,6 +136,7 @@ public final class RaftoralMetrics implements MeterBinder {
     bindLog(binding);
     bindDisk(binding);
     bindClock(binding);
+    bindImpairment(binding);
     bindCertificate(binding);
     bindTransport(binding);
     bindEngine(binding);
@@ -432,6 +434,18 @@ public final class RaftoralMetrics implements MeterBinder {
         "raftoral.disk.low",
         "1 if free disk space is too low to lead",
         sample -> sample.condition().diskLow() ? 1 : 0);
+  }
+
+  private static void bindImpairment(Binding binding) {
+    for (String cause : SlowNodes.CAUSES) {
+      binding.gauge(
+          "raftoral.node.impaired",
+          "",
+          "1 while this node is slow, failing or drained for this cause",
+          Tags.of("cause", cause),
+          sample ->
+              sample.impairment() != null && sample.impairment().cause().equals(cause) ? 1 : 0);
+    }
   }
 
   private static void bindClock(Binding binding) {

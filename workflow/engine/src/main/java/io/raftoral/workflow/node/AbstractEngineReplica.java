@@ -4,6 +4,7 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
 import io.raftoral.raft.message.Message;
 import io.raftoral.workflow.BuildStatus;
+import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.access.RequestKind;
 import io.raftoral.workflow.base.Futures;
 import io.raftoral.workflow.engine.WorkflowEngine;
@@ -14,6 +15,7 @@ import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -136,6 +138,21 @@ abstract class AbstractEngineReplica implements Replica {
   @Override
   public void acceptBuild() {
     engine.replayGate().accept();
+  }
+
+  @Override
+  public long relay() {
+    return engine.ownership().slowNodes().relay();
+  }
+
+  @Override
+  public boolean avoidsSlowNodes() {
+    return engine.ownership().slowNodes().isAvoidanceEnabled();
+  }
+
+  @Override
+  public List<ImpairedNode> impairedNodes() {
+    return engine.ownership().slowNodes().impaired();
   }
 
   @Override

@@ -249,11 +249,32 @@ final class ClusterReads {
   }
 
   /**
+   * Returns the cluster's status. A node that is cut off prefers the view of an up-to-date peer,
+   * because its own would show no leader.
+   */
+  CompletableFuture<ClusterStatus> clusterStatus(
+      Request.AskCluster request, RequestServer.PendingRequest pending) {
+    CompletableFuture<ClusterStatus> local = clusterStatus(request.brief(), pending.deadline());
+    long peer = replica.relay();
+    if (peer == Message.NOBODY || pending.forwarded()) {
+      return local;
+    }
+    return members
+        .request(peer, request, Math.min(2 * NODE_TIMEOUT_MS, pending.deadline().leftMs() * 3 / 4))
+        .exceptionally(_ -> new Answer.Refused(Answer.Refusal.UNAVAILABLE, "no response"))
+        .thenCompose(
+            answer ->
+                answer instanceof Answer.Cluster cluster
+                    ? CompletableFuture.completedFuture(cluster.status())
+                    : local);
+  }
+
+  /**
    * Returns the status of all nodes, ordered by name. Nodes that do not respond in time are listed
    * as unreachable. A read barrier ensures that a client sees its own membership changes on any
    * node. If no leader is reachable, the local member list is used.
    */
-  CompletableFuture<ClusterStatus> clusterStatus(boolean brief, Deadline deadline) {
+  private CompletableFuture<ClusterStatus> clusterStatus(boolean brief, Deadline deadline) {
     long barrierTimeoutMs = Math.max(1, Math.min(CATCH_UP_TIMEOUT_MS, deadline.leftMs() / 4));
     return replica
         .readBarrier()

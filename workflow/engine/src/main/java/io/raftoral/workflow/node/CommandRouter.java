@@ -130,8 +130,24 @@ final class CommandRouter implements StartWindow.PacedStart {
     }
   }
 
+  /** A node that is cut off or stalled does not know the owner, and lets a peer find it. */
+  private long relay() {
+    long peer = replica.relay();
+    return peer != Message.NOBODY
+            && !forwarded
+            && replica.avoidsSlowNodes()
+            && RequestKind.isForOwner(request)
+        ? peer
+        : Message.NOBODY;
+  }
+
+  private long nextHop() {
+    long peer = relay();
+    return peer == Message.NOBODY ? replica.destination(request) : peer;
+  }
+
   private void route() {
-    long destination = replica.destination(request);
+    long destination = nextHop();
     if (destination == members.self().id()) {
       executeLocally(false);
     } else if (forwarded) {
@@ -223,7 +239,9 @@ final class CommandRouter implements StartWindow.PacedStart {
     }
     String name = members.nameOf(destination) + " at " + members.addressOf(destination);
     CompletableFuture<Answer> response =
-        members.request(destination, originalRequest, deadline.leftMs());
+        destination == relay()
+            ? members.relayThrough(destination, originalRequest, deadline.leftMs())
+            : members.request(destination, originalRequest, deadline.leftMs());
     // The response and the check for a new owner race to set this flag. The winner decides what
     // happens next.
     AtomicBoolean settled = new AtomicBoolean();
@@ -254,7 +272,7 @@ final class CommandRouter implements StartWindow.PacedStart {
       long destination, String name, CompletableFuture<Answer> response, AtomicBoolean settled) {
     Supplier<@Nullable Answer> ownerCheck =
         () -> {
-          long currentDestination = replica.destination(request);
+          long currentDestination = nextHop();
           if (currentDestination == destination || currentDestination == Message.NOBODY) {
             scheduleOwnerCheck(destination, name, response, settled);
           } else if (settled.compareAndSet(false, true)) {

@@ -15,6 +15,7 @@ import io.raftoral.workflow.engine.EngineStatus;
 import io.raftoral.workflow.engine.WorkflowEngine;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.List;
 import java.util.Set;
@@ -116,6 +117,15 @@ final class EngineReplica extends AbstractEngineReplica {
   @Override
   public @Nullable CompletableFuture<Answer> execute(Request.Command command, boolean caughtUp) {
     if (command instanceof Request.ChangeMember change) {
+      boolean changesDrain =
+          change.kind() == Request.ChangeMember.Kind.DRAIN
+              || change.kind() == Request.ChangeMember.Kind.UNDRAIN;
+      if (changesDrain && !FormatFeature.SLOW_NODES.isIn(engine.views().format())) {
+        return CompletableFuture.failedFuture(
+            new RefusedException(
+                RefusedException.Code.UNAVAILABLE,
+                change.shown() + " needs every member to run release 0.7.0 or later"));
+      }
       return MembershipRequests.execute(changes, change);
     }
     if (command instanceof Request.ChangeSchedule

@@ -8,6 +8,7 @@ import io.raftoral.storage.log.LogStats;
 import io.raftoral.transport.NodeCondition;
 import io.raftoral.transport.TransportStats;
 import io.raftoral.workflow.BuildStatus;
+import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.TaskStatus;
 import io.raftoral.workflow.engine.EngineStatus;
@@ -19,6 +20,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A snapshot of the counters and gauges of all layers of a node, read at about the same time.
@@ -45,6 +47,7 @@ import java.util.stream.Stream;
  * @param healthChecks the result of every health check
  * @param build the result of the replay check
  * @param standbyLagSeconds see {@link StandbyMonitor}
+ * @param impairment how this node is impaired; null if it is not
  */
 public record Measurements(
     String cluster,
@@ -73,7 +76,8 @@ public record Measurements(
     Map<String, Exports.Stats> exports,
     List<HealthChecks.CheckResult> healthChecks,
     BuildStatus build,
-    double standbyLagSeconds) {
+    double standbyLagSeconds,
+    @Nullable ImpairedNode impairment) {
   /** Returns the tag values of all rejection causes. */
   public static List<String> refusalCauses() {
     return Stream.of(Refusal.values()).map(Measurements::causeTag).toList();

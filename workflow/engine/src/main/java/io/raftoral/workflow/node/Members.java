@@ -129,7 +129,12 @@ final class Members extends MemberTable {
               new ClientCodec.Call(new Request.AskMembers(false), true),
               Reachability.PROBE_MS);
     }
-    return send(leader.getAsLong(), new ClientCodec.Call(request, false, true), timeoutMs);
+    return relayThrough(leader.getAsLong(), request, timeoutMs);
+  }
+
+  /** Sends a client's request to a member, which serves it as if the client had sent it there. */
+  CompletableFuture<Answer> relayThrough(long node, Request request, long timeoutMs) {
+    return send(node, new ClientCodec.Call(request, false, true), timeoutMs);
   }
 
   private CompletableFuture<Answer> send(long node, ClientCodec.Call call, long timeoutMs) {

@@ -56,7 +56,7 @@ final class NodeAccess {
           .thenApply(
               answer ->
                   answer instanceof Answer.Node node
-                      ? new Answer.Node(node.status(), digest)
+                      ? new Answer.Node(node.status(), digest, node.impaired())
                       : answer);
     }
     if (forwarded) {

@@ -304,6 +304,7 @@ final class NodeComponents {
                   requests));
       transport.start(driver, server);
       access.start(requestThreads);
+      server.relayPendingReads();
       if (settings.owners().equals(Owners.EVERY_NODE)) {
         transport.connectAhead();
       }
@@ -316,6 +317,7 @@ final class NodeComponents {
       certificates.start();
       pauses.start();
       userCode.start();
+      engine.startProbes();
       sharedStore.start();
       new NodeReporter(members.self(), engine, server, requestThreads)
           .start(!settings.join().isEmpty());
@@ -372,7 +374,8 @@ final class NodeComponents {
         engine.exportStats(),
         engine.healthChecks().results(),
         engine.replayGate().status(),
-        standbys.lagSeconds());
+        standbys.lagSeconds(),
+        engine.ownership().slowNodes().ownImpairment());
   }
 
   /** Returns the port that was actually bound. */
@@ -422,10 +425,10 @@ final class NodeComponents {
   /**
    * Returns the timeout of an owner's request. A late response to a lease renewal ({@code
    * AskPermit}) still extends the grace period of running side effects, so it is awaited for that
-   * whole period.
+   * whole period. So is a probe, which has to measure slow links.
    */
   private static long timeoutMs(Request.OfOwner request, Duration electionTimeout) {
-    return request instanceof Request.AskPermit
+    return request instanceof Request.AskPermit || request instanceof Request.Probe
         ? new LeaseTimes(electionTimeout.toMillis()).graceMs()
         : electionTimeout.toMillis() / 2;
   }

@@ -52,10 +52,7 @@ final class ReadRequests {
       }
       case Request.TakeBackup backup -> backup(backup, pending);
       case Request.AskCluster ask -> {
-        respondWhenDone(
-            clusterReads.clusterStatus(ask.brief(), pending.deadline()),
-            pending,
-            Answer.Cluster::new);
+        respondWhenDone(clusterReads.clusterStatus(ask, pending), pending, Answer.Cluster::new);
         failAtDeadline(pending, "timed out while querying the other nodes");
       }
       case Request.AcceptBuild accept -> acceptBuild(accept, pending);
@@ -67,7 +64,10 @@ final class ReadRequests {
         }
       }
       case Request.AskNode ask -> {
-        respondWhenDone(clusterReads.localStatus(ask.brief()), pending, Answer.Node::new);
+        respondWhenDone(
+            clusterReads.localStatus(ask.brief()),
+            pending,
+            status -> new Answer.Node(status, "", replica.impairedNodes()));
         failAtDeadline(pending, "the state's digest took too long");
       }
       case Request.Command _,

@@ -2,6 +2,7 @@ package io.raftoral.workflow.node;
 
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.driver.StateMachine.SnapshotView;
+import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.access.RequestKind;
@@ -9,6 +10,7 @@ import io.raftoral.workflow.engine.read.QueryTask;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -145,6 +147,20 @@ interface Replica {
    * replay the open runs.
    */
   default void acceptBuild() {}
+
+  /** An up-to-date member if this node is cut off from the leader or stalled; otherwise 0. */
+  default long relay() {
+    return 0;
+  }
+
+  /** Whether every member has enabled {@code NodeBuilder.avoidSlowNodes}. */
+  default boolean avoidsSlowNodes() {
+    return false;
+  }
+
+  default List<ImpairedNode> impairedNodes() {
+    return List.of();
+  }
 
   /** Whether the replay check keeps work away from this node. */
   default boolean isGated() {

@@ -78,12 +78,15 @@ final class RequestServer implements RequestHandler {
   /** How long past the deadline an in-process client waits for its response. */
   private static final long GRACE_MS = 1_000;
 
+  private static final long RELAY_CHECK_MS = 500;
+
   private final Replica replica;
   private final Members members;
   private final NodeAccess access;
   private final RequestThreads threads;
   private final ReadRequests reads;
   private final GatedReads gatedReads;
+  private final ReadRelay readRelay;
   private final WaitSessions waitSessions;
   private final int maxRequests;
   private final int maxWaits;
@@ -149,6 +152,7 @@ final class RequestServer implements RequestHandler {
             threads,
             (wait, deadline) -> serve(wait, false, deadline),
             WaitSessions.CHECK_MS);
+    readRelay = new ReadRelay(replica, members);
     gatedReads = new GatedReads(replica, members, threads, reads);
     Measurements.refusalCauses().forEach(cause -> refusedStarts.put(cause, new LongAdder()));
   }
@@ -157,6 +161,12 @@ final class RequestServer implements RequestHandler {
   void bind(StoreRequests store, @Nullable ExportReads exports) {
     storeRequests = store;
     exportReads = exports;
+  }
+
+  /** Periodically relays the pending reads if this node has fallen out of date. */
+  void relayPendingReads() {
+    threads.schedule(RELAY_CHECK_MS, this::relayPendingReads);
+    readRelay.offerAll(pending.values());
   }
 
   @Override
@@ -310,6 +320,7 @@ final class RequestServer implements RequestHandler {
     }
     try {
       dispatch(call);
+      readRelay.offer(call);
     } catch (RuntimeException e) {
       answer.complete(RequestThreads.refusal(e));
     }

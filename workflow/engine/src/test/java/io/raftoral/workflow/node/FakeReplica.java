@@ -36,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A replica whose behaviour the test controls. */
 final class FakeReplica implements Replica {
+  volatile long relay;
+
   /** The result of every search. */
   static final RunMatches NO_MATCHES =
       new RunMatches(List.of(), "", 0, 0, new RunMatches.IndexState(true, 0));
@@ -210,5 +212,10 @@ final class FakeReplica implements Replica {
   public QueryTask beginQuery(Request.Query query) {
     throw Answer.Refusal.UNKNOWN_WORKFLOW.toException(
         "no workflow has the id " + query.workflowId());
+  }
+
+  @Override
+  public long relay() {
+    return relay;
   }
 }

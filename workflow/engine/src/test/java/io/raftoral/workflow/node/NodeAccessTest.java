@@ -88,6 +88,7 @@ class NodeAccessTest extends RequestServerFixture {
       ListRuns: member operator reader service
       PollWaits: member operator reader service
       PrepareUpload: member operator reader service starter worker
+      Probe: member
       PutQueue: member operator
       Query: member operator reader service
       Query settle: member
@@ -272,7 +273,7 @@ class NodeAccessTest extends RequestServerFixture {
   void membersWithOtherRulesAreReportedUntilTheyHaveTheSame() {
     AccessMonitor monitor = new AccessMonitor(members(), file);
     others.add(() -> bytes(new Answer.Node(status("n2"))));
-    others.add(() -> bytes(new Answer.Node(status("n3"), "other")));
+    others.add(() -> bytes(new Answer.Node(status("n3"), "other", List.of())));
     monitor.check();
     assertThat(String.join("\n", monitor.warnings()))
         .contains("n2 has no access file", "n3 has a different access file");

@@ -545,7 +545,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
     boolean slotsPending = limited && (owners.isInEffect() || allMembersWantSharing());
     return members.stream()
         .filter(member -> lacks(nodes.get(member), wanted, limited, slotsPending))
-        .map(this::describeMember)
+        .map(this::displayName)
         .toList();
   }
 
@@ -568,7 +568,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
         || limitedTypes().contains(type);
   }
 
-  private String describeMember(long member) {
+  @Override
+  public String displayName(long member) {
     NodeTypes announced = nodes.get(member);
     return announced == null ? "member " + member + " (not started yet)" : announced.name();
   }

@@ -607,6 +607,18 @@ public final class Runs {
     return term;
   }
 
+  /** Starts no more at-most-once effects, and returns whether those in flight have finished. */
+  public boolean pauseAtMostOnce() {
+    services.effectAdmission().setAtMostOncePaused(true);
+    return hosts.values().stream().noneMatch(RunHost::hasAtMostOnceInFlight);
+  }
+
+  /** Undoes {@link #pauseAtMostOnce}. */
+  public void resumeAtMostOnce() {
+    services.effectAdmission().setAtMostOncePaused(false);
+    hosts.values().forEach(RunHost::onEffectsReleased);
+  }
+
   /** Permanently stops all side effects because the node is about to close. */
   public void stopEffects() {
     services.permits().beginShutdown();

@@ -8,6 +8,7 @@ import io.raftoral.raft.driver.Group;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.wire.Request;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import org.slf4j.Logger;
 
 /**
@@ -32,6 +33,7 @@ final class ApplyWatch {
   private final EngineRuntime runtime;
   private final LeaseTimes times;
   private final Group group;
+  private final LongFunction<String> names;
 
   private volatile boolean stopped;
 
@@ -60,7 +62,8 @@ final class ApplyWatch {
   @GuardedBy("this")
   private long transferTerm;
 
-  ApplyWatch(EngineRuntime runtime, LeaseTimes times, Group group) {
+  ApplyWatch(EngineRuntime runtime, LeaseTimes times, Group group, LongFunction<String> names) {
+    this.names = names;
     this.runtime = runtime;
     this.times = times;
     this.group = group;
@@ -106,10 +109,10 @@ final class ApplyWatch {
       LOG.warn(
           "Node {} has applied nothing after index {} for {} ms and is transferring leadership to node {}; "
               + "check the stack trace of its apply thread",
-          raft.node(),
+          names.apply(raft.node()),
           appliedIndex,
           times.maxApplyLagMs(),
-          successor);
+          names.apply(successor));
       transferWithRetry(successor, raft.term());
     }
   }

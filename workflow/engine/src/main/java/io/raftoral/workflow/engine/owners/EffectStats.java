@@ -159,6 +159,13 @@ public final class EffectStats {
       if (effect == null) {
         effect = new Effect();
         effect.report.setEffect(name);
+        if (effects.size() == MAX_EFFECTS) {
+          // Names that are computed for one call must not keep the others out.
+          effects.values().stream()
+              .filter(each -> each.report.getStarted() <= 1)
+              .findFirst()
+              .ifPresent(effects.values()::remove);
+        }
         if (effects.size() < MAX_EFFECTS && name.length() <= MAX_NAME_LENGTH) {
           effects.put(name, effect);
         }

@@ -73,6 +73,9 @@ final class LeaseGrantor {
    */
   static final int WITNESSES = 2;
 
+  /** The 5% of the slots that test a process whose side effects have failed. */
+  private static final int PROBATION_SLOTS = OwnerTable.SLOTS / 20;
+
   private final EngineRuntime runtime;
   private final LeaseTimes times;
   private final Group group;
@@ -81,6 +84,7 @@ final class LeaseGrantor {
   private final Ownership.Policy policy;
   private final LongPredicate appearsGone;
   private final LeaseWitnesses witnesses;
+  private final SlowNodes slowNodes;
 
   // Guarded by this.
   private OwnerTable owners;
@@ -158,7 +162,8 @@ final class LeaseGrantor {
       LongSupplier clockMs,
       Ownership.Policy policy,
       LongPredicate appearsGone,
-      LeaseWitnesses witnesses) {
+      LeaseWitnesses witnesses,
+      SlowNodes slowNodes) {
     this.runtime = runtime;
     this.times = times;
     this.group = group;
@@ -168,6 +173,7 @@ final class LeaseGrantor {
     this.policy = policy;
     this.appearsGone = appearsGone;
     this.witnesses = witnesses;
+    this.slowNodes = slowNodes;
     marks = new GraceMarks(times);
   }
 
@@ -335,7 +341,7 @@ final class LeaseGrantor {
   }
 
   private boolean hasOtherTarget(Holder holder) {
-    return targets().stream().anyMatch(other -> !other.equals(holder));
+    return possibleTargets().stream().anyMatch(other -> !other.equals(holder));
   }
 
   private synchronized List<PendingRenewal> takeBatchedRequests() {
@@ -372,8 +378,12 @@ final class LeaseGrantor {
     return new Answer.Refused(Refusal.NO_LEADER, message);
   }
 
-  private static Answer reassigning(Holder holder) {
-    return refused("the workflows of " + holder + " are being reassigned");
+  private Answer reassigning(Holder holder) {
+    return refused("the workflows of " + nameOf(holder) + " are being reassigned");
+  }
+
+  private String nameOf(Holder holder) {
+    return holder.equals(Holder.NOBODY) ? "no node" : policy.displayName(holder.node());
   }
 
   private synchronized Answer grant(Holder holder, BitSet longRunning, long requestTerm) {
@@ -436,10 +446,24 @@ final class LeaseGrantor {
     Placement.Handoff typeHandoff =
         Placement.typeHandoff(owners, owner, typeCandidates(Holder.NOBODY), firstType);
     Placement.Handoff idHandoff =
-        typeHandoff == null || renewal.typeHandoffRequested
-            ? Placement.idHandoffs(owners, targets()).get(owner)
-            : null;
+        typeHandoff == null || renewal.typeHandoffRequested ? idHandoff(owner) : null;
     return idHandoff == null ? typeHandoff : idHandoff;
+  }
+
+  private Placement.@Nullable Handoff idHandoff(Holder owner) {
+    Set<Holder> targets = targets();
+    Holder tested = slowNodes.onProbation();
+    if (!tested.equals(Holder.NOBODY)
+        && !targets.contains(tested)
+        && possibleTargets().contains(tested)) {
+      int missing = PROBATION_SLOTS - owners.shares().getOrDefault(tested, 0);
+      if (owner.equals(tested)) {
+        return null;
+      } else if (missing > 0 && owner.equals(targets.iterator().next())) {
+        return new Placement.Handoff(tested, missing, new BitSet());
+      }
+    }
+    return Placement.idHandoffs(owners, targets).get(owner);
   }
 
   /**
@@ -457,7 +481,7 @@ final class LeaseGrantor {
       if (candidates.isEmpty()) {
         candidates = liveProcesses(canRunType.and(renewalRequest -> !renewalRequest.closing()));
       }
-      return candidates.isEmpty() ? List.of(Holder.NOBODY) : candidates;
+      return candidates.isEmpty() ? List.of(Holder.NOBODY) : withoutAvoided(candidates);
     };
   }
 
@@ -569,8 +593,8 @@ final class LeaseGrantor {
     } else if (!assignments.isEmpty()) {
       LOG.info(
           "{}: its workflows go to {}",
-          isUnowned ? "Nobody acted" : holder + " is silent",
-          assignments.stream().map(Assignment::to).toList());
+          isUnowned ? "Nobody acted" : nameOf(holder) + " is silent",
+          assignments.stream().map(Assignment::to).map(this::nameOf).toList());
       revoking.put(holder, new Revocation(assignments, NOT_APPENDED));
       propose(
           assignments,
@@ -655,11 +679,23 @@ final class LeaseGrantor {
     return last == null ? sinceElection : Math.min(sinceElection, now - last.receivedNanos);
   }
 
+  /** Returns the processes that should own slots. */
+  private Set<Holder> targets() {
+    return withoutAvoided(possibleTargets());
+  }
+
+  /** Removes the processes that are drained or set aside, unless no other one would remain. */
+  private Set<Holder> withoutAvoided(Set<Holder> candidates) {
+    Set<Holder> preferred = new TreeSet<>(Placement.BY_NODE);
+    candidates.stream().filter(each -> !slowNodes.isAvoided(each)).forEach(preferred::add);
+    return preferred.isEmpty() ? candidates : preferred;
+  }
+
   /**
-   * Returns the processes that should own slots: all live ones that are not leaving, or only this
+   * Returns the processes that could own slots: all live ones that are not leaving, or only this
    * one unless every member enables ownership.
    */
-  private Set<Holder> targets() {
+  private Set<Holder> possibleTargets() {
     Set<Holder> live = liveProcesses(renewalRequest -> !renewalRequest.leaving());
     if (!policy.isEveryNodeEnabled()) {
       live.removeIf(holder -> !holder.equals(self));

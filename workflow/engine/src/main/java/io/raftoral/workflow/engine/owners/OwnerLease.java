@@ -398,6 +398,11 @@ public final class OwnerLease {
     }
   }
 
+  /** Whether this process wants to hand off its slots. */
+  boolean isLeaving() {
+    return closing || !drainReasons.isEmpty();
+  }
+
   /** Stops renewing the lease. */
   public void stop() {
     stopped = true;

@@ -46,6 +46,7 @@ public final class Ownership {
   private final EngineRuntime timers;
   private final ApplyWatch applyWatch;
   private final EffectStats effectStats;
+  private final SlowNodes slowNodes;
   private final boolean everyNodeConfigured;
   private final Policy policy;
   private final LeaseTimes times;
@@ -88,6 +89,9 @@ public final class Ownership {
     int format();
 
     boolean isMember(long node);
+
+    /** Returns a node's name for messages. */
+    String displayName(long node);
 
     /** Whether this node is a standby. It requests no lease, so no release gives it slots. */
     boolean isStandby();
@@ -159,6 +163,8 @@ public final class Ownership {
             () -> connections.disconnectedPeers(),
             witnesses);
     relayReceiver = new RelayReceiver(group, holder -> owners().owners().contains(holder));
+    slowNodes =
+        new SlowNodes(timers, group, self, policy, new HealthProbes(timers, group, channel, this));
     grantor =
         new LeaseGrantor(
             runtime.isolatedTimers(),
@@ -169,8 +175,9 @@ public final class Ownership {
             clockMs,
             policy,
             node -> connections.isGone(node),
-            witnesses);
-    applyWatch = new ApplyWatch(runtime.isolatedTimers(), times, group);
+            witnesses,
+            slowNodes);
+    applyWatch = new ApplyWatch(runtime.isolatedTimers(), times, group, policy::displayName);
     effectStats = new EffectStats(self.node(), runtime::nanoTime);
     this.group = group;
     leaderExecution = new LeaderExecution(group);
@@ -271,9 +278,16 @@ public final class Ownership {
 
   /** Whether slots may be handed to a process without a request from the leader. */
   public boolean isEligibleOwner(Holder holder) {
-    return owners().owners().contains(holder)
-        && policy.isMember(holder.node())
-        && !connections.isGone(holder.node());
+    return slowNodes.isEligibleOwner(holder) && !connections.isGone(holder.node());
+  }
+
+  /** The members that are slow, failing or drained. */
+  public SlowNodes slowNodes() {
+    return slowNodes;
+  }
+
+  long appliedIndex() {
+    return appliedIndex;
   }
 
   /** This process's owner lease. */
@@ -366,6 +380,7 @@ public final class Ownership {
         yield grantor.handleRenewal(renewal);
       }
       case Request.ToWitness toWitness -> witnesses.serve(toWitness);
+      case Request.Probe _ -> CompletableFuture.completedFuture(slowNodes.respondToProbe());
       case Request.ReplayRuns _ ->
           throw new IllegalArgumentException("the replay check serves this request");
       case Request.Bundle bundle -> relayReceiver.receive(bundle);
@@ -468,6 +483,7 @@ public final class Ownership {
     relay.stop();
     lease.stop();
     applyWatch.stop();
+    slowNodes.stop();
     grantor.setLeaderTerm(NO_TERM);
   }
 }

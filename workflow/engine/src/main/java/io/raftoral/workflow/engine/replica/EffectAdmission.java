@@ -47,6 +47,9 @@ public final class EffectAdmission {
   /** Whether this node is shutting down and leaves at-most-once effects to its successor. */
   private volatile boolean drainingAtMostOnce;
 
+  /** Whether at-most-once effects wait for a planned leadership transfer. */
+  private volatile boolean atMostOncePaused;
+
   /** Whether it leaves all other effects to its successors too. */
   private volatile boolean drainingAll;
 
@@ -123,7 +126,7 @@ public final class EffectAdmission {
 
   /** Returns whether the branch may propose the intent of an at-most-once effect. */
   boolean admitsAtMostOnce(EffectCaller branch) {
-    return !drainingAtMostOnce && !handoffBarrier.blocks(branch);
+    return !drainingAtMostOnce && !atMostOncePaused && !handoffBarrier.blocks(branch);
   }
 
   /** Unregisters a branch whose effect has ended or that no longer waits to start one. */
@@ -181,6 +184,11 @@ public final class EffectAdmission {
     if (all) {
       drainingAll = true;
     }
+  }
+
+  /** Pauses or resumes the start of at-most-once effects. The caller wakes the waiting runs. */
+  public void setAtMostOncePaused(boolean paused) {
+    atMostOncePaused = paused;
   }
 
   /** Returns whether only effects with a recorded intent may still start. */
