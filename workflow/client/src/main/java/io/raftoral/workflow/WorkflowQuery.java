@@ -6,6 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The definition of a named query of a workflow type; see {@link WorkflowType#withQuery}.
  *
+ * @param <A> the argument type
+ * @param <R> the result type
  * @param argumentClass the class of the argument, or {@code Void.class} if there is none
  * @param argumentType the argument type, including type arguments
  * @param resultType the result type, including type arguments
@@ -23,7 +25,8 @@ public record WorkflowQuery<A extends @Nullable Object, R extends @Nullable Obje
   }
 
   /** Creates a query whose argument and result types are not generic. */
-  public WorkflowQuery(String name, Class<A> argumentClass, Class<R> resultClass, QueryCode<A, R> code) {
+  public WorkflowQuery(
+      String name, Class<A> argumentClass, Class<R> resultClass, QueryCode<A, R> code) {
     this(name, argumentClass, resultClass, code, argumentClass, resultClass);
   }
 }

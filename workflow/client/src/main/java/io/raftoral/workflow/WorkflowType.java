@@ -16,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Prefer a {@link io.raftoral.workflow.annotation.DistributedWorkflow} class, unless names or
  * options are computed at run time.
  *
+ * @param <I> the input type
+ * @param <O> the result type
  * @param name the type name, at most 128 characters; the combination of name and version must be
  *     unique
  * @param version a positive number; increase it when the order or the names of durable operations
