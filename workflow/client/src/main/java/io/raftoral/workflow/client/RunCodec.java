@@ -16,6 +16,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.RunThread;
 import io.raftoral.workflow.VariableCondition;
+import io.raftoral.workflow.base.HistoryFacts;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.SearchConditions;
 import io.raftoral.workflow.wire.WireCodec;
@@ -455,6 +456,10 @@ final class RunCodec {
     HistoryPage page = history.page();
     ClientProto.HistoryPage.Builder out =
         ClientProto.HistoryPage.newBuilder().setNextPageToken(page.nextPageToken());
+    ClientProto.RestartFacts runFacts = history.restartFacts().get(HistoryFacts.WHOLE_RUN);
+    if (runFacts != null) {
+      out.setRunFacts(runFacts);
+    }
     for (HistoryEntry entry : page.entries()) {
       ClientProto.HistoryEntry.Builder encoded =
           ClientProto.HistoryEntry.newBuilder()
@@ -477,6 +482,9 @@ final class RunCodec {
   static Answer.History decode(ClientProto.HistoryPage in) {
     Map<String, String> workers = new TreeMap<>();
     Map<String, ClientProto.RestartFacts> facts = new TreeMap<>();
+    if (in.hasRunFacts()) {
+      facts.put(HistoryFacts.WHOLE_RUN, in.getRunFacts());
+    }
     List<HistoryEntry> entries = new ArrayList<>(in.getEntriesCount());
     for (ClientProto.HistoryEntry entry : in.getEntriesList()) {
       entries.add(
