@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -207,7 +208,9 @@ public final class RecoveryCommands extends ClientCommands.Group {
         description = "Let overdue runs time out, and schedules skip times.")
     private boolean allowOverdue;
 
-    @Option(names = "--dry-run", description = "Only show IDs without a run, and overdue work.")
+    @Option(
+        names = "--dry-run",
+        description = "Only show how many runs would resume, IDs without a run, and overdue work.")
     private boolean dryRun;
 
     private List<String> exceptions = List.of();
@@ -217,6 +220,9 @@ public final class RecoveryCommands extends ClientCommands.Group {
       if ((ids == null ? 0 : 1) + (except == null ? 0 : 1) + (all ? 1 : 0) != 1) {
         throw new ConfigurationException("give either workflow IDs, --except FILE or --all");
       } else if (ids != null && client.recovery().status().allHeld()) {
+        if (dryRun) {
+          throw new ConfigurationException("all workflows are held: first use --except FILE");
+        }
         return; // The cluster refuses this.
       }
       exceptions =
@@ -239,8 +245,11 @@ public final class RecoveryCommands extends ClientCommands.Group {
       if (!unknown.isEmpty()) {
         throw new ConfigurationException("nothing was resumed: these IDs are not held: " + unknown);
       }
-      List<String> warnings =
-          overdue(client, id -> all || named.contains(id) || !held.contains(id));
+      Predicate<String> selected = id -> all || named.contains(id) || !held.contains(id);
+      if (dryRun) {
+        preview(client, held, selected);
+      }
+      List<String> warnings = overdue(client, selected);
       warnings.forEach(screen.err()::println);
       if (!warnings.isEmpty() && !allowOverdue) {
         throw new ConfigurationException(
@@ -248,11 +257,33 @@ public final class RecoveryCommands extends ClientCommands.Group {
       }
     }
 
+    private void preview(RaftoralClient client, Set<String> held, Predicate<String> selected) {
+      boolean allHeld = client.recovery().status().allHeld();
+      Map<Boolean, Long> runs =
+          client.stream(
+                  RunFilter.ALL.withStatus(RunStatus.RUNNING).withPageSize(RunFilter.MAX_PAGE_SIZE))
+              .map(RunSummary::workflowId)
+              .filter(id -> allHeld || held.contains(id))
+              .collect(Collectors.partitioningBy(selected, Collectors.counting()));
+      if (options.json()) {
+        screen.line(
+            Json.text(
+                Json.object()
+                    .put("wouldResume", runs.get(true))
+                    .put("wouldStayHeld", runs.get(false))));
+      } else {
+        screen.line("Dry run: nothing was resumed.");
+        screen.line("open runs that would resume     " + runs.get(true));
+        screen.line("open runs that would stay held  " + runs.get(false));
+      }
+    }
+
     @Override
     void run(ClusterRecovery recovery) {
       if (dryRun) {
-        screen.err().println("Dry run: nothing was resumed.");
-      } else if (ids != null) {
+        return;
+      }
+      if (ids != null) {
         recovery.resume(ids);
       } else if (except != null) {
         recovery.resumeExcept(exceptions);

@@ -1,13 +1,16 @@
 package io.raftoral.cli.command;
 
 import io.raftoral.cli.text.Screen;
+import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.client.ProtocolRecovery;
+import io.raftoral.workflow.payload.Envelopes;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -91,13 +94,28 @@ final class ResolveCommand implements Callable<Integer> {
           outcome = "still held: " + refused.getMessage();
           exitCode = ExitCode.REFUSED;
         }
-        screen.line(
-            options.json()
-                ? Json.text(Json.object().put("workflowId", id).put("outcome", outcome))
-                : id + ": " + outcome);
+        print(id, outcome);
       }
       return exitCode;
     }
+  }
+
+  private void print(String id, String outcome) {
+    screen.line(
+        options.json()
+            ? Json.text(Json.object().put("workflowId", id).put("outcome", outcome))
+            : id + ": " + outcome);
+  }
+
+  private void printDiscarded(String id, List<InboxPage.Entry> messages) {
+    Envelopes envelopes = Envelopes.of(options.codec());
+    messages.forEach(message -> print(id, "discarded " + ReviewReport.line(message, envelopes)));
+  }
+
+  static boolean hasFailed(RunSummary run) {
+    return run.status() == RunStatus.FAILED
+        || run.status() == RunStatus.TIMED_OUT
+        || run.status() == RunStatus.CANCELLED;
   }
 
   private List<String> select(Set<String> held) {
@@ -117,7 +135,11 @@ final class ResolveCommand implements Callable<Integer> {
 
   private void skip(ProtocolRecovery recovery, String id) {
     Set<String> unknown = new LinkedHashSet<>(skipped);
-    recovery.pendingMessages(id).forEach(message -> unknown.remove(message.getRequestId()));
+    List<InboxPage.Entry> messages =
+        recovery.pendingMessages(id).stream()
+            .filter(message -> unknown.contains(message.getRequestId()))
+            .toList();
+    messages.forEach(message -> unknown.remove(message.getRequestId()));
     if (!unknown.isEmpty()) {
       throw new UsageException(
           "nothing was resolved: these messages are not pending: "
@@ -125,6 +147,7 @@ final class ResolveCommand implements Callable<Integer> {
               + ". Resend them first, and check with recovery messages. If an interrupted command has discarded them, finish with --redo");
     }
     recovery.discardMessages(id, skipped);
+    printDiscarded(id, messages);
   }
 
   private String resolve(RaftoralClient client, String id, long firstLostRun) {
@@ -133,15 +156,31 @@ final class ResolveCommand implements Callable<Integer> {
       return "has no run, and stays held; use recovery resume once nothing can start it";
     }
     RunSummary run = description == null ? null : description.summary();
+    if (run != null && hasFailed(run) && !terminate) {
+      // Without the hold, a later retry would use the key of a step that has been undone.
+      throw new RefusedException(
+          RefusedException.Code.RUN_ENDED,
+          "its run is "
+              + run.status()
+              + ". Repeat the lost retry-step, restart or start before --redo, or leave it ended with --terminate");
+    }
     String outcome;
-    if (run == null || run.endedAt() != null) {
+    if (description == null || run == null || run.endedAt() != null) {
       outcome = "has no open run, and is no longer held";
     } else if (terminate) {
+      List<InboxPage.Entry> pending =
+          description.signals().isEmpty()
+              ? List.of()
+              : ((ProtocolRecovery) client.recovery()).pendingMessages(id);
       client.forRun(run.run()).terminate(id, "resolved after a restore");
+      printDiscarded(id, pending);
       outcome = "terminated";
     } else {
-      // Other services remember the lost keys. A run that started since the restore has new ones.
-      if (run.run() < firstLostRun || RecoveryCommands.isOverdue(run)) {
+      // Other services remember the lost keys. A run that started since the restore has new ones,
+      // unless it is a retry.
+      if (run.run() < firstLostRun
+          || description.previous() != 0
+          || RecoveryCommands.isOverdue(run)) {
         client.forRun(run.run()).restart(id, lastPosition(client, run));
       }
       outcome = "resumed with new operation keys";

@@ -122,13 +122,17 @@ final class ReviewReport {
                           step.name().isEmpty() ? "unnamed step" : step.name(),
                           result,
                           step.time(),
-                          step.operationKey())));
+                          step.operationKey()))
+              + (step.requestId().isEmpty() ? "" : "  after request ID " + step.requestId()));
     }
     lostStarts.forEach(reason -> lines.add("  LOST     " + reason));
     if (run != null && !run.signals().isEmpty()) {
       ((ProtocolRecovery) client.recovery())
           .pendingMessages(id)
           .forEach(message -> lines.add("  pending  " + line(message, envelopes)));
+    }
+    if (run != null && ResolveCommand.hasFailed(run.summary())) {
+      lines.add("  Before --redo, repeat the lost retry-step, restart or start.");
     }
     lines.add("  If every lost step is undone, or deduplicated by a business key:");
     lines.add(command("--redo", id));
@@ -173,6 +177,7 @@ final class ReviewReport {
             .put("source", finding.source())
             .put("operationKey", step.operationKey())
             .put("name", step.name().isEmpty() ? null : step.name())
+            .put("requestId", step.requestId().isEmpty() ? null : step.requestId())
             .put("time", Objects.toString(step.time(), null))
             .put("result", envelopes.showText(step.result())));
   }

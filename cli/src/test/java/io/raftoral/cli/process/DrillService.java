@@ -64,6 +64,16 @@ final class DrillService {
             }
           });
 
+  /** Fails at its first error, and otherwise charges again for each message. */
+  final WorkflowType<String, String> subscription =
+      type(
+          "subscription",
+          (context, _) -> {
+            context.onSignal("renew", String.class, item -> book(context, item));
+            context.sideEffect("charge", String.class, effect -> charge(effect, "fee")).call();
+            return context.receive("message", String.class);
+          });
+
   /** Only adds its input to the state. */
   final WorkflowType<String, String> filler = type("filler", (_, _) -> "");
 
@@ -160,11 +170,7 @@ final class DrillService {
   }
 
   private String book(WorkflowContext context, String item) {
-    step(
-        context,
-        "charge",
-        effect ->
-            transactions.inTransaction(connection -> insert(connection, "provider", effect, item)));
+    step(context, "charge", effect -> charge(effect, item));
     step(
         context,
         "book",
@@ -172,6 +178,10 @@ final class DrillService {
             transactions.<String, RuntimeException>once(
                 String.class, connection -> insert(connection, "ledger", effect, item)));
     return item;
+  }
+
+  private String charge(EffectContext effect, String item) {
+    return transactions.inTransaction(connection -> insert(connection, "provider", effect, item));
   }
 
   private void step(WorkflowContext context, String name, Function<EffectContext, String> body) {

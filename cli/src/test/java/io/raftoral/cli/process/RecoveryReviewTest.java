@@ -63,6 +63,9 @@ class RecoveryReviewTest {
     }
     restore();
     ids.subList(0, 3).forEach(id -> enqueue(id, "c"));
+    try (var _ = service.transactions.dispatch(client)) {
+      until(() -> service.query("SELECT id FROM raftoral_starts").isEmpty());
+    }
     Files.writeString(directory.resolve("held.txt"), " added");
     assertThat(reconcile())
         .isEqualTo(reconcile())
@@ -75,7 +78,12 @@ class RecoveryReviewTest {
         .doesNotContain("untouched", "provider.csv: a,");
     assertThat(recovery("resolve", "--redo", "undo").err()).contains("all workflows are held");
     String except = "--except=" + directory.resolve("held.txt");
-    assertThat(recovery("resume", except, "--dry-run").out()).contains("held workflows    all");
+    assertThat(recovery("resume", except, "--dry-run").out().lines())
+        .containsExactly(
+            "Dry run: nothing was resumed.",
+            "open runs that would resume     1",
+            "open runs that would stay held  4");
+    assertThat(client.recovery().status().allHeld()).isTrue();
     assertThat(recovery("resume", except).err()).contains("No run has the ID \"added\"");
 
     service.undo("undo", directory.resolve("steps.jsonl"));
@@ -88,10 +96,16 @@ class RecoveryReviewTest {
             .orElseThrow()
             .replaceFirst(".* ", "");
     assertThat(recovery("resolve", "--skip=typo", "skip").err()).contains("not pending: [typo]");
-    assertThat(recovery("resolve", "--skip", processed, "skip").err()).isEmpty();
+    assertThat(directory.resolve("report.txt"))
+        .content()
+        .containsPattern("LOST .*/skip/.*  after request ID " + processed);
+    assertThat(recovery("resolve", "--skip", processed, "skip").out().lines())
+        .containsExactly(
+            "skip: discarded message(\"b\")  request ID " + processed,
+            "skip: resumed with new operation keys");
     client.signal("skip", "message", processed, "\"b\"");
     assertThat(recovery("resolve", "--terminate", "it's done", "added").out())
-        .contains("done: terminated", "stays held");
+        .contains("done: discarded message(\"b\")", "done: terminated", "stays held");
     for (String id : ids.subList(0, 3)) {
       close(id);
       assertThat(service.ledger().get(id))
@@ -132,13 +146,47 @@ class RecoveryReviewTest {
     assertThat(service.ledger().get("w")).containsExactly("a", "paid a");
   }
 
+  @Test
+  void aLostRetryIsReportedAndRedoneWithANewKey() throws IOException {
+    service.execute("ALTER TABLE provider RENAME TO down");
+    for (String id : List.of("before", "lost", "never", "twice")) {
+      assertThatThrownBy(client.start(service.subscription, id, "")::result)
+          .hasMessageContaining("PROVIDER");
+    }
+    client.retryStep("twice", "charge");
+    assertThatThrownBy(client.handle("twice")::result).hasMessageContaining("PROVIDER");
+    service.execute("ALTER TABLE down RENAME TO provider");
+    client.retryStep("before", "charge");
+    until(() -> client.history("before").anyMatch(entry -> entry.value().equals("\"fee\"")));
+    client.backup(directory.resolve("backup"), false);
+    List<String> ids = List.of("lost", "twice");
+    ids.forEach(id -> client.retryStep(id, "charge"));
+    client.signal("lost", "renew", "May 1/ü", "\"May\"");
+    ids.forEach(this::close);
+    restore();
+    client.retryStep("twice", "charge");
+
+    assertThat(reconcile()).contains("after request ID May 1/ü");
+    assertThat(client.recovery().heldIds()).isEqualTo(ids);
+    client.recovery().resumeExcept(List.of());
+    assertThat(recovery("resolve", "--redo", "lost").out()).contains("still held", "retry-step");
+    client.retryStep("lost", "charge");
+    for (String id : ids) {
+      service.undo(id, directory.resolve("steps.jsonl"));
+      assertThat(recovery("resolve", "--redo", id).exitCode()).isZero();
+      close(id);
+      assertThat(service.ledger().get(id)).as(id).containsExactly("paid fee");
+    }
+  }
+
   private NodeBuilder builder(String data) {
     return Raftoral.node("n1")
         .cluster("shop")
         .listen("127.0.0.1:0")
         .peers("n1=127.0.0.1:0")
         .dataDir(directory.resolve(data))
-        .register(service.account);
+        .register(service.account)
+        .register(service.subscription);
   }
 
   private void restore() {

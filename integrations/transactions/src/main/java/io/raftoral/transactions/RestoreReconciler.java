@@ -2,6 +2,7 @@ package io.raftoral.transactions;
 
 import io.raftoral.transactions.SentStartTable.Sent;
 import io.raftoral.transactions.jdbc.ConnectionSource;
+import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.HistoryEntry;
@@ -9,9 +10,11 @@ import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunFilter;
-import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.StartOptions;
+import io.raftoral.workflow.base.HistoryFacts;
 import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.client.ProtocolRecovery;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -21,18 +24,19 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Compares a restored, fully held cluster with the database, which remembers the lost interval. It
- * compares run numbers and journals, and no clocks of different machines. See decision 0094.
+ * finds losses by run numbers and journals, not by the clocks of different machines. See decision
+ * 0094.
  *
  * <p>This type is not for applications: it is public only for {@code raftoral recovery reconcile}.
  *
@@ -50,6 +54,7 @@ public final class RestoreReconciler {
    * A step that has taken effect, but has no result in the restored journals.
    *
    * @param name empty if unknown
+   * @param requestId of the last message that the calling code had received; empty if unknown
    * @param time null if unknown
    * @param result for display: it may be encrypted or truncated
    */
@@ -58,8 +63,12 @@ public final class RestoreReconciler {
       long run,
       String operationKey,
       String name,
+      String requestId,
       @Nullable Instant time,
       String result) {}
+
+  /** A row that is still in the outbox, without its values. */
+  private record Waiting(String workflowId, boolean needsNewRun) {}
 
   private final RaftoralClient client;
   private final ClusterIdentity cluster;
@@ -67,8 +76,11 @@ public final class RestoreReconciler {
   private final Instant stateTime;
   private final Set<Long> runsOpenInBackup = new HashSet<>();
 
-  /** The successors of failed runs, which may have inherited the key of the failed step. */
-  private final Map<Long, Long> restartsOfFailedRuns = new HashMap<>();
+  /** By workflow ID, the backup's newest run, unless that had ended and cannot be retried. */
+  private final Map<String, Long> continuableRuns = new HashMap<>();
+
+  /** By workflow ID, the runs that would absorb a start. */
+  private final Map<String, Long> openRuns = new HashMap<>();
 
   /** For each run that a resent start has returned, the lost run that it replaces. */
   private final Map<Long, Long> replacedRuns = new HashMap<>();
@@ -77,7 +89,6 @@ public final class RestoreReconciler {
   private final Map<String, List<String>> lostStarts = new TreeMap<>();
   private final List<String> warnings = new ArrayList<>();
   private long resentStarts;
-  private long lastSentMs;
 
   /** Reads the runs of a cluster that holds all workflows. */
   public RestoreReconciler(RaftoralClient client) {
@@ -86,16 +97,22 @@ public final class RestoreReconciler {
     ClusterStatus status = client.clusterStatus(false);
     cluster = new ClusterIdentity(status.cluster(), status.clusterId());
     stateTime = Objects.requireNonNull(restored.stateTime());
-    client.stream(RunFilter.ALL.withPageSize(RunFilter.MAX_PAGE_SIZE))
-        .forEach(
-            run -> {
-              // Includes the runs that were terminated or restarted during the hold.
-              if (run.endedAt() == null || !run.endedAt().isBefore(stateTime)) {
-                runsOpenInBackup.add(run.run());
-              } else if (run.status() == RunStatus.FAILED && run.successor() != 0) {
-                restartsOfFailedRuns.put(run.run(), run.successor());
-              }
-            });
+    client.stream(RunFilter.ALL.withPageSize(RunFilter.MAX_PAGE_SIZE)).forEach(this::addRun);
+  }
+
+  private void addRun(RunSummary run) {
+    // Includes the runs that were terminated or restarted during the hold.
+    boolean wasOpen = run.endedAt() == null || !run.endedAt().isBefore(stateTime);
+    if (wasOpen) {
+      runsOpenInBackup.add(run.run());
+    }
+    if (run.endedAt() == null) {
+      openRuns.put(run.workflowId(), run.run());
+    }
+    boolean wasNewest = !isLost(run.run()) && (run.successor() == 0 || isLost(run.successor()));
+    if (wasNewest && (wasOpen || StepPurge.RETRYABLE.contains(run.status()))) {
+      continuableRuns.put(run.workflowId(), run.run());
+    }
   }
 
   private static ClusterRecovery.Status requireHold(RaftoralClient client) {
@@ -120,18 +137,21 @@ public final class RestoreReconciler {
   /** Returns the lost steps among another service's records, which are mapped by operation key. */
   public List<LostStep> compare(Map<String, String> records) {
     return lostAmong(records.keySet().stream().map(StepKey::encode).toList()).stream()
-        .map(key -> step(key, "", null, records.get(StepKey.decoded(key))))
+        .map(key -> step(key, "", "", null, records.get(StepKey.decoded(key))))
         .toList();
   }
 
   private static List<LostStep> describe(Connection connection, List<String> keys)
       throws SQLException {
-    String name = Tables.hasStepNames(connection) ? "coalesce(step_name, '')" : "''";
+    String names =
+        Tables.hasStepNames(connection)
+            ? "coalesce(step_name, ''), coalesce(request_id, '')"
+            : "'', ''";
     List<LostStep> steps = new ArrayList<>();
     try (PreparedStatement select =
         connection.prepareStatement(
             "SELECT "
-                + name
+                + names
                 + ", recorded_ms, outcome FROM raftoral_steps WHERE operation_key = ?")) {
       for (String key : keys) {
         select.setString(1, key);
@@ -139,7 +159,11 @@ public final class RestoreReconciler {
           if (row.next()) {
             steps.add(
                 step(
-                    key, row.getString(1), Instant.ofEpochMilli(row.getLong(2)), row.getString(3)));
+                    key,
+                    row.getString(1),
+                    row.getString(2),
+                    Instant.ofEpochMilli(row.getLong(3)),
+                    row.getString(4)));
           }
         }
       }
@@ -148,7 +172,7 @@ public final class RestoreReconciler {
   }
 
   private static LostStep step(
-      String key, String name, @Nullable Instant time, @Nullable String result) {
+      String key, String name, String requestId, @Nullable Instant time, @Nullable String result) {
     StepKey.Run run = Objects.requireNonNull(StepKey.run(key));
     // A truncated name can end in the middle of an escape.
     return new LostStep(
@@ -156,6 +180,7 @@ public final class RestoreReconciler {
         run.number(),
         StepKey.decoded(key),
         StepKey.decoded(name.replaceFirst("%.?$", "")),
+        StepKey.decoded(requestId),
         time,
         Texts.cut(Objects.requireNonNullElse(result, ""), MAX_RESULT_CHARS));
   }
@@ -216,20 +241,42 @@ public final class RestoreReconciler {
 
   /** Reports the lost keys of a run, and removes the others from the list. */
   private void checkSteps(StepKey.Run run, List<String> keys) {
+    String id = run.workflowId();
     if (!isLost(run.number())) {
-      List<Long> chain =
-          Stream.iterate(
-                  run.number(),
-                  number -> number != 0,
-                  number -> restartsOfFailedRuns.getOrDefault(number, 0L))
-              .toList();
-      if (runsOpenInBackup.contains(chain.getLast())) {
-        chain.forEach(number -> keys.removeAll(succeededKeys(run.workflowId(), number)));
+      Long newest = continuableRuns.get(id);
+      if (runsOpenInBackup.contains(run.number())) {
+        keys.removeAll(succeededKeys(id, run.number()));
+      } else if (newest == null) {
+        keys.clear();
       } else {
+        retainLostRetries(run, newest, keys);
+      }
+    }
+    keys.forEach(key -> add(lostSteps, id, key));
+  }
+
+  /** Keeps the keys of a finished run that {@code retryStep} can have used since the backup. */
+  private void retainLostRetries(StepKey.Run run, long newest, List<String> keys) {
+    String id = run.workflowId();
+    if (newest != run.number()) {
+      keys.retainAll(
+          client.historyDetails(id, newest + ".", 1) instanceof HistoryFacts facts
+              ? facts.inheritedKeys().stream().map(StepKey::encode).toList()
+              : List.of());
+    }
+    if (!keys.isEmpty()) {
+      keys.removeAll(succeededKeys(id, newest));
+    }
+    if (!keys.isEmpty() && !runsOpenInBackup.contains(newest)) {
+      try {
+        var ignored = ClientProvider.retryPoint(client, client.describe(id, newest), "");
+      } catch (RefusedException refused) {
+        if (refused.code() != RefusedException.Code.BAD_REQUEST) {
+          throw refused;
+        }
         keys.clear();
       }
     }
-    keys.forEach(key -> add(lostSteps, run.workflowId(), key));
   }
 
   /** Returns the keys of all attempts of the effects that have succeeded, at once or on a retry. */
@@ -256,6 +303,9 @@ public final class RestoreReconciler {
               + " after the backup are lost: start them again from your own tables");
       return;
     }
+    // Read first: a dispatcher may move a row to the sent starts at any time.
+    Map<String, Waiting> waiting = scope.inTransaction(this::waitingStarts);
+    Map<String, OutboxSignalOrder> orders = new TreeMap<>();
     List<Sent> page = List.of();
     do {
       Sent last = page.isEmpty() ? null : page.getLast();
@@ -263,48 +313,84 @@ public final class RestoreReconciler {
           scope.inTransaction(
               connection ->
                   SentStartTable.page(connection, cluster.id(), restored.firstLostRun(), last));
-      page.forEach(this::resendIfLost);
+      for (Sent sent : page) {
+        StartTable.Row start = sent.start();
+        waiting.remove(start.id());
+        if (resendIfLost(sent) && start.options().signal() != null) {
+          orders
+              .computeIfAbsent(start.workflowId(), first -> new OutboxSignalOrder())
+              .add(start.id(), sent.sentMs() > stateTime.toEpochMilli());
+        }
+      }
     } while (!page.isEmpty());
-    StartOutbox outbox = new StartOutbox(cluster);
+    waiting.forEach(
+        (id, start) -> {
+          Long open = openRuns.get(start.workflowId());
+          if (start.needsNewRun() && open != null) {
+            add(
+                lostStarts,
+                start.workflowId(),
+                "start " + id + " in raftoral_starts will have no effect: " + repeatAfter(open));
+          } else if (orders.containsKey(start.workflowId())) {
+            orders.get(start.workflowId()).add(id, true);
+          }
+        });
+    orders.forEach(this::restoreOrder);
+  }
+
+  private Map<String, Waiting> waitingStarts(Connection connection) throws SQLException {
+    Map<String, Waiting> waiting = new LinkedHashMap<>();
     for (String id :
-        scope.inTransaction(
-            connection ->
-                StartTable.waitingWithOptions(
-                    connection, outbox.dispatchable(connection, cluster)))) {
-      resentStarts += scope.inTransaction(connection -> sendWaitingSignal(connection, id)) ? 1 : 0;
+        StartTable.waitingWithOptions(
+            connection, new StartOutbox(cluster).dispatchable(connection, cluster))) {
+      StartTable.Row row = StartTable.find(connection, id);
+      if (row != null) {
+        waiting.put(id, new Waiting(row.workflowId(), row.needsNewRun()));
+      }
     }
+    return waiting;
   }
 
-  /** Sends a signal that the dispatchers have held back, so that it follows the lost ones. */
-  private boolean sendWaitingSignal(Connection connection, String id) throws SQLException {
-    StartTable.Row row = StartTable.lock(connection, id);
-    if (row == null || row.options().signal() == null) {
-      return false;
-    }
+  private void restoreOrder(String workflowId, OutboxSignalOrder order) {
+    List<String> misplaced = List.of();
     try {
-      long run =
-          client.start(row.type(), row.workflowId(), row.input(), row.options()).startedRun();
-      lastSentMs = Math.max(lastSentMs + 1, System.currentTimeMillis());
-      SentStartTable.insert(connection, List.of(new Sent(lastSentMs, cluster.id(), run, row)));
-      StartTable.delete(connection, List.of(row));
-      return true;
+      if (client.recovery() instanceof ProtocolRecovery recovery) {
+        misplaced = order.findMisplaced(recovery, workflowId);
+        recovery.requeueMessages(workflowId, misplaced);
+      }
     } catch (RefusedException refused) {
-      warnings.add(
-          "start "
-              + id
-              + " stays in raftoral_starts until workflows resume: "
-              + refused.getMessage());
-      return false;
+      if (refused.retryable()) {
+        throw refused;
+      }
+      // A member runs release 0.6.0, or the caller is no operator.
+      if (misplaced.isEmpty()) {
+        Transactions.LOG.warn(
+            "the order of the signals of workflow \"{}\" was not checked: {}",
+            workflowId,
+            refused.getMessage());
+      } else {
+        warnings.add(
+            "signal "
+                + misplaced.getFirst()
+                + " of workflow \""
+                + workflowId
+                + "\" has overtaken a lost one. Fix this and reconcile again: "
+                + refused.getMessage());
+      }
     }
   }
 
-  private void resendIfLost(Sent sent) {
-    lastSentMs = Math.max(lastSentMs, sent.sentMs());
+  private static String repeatAfter(long run) {
+    return "repeat it when run " + run + " has ended, unless it has started that run";
+  }
+
+  /** Returns whether the start was sent again. */
+  private boolean resendIfLost(Sent sent) {
     StartTable.Row start = sent.start();
     StartOptions options = start.options();
     boolean mayLackSignal = options.signal() != null && runsOpenInBackup.contains(sent.run());
     if (!isLost(sent.run()) && !mayLackSignal && sent.run() != 0) {
-      return;
+      return false;
     }
     String failure = "start " + start.id() + " in raftoral_sent_starts had no effect: ";
     if (sent.clusterId().isEmpty() || sent.run() == 0) {
@@ -312,27 +398,32 @@ public final class RestoreReconciler {
           lostStarts,
           start.workflowId(),
           failure + "its dispatcher did not know its cluster or run");
-      return;
+      return false;
     }
     try {
       long run =
           client.start(start.type(), start.workflowId(), start.input(), options).startedRun();
       resentStarts++;
+      if (isLost(run)) {
+        openRuns.put(start.workflowId(), run);
+      }
       // A start that reused an ID finds the ID's previous run, which cannot end while it is held.
       boolean onlySignals = options.signal() != null && options.idReuse() == IdReuse.NEVER;
       if (isLost(sent.run())
-          && run != sent.run()
+          && (run != sent.run() || start.needsNewRun())
           && !onlySignals
           && (!isLost(run)
               || replacedRuns.computeIfAbsent(run, first -> sent.run()) != sent.run())) {
-        add(lostStarts, start.workflowId(), failure + "repeat it when run " + run + " has ended");
+        add(lostStarts, start.workflowId(), failure + repeatAfter(run));
       }
+      return true;
     } catch (RefusedException refused) {
       // A full queue stays full during the hold, so repeating the reconciliation would not help.
       if (refused.retryable() && options.queue() == null) {
         throw refused;
       }
       add(lostStarts, start.workflowId(), failure + refused.getMessage());
+      return false;
     }
   }
 

@@ -25,7 +25,8 @@ final class SentStartTable {
    * A start that a cluster has accepted.
    *
    * @param clusterId empty if unknown
-   * @param run the run that the start created or found; 0 if unknown
+   * @param run the run that the start created or found; 0 if unknown. During a hold, at least the
+   *     first lost run if the start {@linkplain StartTable.Row#needsNewRun needs a new one}
    */
   record Sent(long sentMs, String clusterId, long run, StartTable.Row start) {}
 

@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.access.Caller;
@@ -55,9 +56,6 @@ public final class StartDispatcher implements AutoCloseable {
 
   /** How long another cluster's start may be overdue before it is reported. */
   private static final Duration OVERDUE_WARNING_AGE = Duration.ofMinutes(10);
-
-  private static final String HELD =
-      "the restored cluster is held: the signal waits for raftoral recovery reconcile or resume";
 
   private final DataSourceScope scope;
   private final RaftoralClient client;
@@ -168,7 +166,7 @@ public final class StartDispatcher implements AutoCloseable {
     List<StartTable.Row> rows =
         StartTable.due(connection, outbox.dispatchable(connection, lookup.cluster()), BATCH_SIZE);
     List<SendResult> started = new ArrayList<>();
-    for (SendResult result : sendAll(connection, rows)) {
+    for (SendResult result : sendAll(rows)) {
       if (result.problem() == null) {
         started.add(result);
       } else if (result.permanent()) {
@@ -178,11 +176,7 @@ public final class StartDispatcher implements AutoCloseable {
             result.problem());
         StartTable.fail(connection, result.row(), result.problem());
       } else {
-        Duration delay =
-            result.problem().equals(HELD)
-                ? Duration.ofMillis(LONGEST_PAUSE_MS)
-                : retryDelay(result.row());
-        StartTable.postpone(connection, result.row(), result.problem(), delay);
+        StartTable.postpone(connection, result.row(), result.problem(), retryDelay(result.row()));
       }
     }
     if (!started.isEmpty()) {
@@ -193,46 +187,45 @@ public final class StartDispatcher implements AutoCloseable {
   }
 
   /** Sends the rows of each workflow in order, and those of different workflows in parallel. */
-  private List<SendResult> sendAll(Connection connection, List<StartTable.Row> rows)
-      throws SQLException {
-    boolean reconcilable =
-        rows.stream().anyMatch(row -> row.storedOptions() != null)
-            && SentStartTable.exists(connection);
-    // Runs at most once, and only for a batch with a signal.
-    FutureTask<Boolean> held = new FutureTask<>(() -> reconcilable && isAllHeld());
+  private List<SendResult> sendAll(List<StartTable.Row> rows) {
+    // Runs at most once, and only for a batch that reuses an ID.
+    FutureTask<Long> firstLostRun = new FutureTask<>(this::firstLostRun);
     List<Future<List<SendResult>>> sent =
         rows.stream()
             .sorted(Comparator.comparingLong(StartTable.Row::createdMs))
             .collect(Collectors.groupingBy(StartTable.Row::workflowId))
             .values()
             .stream()
-            .map(ofWorkflow -> senders.submit(() -> sendInOrder(ofWorkflow, held)))
+            .map(ofWorkflow -> senders.submit(() -> sendInOrder(ofWorkflow, firstLostRun)))
             .toList();
     return sent.stream().flatMap(each -> awaitResult(each).stream()).toList();
   }
 
-  private List<SendResult> sendInOrder(List<StartTable.Row> rows, FutureTask<Boolean> held) {
+  private List<SendResult> sendInOrder(List<StartTable.Row> rows, FutureTask<Long> firstLostRun) {
     List<SendResult> results = new ArrayList<>();
     String delay = null;
     for (StartTable.Row row : rows) {
-      SendResult result = delay == null ? send(row, held) : new SendResult(row, 0, delay, false);
+      SendResult result =
+          delay == null ? send(row, firstLostRun) : new SendResult(row, 0, delay, false);
       delay = result.permanent() ? null : result.problem();
       results.add(result);
     }
     return results;
   }
 
-  private boolean isAllHeld() {
+  /** Returns 0 unless a restored cluster holds all workflows. */
+  private long firstLostRun() {
     try {
-      return client.recovery().status().allHeld();
+      ClusterRecovery.Status status = client.recovery().status();
+      return status.allHeld() ? status.firstLostRun() : 0;
     } catch (RefusedException refused) {
       // A node of release 0.6.0 requires the reader role.
       if (Caller.isDenial(String.valueOf(refused.getMessage()))) {
-        return false;
+        return 0;
       }
       throw refused;
     } catch (UnsupportedOperationException customClient) {
-      return false;
+      return 0;
     }
   }
 
@@ -253,18 +246,18 @@ public final class StartDispatcher implements AutoCloseable {
     }
   }
 
-  private SendResult send(StartTable.Row row, FutureTask<Boolean> held) {
+  private SendResult send(StartTable.Row row, FutureTask<Long> firstLostRun) {
     try {
-      if (row.options().signal() != null) {
-        // It must not overtake the signals that the restore has lost.
-        held.run();
-        if (awaitResult(held)) {
-          return new SendResult(row, 0, HELD, false);
-        }
+      long leastRun = 0;
+      if (row.needsNewRun()) {
+        // A run that the restore has reopened would absorb it. Reconciliation checks lost runs for
+        // that.
+        firstLostRun.run();
+        leastRun = awaitResult(firstLostRun);
       }
       long run =
           client.start(row.type(), row.workflowId(), row.input(), row.options()).startedRun();
-      return new SendResult(row, run, null, false);
+      return new SendResult(row, Math.max(run, leastRun), null, false);
     } catch (RefusedException refused) {
       // For a start, UNKNOWN_WORKFLOW means that its queue does not exist.
       boolean isMissing =

@@ -45,6 +45,12 @@ final class StartTable {
     StartOptions options() {
       return StartTable.options(storedOptions, id);
     }
+
+    /** Whether the start asks for a new run, and leaves no trace if it finds an open one. */
+    boolean needsNewRun() {
+      StartOptions options = options();
+      return options.idReuse() != IdReuse.NEVER && options.signal() == null;
+    }
   }
 
   /** The stored form of the options, which later releases must still be able to read. */
@@ -165,7 +171,7 @@ final class StartTable {
     }
   }
 
-  /** Returns the IDs of the waiting starts that may have a signal, oldest first. */
+  /** Returns the IDs of the waiting starts that have options, oldest first. */
   static List<String> waitingWithOptions(Connection connection, StartOutbox.Filter filter)
       throws SQLException {
     try (PreparedStatement select =
@@ -182,11 +188,11 @@ final class StartTable {
     }
   }
 
-  /** Waits for the lock of a start. Returns null if the start has been sent. */
-  static @Nullable Row lock(Connection connection, String id) throws SQLException {
+  /** Returns a start, or null if it has been sent. */
+  static @Nullable Row find(Connection connection, String id) throws SQLException {
     try (PreparedStatement select =
         connection.prepareStatement(
-            "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE id = ? FOR UPDATE")) {
+            "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE id = ?")) {
       select.setString(1, id);
       try (ResultSet resultSet = select.executeQuery()) {
         return resultSet.next() ? row(resultSet) : null;

@@ -58,6 +58,10 @@ final class StepCommit implements AutoCloseable {
     }
   }
 
+  String lastRequestId() {
+    return guard.lastRequestId();
+  }
+
   String effectName() {
     return effectName;
   }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 final class StepPurge {
   private static final int PAGE_SIZE = 1_000;
   private static final long LATEST = 0;
-  private static final Set<RunStatus> RETRYABLE =
+  static final Set<RunStatus> RETRYABLE =
       Set.of(RunStatus.FAILED, RunStatus.TIMED_OUT, RunStatus.CANCELLED);
 
   /** How long a partitioned node may still attempt a step of a finished run. */

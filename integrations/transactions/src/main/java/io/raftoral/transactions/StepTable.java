@@ -26,6 +26,7 @@ final class StepTable {
   record Step(@Nullable String outcome) {}
 
   private static final int MAX_NAME_CHARS = 256;
+  private static final int MAX_REQUEST_ID_CHARS = 1024;
   private static final long MIGRATION_CHECK_NANOS = Duration.ofMinutes(1).toNanos();
 
   private volatile boolean migrated;
@@ -33,7 +34,7 @@ final class StepTable {
   /** Null at first: workflow code may create this object, and must not read a clock. */
   private volatile @Nullable Long nextCheckNanos;
 
-  /** Whether the optional column for names exists. Its absence is cached only briefly. */
+  /** Whether the columns of migration 4 exist. Their absence is cached only briefly. */
   private boolean storesNames(Connection connection) throws SQLException {
     Long dueNanos = nextCheckNanos;
     if (!migrated && (dueNanos == null || System.nanoTime() - dueNanos >= 0)) {
@@ -43,9 +44,12 @@ final class StepTable {
     return migrated;
   }
 
-  /** Encodes a name like a key, so that no database rejects it. */
-  private static String storedName(String name) {
-    return Texts.start(StepKey.encode(name), MAX_NAME_CHARS);
+  /** Encodes the name and the request ID like a key, so that no database rejects them. */
+  private static void bindNames(PreparedStatement statement, int index, StepCommit step)
+      throws SQLException {
+    statement.setString(index, Texts.start(StepKey.encode(step.effectName()), MAX_NAME_CHARS));
+    String requestId = StepKey.encode(step.lastRequestId());
+    statement.setString(index + 1, requestId.length() > MAX_REQUEST_ID_CHARS ? "" : requestId);
   }
 
   /** Inserts a key in the current transaction. Returns false if it is already committed. */
@@ -70,19 +74,19 @@ final class StepTable {
    *
    * @return false if the key is already committed; the transaction must then be rolled back
    */
-  boolean commit(Connection connection, String key, String name, String outcome)
+  boolean commit(Connection connection, String key, StepCommit step, String outcome)
       throws SQLException {
     boolean named = storesNames(connection);
     try (PreparedStatement insert =
         connection.prepareStatement(
             "INSERT INTO raftoral_steps (operation_key, outcome, recorded_ms"
-                + (named ? ", step_name) VALUES (?, ?, ?, ?)" : ") VALUES (?, ?, ?)")
+                + (named ? ", step_name, request_id) VALUES (?, ?, ?, ?, ?)" : ") VALUES (?, ?, ?)")
                 + "; COMMIT")) {
       insert.setString(1, key);
       insert.setString(2, outcome);
       insert.setLong(3, System.currentTimeMillis());
       if (named) {
-        insert.setString(4, storedName(name));
+        bindNames(insert, 4, step);
       }
       insert.execute();
       return true;
@@ -98,19 +102,19 @@ final class StepTable {
    * Records the outcome for the claimed key. Returns false if the claim is gone, because its
    * transaction has ended.
    */
-  boolean complete(Connection connection, String key, String name, String outcome)
+  boolean complete(Connection connection, String key, StepCommit step, String outcome)
       throws SQLException {
     boolean named = storesNames(connection);
     try (PreparedStatement update =
         connection.prepareStatement(
             "UPDATE raftoral_steps SET outcome = ?"
-                + (named ? ", step_name = ?" : "")
+                + (named ? ", step_name = ?, request_id = ?" : "")
                 + " WHERE operation_key = ?")) {
       update.setString(1, outcome);
       if (named) {
-        update.setString(2, storedName(name));
+        bindNames(update, 2, step);
       }
-      update.setString(named ? 3 : 2, key);
+      update.setString(named ? 4 : 2, key);
       return update.executeUpdate() == 1;
     }
   }

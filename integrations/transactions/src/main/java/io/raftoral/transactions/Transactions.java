@@ -362,7 +362,7 @@ public final class Transactions extends WorkflowStarts {
     T outcome = body.run(BodyConnection.ofStep(connection));
     String sealed = envelopes.seal(json("the outcome of " + name, type, outcome));
     commit.begin();
-    if (!steps.commit(connection, key, commit.effectName(), sealed)) {
+    if (!steps.commit(connection, key, commit, sealed)) {
       throw new KeyAlreadyCommitted();
     }
     return outcome;
@@ -389,7 +389,7 @@ public final class Transactions extends WorkflowStarts {
     }
     T outcome = body.run(BodyConnection.ofStep(connection));
     String json = json("the outcome of " + name, type, outcome);
-    if (!steps.complete(connection, key, commit.effectName(), envelopes.seal(json))) {
+    if (!steps.complete(connection, key, commit, envelopes.seal(json))) {
       throw new IllegalStateException(
           "the transaction of "
               + name

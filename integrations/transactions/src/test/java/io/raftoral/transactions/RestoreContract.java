@@ -31,6 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restores a cluster whose database has moved on, and reconciles the two. */
 @Timeout(120)
@@ -241,18 +243,44 @@ abstract class RestoreContract {
       until(() -> database.number("SELECT count(*) FROM raftoral_starts") == 0 && booked() == 21);
     }
     restore();
-    enqueueDeposits(7, 30);
-    try (var _ = transactions.dispatch(client)) {
-      until(
-          () -> database.number("SELECT count(*) FROM raftoral_starts WHERE problem IS NULL") == 0);
-      reconcileAndResume("w");
-    }
+    enqueueDeposits(7, 29);
+    drainOutbox();
+    // A dispatcher has sent this row, but not deleted it yet.
+    enqueueDeposits(30, 30);
+    database.execute("UPDATE raftoral_starts SET id = 'in-flight'");
+    client.signal("w", "book", "in-flight", "30");
+    transactions.reconcile(client);
+    signal("w", 31);
+    reconcileAndResume("w");
+
     assertThat(((ProtocolRecovery) client.recovery()).pendingMessages("w"))
         .map(message -> Integer.valueOf(message.getValue()))
-        .hasSize(30)
+        .hasSize(31)
         .isSorted();
-    assertThat(database.number("SELECT count(*) FROM raftoral_steps WHERE step_name = 'step'"))
+    assertThat(
+            database.number(
+                "SELECT count(*) FROM raftoral_steps JOIN raftoral_sent_starts ON request_id = id WHERE step_name = 'step'"))
         .isEqualTo(6);
+  }
+
+  /** This program also passes on release 0.6.0. */
+  @Test
+  void theOutboxDrainsDuringTheHold() {
+    open("w");
+    backUp();
+    failingChecks.set(Integer.MAX_VALUE);
+    dispatch(account, "w", StartOptions.DEFAULT.withSignal("book", 1));
+    restore();
+    failingChecks.set(0);
+
+    dispatch(account, "w", StartOptions.DEFAULT.withSignal("book", 10));
+    RecoveryReport report = transactions.reconcile(client);
+    dispatch(account, "w", StartOptions.DEFAULT.withSignal("book", 100));
+    client.recovery().resumeExcept(report.workflowIds());
+
+    signal("w", 0);
+    assertThat(client.handle("w", Integer.class).result()).isEqualTo(111);
+    assertThat(report.warnings()).noneMatch(warning -> warning.contains("signal"));
   }
 
   private void enqueueDeposits(int first, int last) {
@@ -265,7 +293,9 @@ abstract class RestoreContract {
 
   @Test
   void stepsAreReportedWithoutMigration4() {
-    database.execute("ALTER TABLE raftoral_steps DROP COLUMN step_name");
+    database.execute(
+        "ALTER TABLE raftoral_steps DROP COLUMN step_name",
+        "ALTER TABLE raftoral_steps DROP COLUMN request_id");
     open("w");
     backUp();
     deposit("w", 1, 1);
@@ -288,6 +318,25 @@ abstract class RestoreContract {
     restore();
     assertThat(reconcileAndResume("open-in-backup", "other-type", "started-twice").lostStarts())
         .hasSize(3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aPendingStartThatAHeldRunAbsorbsIsReported(boolean sentBeforeReconciliation) {
+    StartOptions reuse = StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED);
+    open("ended", "reopened");
+    client.terminate("ended", "done");
+    dispatch(account, "started-before", reuse);
+    backUp();
+    dispatch(account, "lost", reuse);
+    List.of("lost", "reopened").forEach(id -> client.terminate(id, "done"));
+    List.of("ended", "lost", "new", "reopened").forEach(id -> enqueue(account, id, reuse));
+    restore();
+    if (sentBeforeReconciliation) {
+      drainOutbox();
+    }
+
+    assertThat(reconcileAndResume("lost", "reopened").lostStarts()).hasSize(2);
   }
 
   @Test
@@ -421,6 +470,10 @@ abstract class RestoreContract {
 
   private void dispatch(WorkflowType<Integer, Integer> type, String id, StartOptions options) {
     enqueue(type, id, options);
+    drainOutbox();
+  }
+
+  private void drainOutbox() {
     StartDispatcher dispatcher = transactions.dispatch(client);
     try (dispatcher) {
       until(() -> database.number("SELECT count(*) FROM raftoral_starts") == 0);

@@ -10,7 +10,9 @@ import io.raftoral.workflow.wire.Request.ChangeRecovery.Kind;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Implements {@link ClusterRecovery} over the client protocol, and further steps for the CLI. */
@@ -62,6 +64,14 @@ public record ProtocolRecovery(Function<Request, Answer> sender) implements Clus
             page -> inbox(workflowId, page.getLast().getSequence()))
         .flatMap(List::stream)
         .toList();
+  }
+
+  /** Returns the sequence numbers of the pending messages, by request ID. */
+  public Map<String, Long> pendingSequences(String workflowId) {
+    return pendingMessages(workflowId).stream()
+        .collect(
+            Collectors.toMap(
+                InboxPage.Entry::getRequestId, InboxPage.Entry::getSequence, Math::min));
   }
 
   private List<InboxPage.Entry> inbox(String workflowId, long afterSequence) {
