@@ -4,13 +4,16 @@ import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 
 import io.raftoral.benchmarks.cluster.OutageCluster;
 import io.raftoral.benchmarks.cluster.OutageCluster.Step;
+import io.raftoral.benchmarks.command.SlowNodeScenarios.Scenario;
 import io.raftoral.benchmarks.load.PrivateNetwork;
 import io.raftoral.workflow.Owners;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +28,8 @@ import picocli.CommandLine.TypeConversionException;
     description = {
       "Measure outages: kill, freeze or partition one of three processes, and time how long its workflows and the"
           + " other nodes' workflows take to resume.",
-      "Partitions require Linux and permission to create network namespaces."
+      "With --slow-nodes, make one node slow or half broken instead; exits with 1 if a requirement is not met.",
+      "Partitions require Linux and permission to create network namespaces. --slow-nodes also needs cgroups and a C compiler."
     })
 final class OutagesCommand extends MeasuringCommand {
   private static final long NANOS_PER_MS = TimeUnit.MILLISECONDS.toNanos(1);
@@ -87,8 +91,26 @@ final class OutagesCommand extends MeasuringCommand {
           "Which nodes own and execute workflows: every-node or leader (default: ${DEFAULT-VALUE}).")
   private String owners = "";
 
+  @Option(
+      names = "--slow-nodes",
+      arity = "0..*",
+      split = ",",
+      paramLabel = "SCENARIO",
+      description = "Run these scenarios, or all if none is given: ${COMPLETION-CANDIDATES}.")
+  private @Nullable List<Scenario> scenarios;
+
+  @Option(
+      names = "--saturation-seconds",
+      defaultValue = "600",
+      description = "Length of the saturation scenario (default: ${DEFAULT-VALUE}).")
+  private int saturationSeconds;
+
   @Override
   int run() throws IOException, InterruptedException {
+    if (scenarios != null) {
+      return runSlowNodes(
+          scenarios.isEmpty() ? EnumSet.allOf(Scenario.class) : EnumSet.copyOf(scenarios));
+    }
     checkRange("--times", times, 1, 1_000);
     printTitle(
         "Milliseconds until workflows take their next step, three processes, %d outages of each kind"
@@ -104,6 +126,22 @@ final class OutagesCommand extends MeasuringCommand {
       }
     }
     return 0;
+  }
+
+  private int runSlowNodes(Set<Scenario> selected) throws IOException, InterruptedException {
+    checkRange("--saturation-seconds", saturationSeconds, 1, 3_600);
+    if (!Owners.of(owners).equals(Owners.EVERY_NODE)) {
+      throw usage("--slow-nodes supports only --owners every-node");
+    }
+    printTitle(
+        "One slow node of three, %d calls per second. p50: all callers. p90: callers on the other nodes, from 10 s on"
+            .formatted(SlowNodeScenarios.CALLS_PER_SECOND));
+    try (PrivateNetwork network = PrivateNetwork.of(OutageCluster.NODES)) {
+      List<String> violations =
+          new SlowNodeScenarios(this, freshDirectory(), network, saturationSeconds).run(selected);
+      violations.forEach(violation -> print("FAILED " + violation));
+      return violations.isEmpty() ? 0 : 1;
+    }
   }
 
   private @Nullable PrivateNetwork network() {

@@ -1,19 +1,15 @@
 package io.raftoral.benchmarks.compare;
 
 import io.raftoral.benchmarks.compare.Trial.UnavailableException;
+import io.raftoral.benchmarks.load.AssignmentMap;
 import io.raftoral.benchmarks.load.Assignments;
 import io.raftoral.benchmarks.load.Await;
 import io.raftoral.benchmarks.load.ClosedLoop;
 import io.raftoral.benchmarks.load.FreePorts;
-import io.raftoral.benchmarks.load.HeapValues;
 import io.raftoral.benchmarks.load.Workload;
 import io.raftoral.server.RaftClient;
 import io.raftoral.server.RaftServer;
 import io.raftoral.server.RaftServerBuilder.LogStorageType;
-import io.raftoral.server.RaftStateMachine;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -119,31 +115,5 @@ final class RaftServerTrial implements Workload {
       client.close();
     }
     servers.forEach(RaftServer::close);
-  }
-
-  /** The same map as the other systems replicate. A command returns its own number. */
-  private static final class AssignmentMap implements RaftStateMachine {
-    private final HeapValues values = new HeapValues();
-
-    @Override
-    public byte[] apply(byte[] command) {
-      values.assign(command);
-      return ByteBuffer.allocate(Long.BYTES).putLong(Assignments.number(command)).array();
-    }
-
-    @Override
-    public byte[] query(byte[] key) {
-      return values.get(Assignments.key(key));
-    }
-
-    @Override
-    public void writeSnapshot(OutputStream out) throws IOException {
-      values.writeTo(out);
-    }
-
-    @Override
-    public void restore(InputStream in) throws IOException {
-      values.readFrom(in);
-    }
   }
 }

@@ -2,13 +2,21 @@ package io.raftoral.benchmarks.load;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
-/** Simulates hosts with Linux network namespaces, connected by a router that can drop packets. */
+/**
+ * Simulates hosts with Linux network namespaces, connected by a router that can drop or delay
+ * packets.
+ */
 public final class PrivateNetwork implements AutoCloseable {
   private final String prefix;
   private final int hosts;
+  private final Map<Integer, InjectedDelay> delays = new HashMap<>();
+  private final List<ChildProcess> delayProcesses = new ArrayList<>();
 
   private PrivateNetwork(String prefix, int hosts) {
     this.prefix = prefix;
@@ -91,6 +99,46 @@ public final class PrivateNetwork implements AutoCloseable {
         "blackhole");
   }
 
+  /**
+   * Delays each packet from or to a host. A packet between two delayed hosts is delayed only once.
+   *
+   * @param directory for the files of the {@link InjectedDelay}
+   */
+  public void delayLinks(int host, int oneWayMs, Path directory)
+      throws IOException, InterruptedException {
+    String device = "delay" + host;
+    InjectedDelay delay = delays.get(host);
+    if (delay == null) {
+      delay = new InjectedDelay(directory);
+      delays.put(host, delay);
+      delayProcesses.add(
+          ChildProcess.start(
+              device, directory, new ProcessBuilder(wrap(0, delay.packetCommand(device)))));
+      delayProcesses.getLast().awaitOutput("ready");
+      // Packets return from the device with their original source, and then take the normal route.
+      ip(
+          "netns",
+          "exec",
+          prefix + 0,
+          "sh",
+          "-c",
+          "echo 0 | tee /proc/sys/net/ipv4/conf/*/rp_filter");
+      onRouter("link set " + device + " up");
+      onRouter("rule add priority 100 iif " + device + " lookup main");
+      onRouter("route add default dev " + device + " table " + host);
+    }
+    delay.set(oneWayMs);
+    onRouter("rule flush table " + host);
+    if (oneWayMs > 0) {
+      onRouter("rule add priority 200 from " + address(host) + " lookup " + host);
+      onRouter("rule add priority 200 to " + address(host) + " lookup " + host);
+    }
+  }
+
+  private void onRouter(String arguments) throws IOException {
+    ip(("-n " + prefix + "0 " + arguments).split(" ", -1));
+  }
+
   private static void ip(String... arguments) throws IOException {
     List<String> command = new ArrayList<>(List.of("ip"));
     command.addAll(List.of(arguments));
@@ -105,6 +153,7 @@ public final class PrivateNetwork implements AutoCloseable {
   /** Deletes the namespaces. Their processes must have exited. */
   @Override
   public void close() throws IOException {
+    delayProcesses.forEach(ChildProcess::close);
     for (int host = 0; host <= hosts; host++) {
       try {
         ip("netns", "delete", prefix + host);
