@@ -1,6 +1,5 @@
 package io.raftoral.benchmarks.cluster;
 
-import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.benchmarks.cluster.ServiceCluster.Ending;
 import io.raftoral.benchmarks.cluster.ServiceCluster.Kind;
 import io.raftoral.benchmarks.cluster.ServiceCluster.Status;
@@ -11,6 +10,7 @@ import io.raftoral.benchmarks.load.SampleOrders;
 import io.raftoral.server.RaftServer;
 import io.raftoral.server.RaftServerStatus;
 import io.raftoral.workflow.EffectContext;
+import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.NodeHealth;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowFailedException;
@@ -118,9 +118,17 @@ public final class ServiceNode {
 
   private static Status status(RaftoralNode node) {
     NodeHealth health = node.health();
-List<ImpairedNode> impaired = node.client().impairedNodes();
+    List<ImpairedNode> impaired = node.client().impairedNodes();
     return new Status(
-        node.name(), System.nanoTime(), health.leads(), health.available(), impaired.stream().map(ImpairedNode::node).toList(), impaired.stream().filter(each -> !each.state().equals("suspect")).map(ImpairedNode::node).toList());
+        node.name(),
+        System.nanoTime(),
+        health.leads(),
+        health.available(),
+        impaired.stream().map(ImpairedNode::node).toList(),
+        impaired.stream()
+            .filter(each -> !each.state().equals("suspect"))
+            .map(ImpairedNode::node)
+            .toList());
   }
 
   private static Object respond(RaftServer server, Verb verb, String argument) {

@@ -1,7 +1,6 @@
 package io.raftoral.benchmarks.command;
 
 import static io.raftoral.benchmarks.cluster.ServiceCluster.NODES;
-import static io.raftoral.benchmarks.command.ResultRow.HUNDREDTHS;
 import static io.raftoral.benchmarks.command.ResultRow.TENTHS;
 import static io.raftoral.benchmarks.command.ResultRow.WHOLE;
 import static io.raftoral.benchmarks.load.OpenLoop.percentileMs;
@@ -67,7 +66,8 @@ final class SlowNodeScenarios {
     LEADER_DISK_HUNG,
     FOLLOWER_DISK_HUNG,
     FOLLOWER_CUT_OFF,
-    IDLE, DATABASE,
+    IDLE,
+    DATABASE,
     ROLLING_RESTART,
     REGIONS,
     DEFAULTS,
@@ -124,12 +124,7 @@ final class SlowNodeScenarios {
       throws IOException, InterruptedException {
     output.progress("warming up a new cluster");
     try (ServiceCluster cluster = new ServiceCluster(directory, kind, network)) {
-      var _ =
-          throughput(
-              cluster,
-              WARM_UP_CALLERS,
-              0,
-              WARM_UP_SECONDS);
+      var _ = throughput(cluster, WARM_UP_CALLERS, 0, WARM_UP_SECONDS);
       for (Scenario scenario : scenarios) {
         output.progress(scenario.toString());
         if (scenario == Scenario.IDLE) {
@@ -400,7 +395,8 @@ final class SlowNodeScenarios {
     String name = "p" + percentile;
     double healthyMs = percentileMs(before, percentile);
     double faultMs = percentileMs(during, percentile);
-    row.add("healthy " + name, "healthy_" + name + "_ms", TENTHS, healthyMs).add(name + " ms", name + "_ms", TENTHS, faultMs);
+    row.add("healthy " + name, "healthy_" + name + "_ms", TENTHS, healthyMs)
+        .add(name + " ms", name + "_ms", TENTHS, faultMs);
   }
 
   private static void addSeconds(ResultRow row, String event, OptionalDouble seconds) {

@@ -162,6 +162,28 @@ class RetryElsewhereTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  void anOutageForAllStopsMovingSlots(long seed) {
+    fails = _ -> true;
+    start(seed).place(30);
+    long changes = tableChanges();
+    place(ORDERS / 2);
+
+    assertThat(failedOrders()).isEqualTo(ids.size());
+    assertThat(tableChanges()).isEqualTo(changes);
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aSecondFailureMovesAlthoughOtherCallsSucceed(long seed) {
+    fails = call -> isOnSickNode(call) && call.workflowId().hashCode() % 3 == 0;
+    start(seed).place(ORDERS);
+
+    assertThat(failedOrders()).isZero();
+    assertThat(retries()).anyMatch(call -> call.attempt() == 2 && isOnSickNode(call));
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
   void nothingMovesUntilEveryMemberHasTheSwitch(long seed) {
     nodesWithSwitch = 2;
     start(seed).place(20);
