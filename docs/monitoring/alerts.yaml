@@ -38,6 +38,14 @@ groups:
           summary: "{{ $labels.node }} of {{ $labels.cluster }} reports warnings"
           action: "raftoral cluster status shows the warnings and what to do."
 
+      - alert: RaftoralNodeImpaired
+        expr: max by (cluster, node, cause) (raftoral_node_impaired{cause!="operator"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} of {{ $labels.cluster }} is slow or failing, unlike its peers: {{ $labels.cause }}"
+          action: "raftoral cluster status says what to check. raftoral cluster drain moves the node's work away meanwhile."
+
       - alert: RaftoralNodeIdle
         # If the leader owns all workflows, only one node has a share.
         expr: raftoral_owners_share == 0 and on (cluster) count by (cluster) (raftoral_owners_share > 0) > 1

@@ -296,6 +296,18 @@ tests:
           - {labels: '{node="n1"}', value: 1}
       - {expr: 'ALERTS{alertname="RaftoralReplayCheckFailed"}', eval_time: 30m, exp_samples: []}
 
+  - name: a slow node alerts with its cause, and a drained one does not
+    interval: 1m
+    input_series:
+      - {series: 'raftoral_node_impaired{cluster="c", node="n1", cause="operator"}', values: "1+0x20"}
+      - {series: 'raftoral_node_impaired{cluster="c", node="n3", cause="disk"}', values: "0 1 0 0 1+0x16"}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="RaftoralNodeImpaired", alertstate="firing"}', eval_time: 3m, exp_samples: []}
+      - expr: count by (node, cause) (ALERTS{alertname="RaftoralNodeImpaired", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{node="n3", cause="disk"}', value: 1}
+
   - name: a quarantined run is reported until it is released
     interval: 1m
     input_series:

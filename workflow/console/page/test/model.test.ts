@@ -43,6 +43,8 @@ describe('Summaries', () => {
     assert.equal(healthOf(sound, null), 'looking');
     assert.equal(healthOf(sound, { ...runs, index: { ready: false, indexed: 1 } }), 'looking');
     assert.equal(healthOf(sound, runs), 'fine');
+    const slow = { node: nodes[0]!.node, state: 'suspect', cause: 'disk', message: 'check its disk' };
+    assert.equal(healthOf({ ...sound, impaired: [slow] }, runs), 'bad');
     assert.equal(healthOf(sound, { ...runs, failedLately: 1 }), 'bad');
     assert.equal(healthOf({ ...sound, leader: null }, null), 'bad');
     assert.equal(healthOf({ ...rest, nodes }, runs), 'bad');

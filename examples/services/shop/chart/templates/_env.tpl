@@ -21,6 +21,9 @@
 {{- if $values.restore.from }}
 - { name: RAFTORAL_KUBERNETES_RESTOREREQUEST, value: {{ include "shop.restoreRequest" .root | quote }} }
 {{- end }}
+{{- if $values.nodes.avoidSlowNodes }}
+- { name: RAFTORAL_AVOIDSLOWNODES, value: "true" }
+{{- end }}
 - { name: RAFTORAL_DATADIR, value: /data }
 {{- /* A build that cannot replay the open runs stays unready, which stops the rollout. */}}
 - { name: RAFTORAL_REPLAYCHECK, value: enforce }

@@ -6,7 +6,7 @@ import { useLoad } from '../api/load';
 import type { Activity, Cluster, Node, QueueList, Statistics, Status, TaskList } from '../api/types';
 import { withSecond } from '../model/activity';
 import { STUCK_SECONDS } from '../model/filter';
-import { healthOf, unservedTasks } from '../model/health';
+import { healthOf, nodeWarnings, unservedTasks } from '../model/health';
 import { briefError, bytes, count, counted } from '../model/text';
 import { duration } from '../model/time';
 import { address } from '../router';
@@ -64,7 +64,7 @@ export function Overview(): JSX.Element {
 /** Shows whether the cluster needs attention. */
 function Health({ cluster, statistics }: { cluster: Cluster; statistics: Statistics | null }): JSX.Element {
   const away = cluster.nodes.filter(node => !node.reachable);
-  const warnings = cluster.nodes.flatMap(node => node.warnings.map(text => ({ node: node.node, text })));
+  const warnings = nodeWarnings(cluster);
   const blocked = cluster.nodes.filter(node => node.blockedRuns > 0);
   const stuck = statistics?.oldestStuck ?? null;
   const failed = statistics?.failedLately ?? 0;

@@ -21,6 +21,8 @@ import io.raftoral.raft.log.InFlights;
  */
 final class Progress {
 
+  private static final int MAX_PROBES_WITH_ENTRIES = 16;
+
   private final RaftConfig config;
   private final RaftInvariantViolation.Place violations;
   private final InFlights inFlights = new InFlights();
@@ -32,6 +34,7 @@ final class Progress {
   private boolean recentlyActive;
   private boolean paused;
   private long confirmedRound;
+  private int unansweredProbes;
 
   /**
    * Creates the progress of a member that is assumed to have all entries before {@code next}.
@@ -91,6 +94,7 @@ final class Progress {
 
   private void enter(Status.Replication newState) {
     state = newState;
+    unansweredProbes = 0;
     paused = false;
     pendingSnapshot = 0;
     inFlights.reset();
@@ -114,6 +118,9 @@ final class Progress {
       }
       case PROBE -> {
         if (entries > 0) {
+          unansweredProbes++;
+        }
+        if (entries > 0 || !acceptsEntries()) {
           paused = true;
         }
       }
@@ -166,6 +173,7 @@ final class Progress {
       return false;
     }
     next = Math.max(Math.min(rejected, hint + 1), match + 1);
+    unansweredProbes = 0;
     sentCommit = Math.min(sentCommit, next - 1);
     paused = false;
     return true;
@@ -183,6 +191,16 @@ final class Progress {
   boolean isWindowFull() {
     return inFlights.count() == config.maxInFlightMessages()
         || (config.maxInFlightBytes() != 0 && inFlights.bytes() >= config.maxInFlightBytes());
+  }
+
+  /**
+   * Whether the next append may carry entries. A member whose disk hangs responds to heartbeats but
+   * not to appends, and would otherwise get the same entries again after every heartbeat.
+   */
+  boolean acceptsEntries() {
+    return state == Status.Replication.REPLICATE
+        ? !isWindowFull()
+        : unansweredProbes < MAX_PROBES_WITH_ENTRIES;
   }
 
   /** Whether flow control holds appends back. */

@@ -114,7 +114,7 @@ final class Replication {
     List<Entry> entries = List.of();
     // With a full window, send only an empty append. If all in-flight appends were lost, its
     // response frees the window.
-    if (progress.state() != Status.Replication.REPLICATE || !progress.isWindowFull()) {
+    if (progress.acceptsEntries()) {
       try {
         long limitBytes = core.config().maxSizePerMessageBytes();
         entries = core.log().entries(progress.next(), core.log().lastIndex() + 1, limitBytes);

@@ -41,6 +41,22 @@ class ProgressTest {
   }
 
   @Test
+  void aMemberThatAnswersOnlyHeartbeatsSoonGetsEmptyProbes() {
+    Progress progress = progress(5);
+    int sent = 0;
+    for (int heartbeat = 0; heartbeat < 100; heartbeat++) {
+      progress.resume();
+      int entries = progress.acceptsEntries() ? 1 : 0;
+      progress.sentEntries(entries, entries);
+      sent += entries;
+      assertThat(progress.isPaused()).isTrue();
+    }
+    assertThat(sent).isEqualTo(16);
+    assertThat(progress.maybeDecrease(4, 2)).isTrue();
+    assertThat(progress.acceptsEntries()).isTrue();
+  }
+
+  @Test
   void replicatingRunsAheadWithinTheWindow() {
     Progress progress = replicating(4);
     progress.sentEntries(3, 30);

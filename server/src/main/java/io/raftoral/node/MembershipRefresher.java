@@ -118,10 +118,12 @@ public final class MembershipRefresher {
 
   private synchronized void update(Roster roster) {
     if (roster.revision() > members.roster().revision()) {
-      log.info(
-          "Node {}: the members of the cluster are now {}",
-          members.self().name(),
-          describe(roster));
+      if (!describe(roster).equals(describe(members.replicatedRoster()))) {
+        log.info(
+            "Node {}: the members of the cluster are now {}",
+            members.self().name(),
+            describe(roster));
+      }
       members.update(roster);
       node.updatePeers(members.peers());
     }

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Places orders at a steady rate through random nodes, once the processes are old enough to be
- * judged, under {@link SlowNodeRules}. Every seventh seed leaves {@code avoidSlowNodes} off. If one
+ * judged, under {@link SlowNodeRules}. Every twelfth seed leaves {@code avoidSlowNodes} off. If one
  * node is sick, a second workflow type can run only there.
  */
 public final class SlowNodeWorkload implements EngineWorkload {
@@ -73,7 +73,7 @@ public final class SlowNodeWorkload implements EngineWorkload {
     this.reference = reference;
     this.threads = threads;
     random = world.random("slow");
-    enabled = plan.seed() % 7 != 0;
+    enabled = plan.seed() % 12 != 0;
     everyNode = plan.workload().owners() != SimPlan.OwnerPolicy.LEADER;
     rules = new SlowNodeRules(cluster, plan, enabled);
     movesAreGraceful =

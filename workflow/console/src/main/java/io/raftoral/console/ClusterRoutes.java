@@ -10,6 +10,7 @@ import io.raftoral.transport.http.HttpAnswer;
 import io.raftoral.workflow.BuildStatus;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ConsoleProvider;
+import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -116,7 +117,7 @@ final class ClusterRoutes {
         status.nodes().stream()
             .map(each -> each.node() + "=" + each.address())
             .collect(Collectors.joining(","));
-    return ClusterView.of(status);
+    return ClusterView.of(status, client.impairedNodes());
   }
 
   /** Counts of runs. */
@@ -165,7 +166,12 @@ final class ClusterRoutes {
   }
 
   /** The status of the cluster and its nodes. */
-  record ClusterView(String cluster, @Nullable String leader, long term, List<Node> nodes) {
+  record ClusterView(
+      String cluster,
+      @Nullable String leader,
+      long term,
+      List<Node> nodes,
+      List<ImpairedNode> impaired) {
 
     private static final Pattern LOOPBACK = Pattern.compile("localhost:|127\\.|\\[::1]");
 
@@ -194,7 +200,7 @@ final class ClusterRoutes {
         @Nullable BuildStatus build,
         List<String> warnings) {}
 
-    static ClusterView of(ClusterStatus status) {
+    static ClusterView of(ClusterStatus status, List<ImpairedNode> impaired) {
       long maxCommitIndex =
           status.nodes().stream().mapToLong(NodeStatus::commitIndex).max().orElse(0);
       // An old leader may not know yet that it was deposed.
@@ -208,7 +214,8 @@ final class ClusterRoutes {
           status.cluster(),
           leader,
           status.nodes().stream().mapToLong(NodeStatus::term).max().orElse(0),
-          status.nodes().stream().map(node -> node(node, maxCommitIndex)).toList());
+          status.nodes().stream().map(node -> node(node, maxCommitIndex)).toList(),
+          impaired);
     }
 
     /**

@@ -1451,6 +1451,17 @@ components:
         leader: {type: [string, "null"]}
         term: {type: integer, format: int64}
         nodes: {type: array, items: {$ref: "#/components/schemas/Node"}}
+        impaired:
+          type: array
+          description: "The running nodes that are slow, failing or drained"
+          items:
+            type: object
+            required: [node, state, cause, message]
+            properties:
+              node: {type: string}
+              state: {type: string, description: "`suspect`, `aside`, `probation` or `drained`"}
+              cause: {type: string, description: "`disk`, `latency`, `effects`, `replication` or `operator`"}
+              message: {type: string}
 
     Node:
       type: object

@@ -158,7 +158,7 @@ class HealthTest {
             });
   }
 
-  private static Health healthWith(NodeProblem.Severity severity) {
+  private static RaftoralNode nodeWith(String kind, NodeProblem.Severity severity) {
     NodeHealth health =
         new NodeHealth(
             null,
@@ -171,14 +171,25 @@ class HealthTest {
             0,
             0,
             0,
-            List.of(new NodeProblem("kind", severity, "what to do")));
-    RaftoralNode node =
-        (RaftoralNode)
-            Proxy.newProxyInstance(
-                HealthTest.class.getClassLoader(),
-                new Class<?>[] {RaftoralNode.class},
-                (_, _, _) -> health);
-    return Objects.requireNonNull(new RaftoralHealthIndicator(node).health());
+            List.of(new NodeProblem(kind, severity, "what to do")));
+    return (RaftoralNode)
+        Proxy.newProxyInstance(
+            HealthTest.class.getClassLoader(),
+            new Class<?>[] {RaftoralNode.class},
+            (_, _, _) -> health);
+  }
+
+  private static Health healthWith(NodeProblem.Severity severity) {
+    return Objects.requireNonNull(new RaftoralHealthIndicator(nodeWith("kind", severity)).health());
+  }
+
+  @Test
+  void notServingIsTheOnlyProblemThatEndsReadinessAndItLeavesLivenessAlone() {
+    NodeProbes probes = new NodeProbes(nodeWith("not-serving", NodeProblem.Severity.UNAVAILABLE));
+    assertThat(probes.isReady(0)).isFalse();
+    assertThat(probes.hasFailed()).isFalse();
+    assertThat(new NodeProbes(nodeWith("safe-mode", NodeProblem.Severity.UNAVAILABLE)).isReady(0))
+        .isTrue();
   }
 
   @Test

@@ -61,7 +61,9 @@ final class SimProcess implements DriverHost, Transport, SimRuntime.Host {
     this.random = world.random("process." + node.id + "." + incarnation);
     this.log = node.disk.open();
     this.stallChance =
-        cluster.engines() == null || cluster.plan().profile() == Profile.OPERATIONS
+        cluster.engines() == null
+                || cluster.plan().profile() == Profile.OPERATIONS
+                || cluster.plan().profile() == Profile.SLOW
             ? 0
             : world.random("stalls." + node.id + "." + incarnation).pick(0.0, 0.0, 0.01, 0.1);
     this.driver = new RaftDriver(cluster.configs().driver(node.id), log, this, this);

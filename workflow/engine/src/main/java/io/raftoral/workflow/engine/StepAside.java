@@ -21,6 +21,7 @@ final class StepAside {
   private static final Logger LOG = QueuedLog.of(StepAside.class);
   private static final long HANDOFF_MS = 1_500;
   private static final long AT_MOST_ONCE_MS = 10_000;
+  private static final long GIVE_UP_MS = 20_000;
   private static final long RETRY_MS = 60_000;
 
   private enum Phase {
@@ -78,7 +79,10 @@ final class StepAside {
         yield wanted ? Phase.PREPARING : Phase.IDLE;
       }
       case PREPARING -> wanted ? transferIfReady(successor, elapsedMs) : resume(Phase.IDLE);
-      case TRANSFERRING -> proposer.isLeader(term) ? Phase.TRANSFERRING : resume(Phase.BACKING_OFF);
+      case TRANSFERRING ->
+          proposer.isLeader(term) && elapsedMs < GIVE_UP_MS
+              ? Phase.TRANSFERRING
+              : resume(Phase.BACKING_OFF);
       case BACKING_OFF -> isAvoided() && elapsedMs < RETRY_MS ? Phase.BACKING_OFF : Phase.IDLE;
     };
   }
@@ -89,7 +93,7 @@ final class StepAside {
             ? runs.pauseAtMostOnce()
             : !ownership.ownsAnyWorkflows() || elapsedMs >= HANDOFF_MS;
     if (ready) {
-      LOG.info("Node {} is drained or set aside, and transfers leadership", name);
+      LOG.info("Node {} steps aside, and transfers leadership", name);
       term = proposer.leaderTerm();
       transfer.accept(successor);
       return Phase.TRANSFERRING;

@@ -39,6 +39,7 @@ public final class SharedSettings {
     settings.put("maxPayloadBytes", node.limits().maxPayloadBytes());
     settings.put("maxJournal", node.limits().maxJournal());
     settings.put("owners", node.owners());
+    settings.put("avoidSlowNodes", node.avoidSlowNodes());
     settings.put("exporters", new TreeSet<>(node.exporters().keySet()));
     settings.put("retention", Objects.toString(node.retention(), "forever"));
     settings.put(

@@ -146,8 +146,8 @@ final class Outliers {
     if (history.slowResponses.raised) {
       return new Finding(
           LATENCY,
-          "it responds "
-              + history.slowDelayMs
+          "it responds at least "
+              + roughly(history.slowDelayMs)
               + " ms later than usual, unlike its peers: check its network, CPU limit and GC pauses",
           true);
     }
@@ -159,7 +159,9 @@ final class Outliers {
               + " fails or hangs only on this node: check its access to the service that the effect calls",
           true);
     }
-    if (report.getCutOffMs() >= OUT_OF_DATE_MS) {
+    // A node stalls before it notices that it has lost the leader.
+    if (report.getCutOffMs() > 0
+        && Math.max(report.getCutOffMs(), report.getStalledMs()) >= OUT_OF_DATE_MS) {
       return new Finding(
           REPLICATION,
           "it cannot reach the leader, although its peers can: check the network between them",
@@ -176,12 +178,17 @@ final class Outliers {
         : null;
   }
 
+  /** Rounds down to one significant digit, so that all nodes usually report the same message. */
+  private static long roughly(long ms) {
+    return ms < 10 ? ms : 10 * roughly(ms / 10);
+  }
+
   private static Finding slowDisk(History history) {
     return new Finding(
         DISK,
         "its log syncs take "
-            + history.slowSyncMs
-            + " ms, over four times as long as on its peers: check its disk",
+            + roughly(history.slowSyncMs)
+            + " ms or more, over four times as long as on its peers: check its disk",
         history.unmaskedDisk.raised);
   }
 

@@ -189,7 +189,10 @@ public final class SlowNodes {
     }
     for (ImpairedNode old : before) {
       if (now.stream().noneMatch(node -> node.node().equals(old.node()))) {
-        LOG.info("Node {} is no longer reported as impaired", old.node());
+        LOG.info(
+            "Node {} is no longer {}",
+            old.node(),
+            old.state().equals("drained") ? "drained" : "reported as impaired");
       }
     }
   }

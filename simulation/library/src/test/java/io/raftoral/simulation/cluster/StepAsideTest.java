@@ -1,0 +1,87 @@
+package io.raftoral.simulation.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.proto.Roster;
+import io.raftoral.simulation.workflow.SimRuntime;
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowType;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Drains a leader that owns all workflows. Each run has one at-most-once effect of a given length.
+ */
+class StepAsideTest {
+  private static final WorkflowType<Long, String> CHARGE =
+      WorkflowType.of(
+              "charge",
+              1,
+              Long.class,
+              String.class,
+              (context, ms) ->
+                  context
+                      .sideEffect(
+                          "charge",
+                          String.class,
+                          call -> {
+                            Objects.requireNonNull(SimRuntime.ofEffect()).sleep(ms * 1_000_000);
+                            return call.node();
+                          })
+                      .withDelivery(Delivery.AT_MOST_ONCE)
+                      .call())
+          .withEdition(2);
+
+  private final RestorableCluster cluster = new RestorableCluster(1, false, CHARGE).start();
+  private final int drained = cluster.leader();
+
+  @BeforeEach
+  void startProbes() {
+    IntStream.rangeClosed(1, 3).forEach(node -> cluster.engine(node).startProbes());
+    cluster.run(2_000);
+  }
+
+  private void drain() {
+    Roster roster =
+        Roster.NONE.with(
+            new Roster.Node(drained, "n" + drained, "", Roster.Standing.VOTER).withDrained(true));
+    cluster.engine(drained).ownership().slowNodes().setRoster(roster);
+  }
+
+  private RunStatus status(String id) {
+    return Objects.requireNonNull(cluster.engine(cluster.leader()).views().describe(id))
+        .summary()
+        .status();
+  }
+
+  @Test
+  void aLongEffectPostponesTheTransferAndOthersResumeMeanwhile() {
+    cluster.client.start(CHARGE, "long", 20_000L);
+    cluster.run(1_000);
+    drain();
+    cluster.run(1_000);
+    cluster.client.start(CHARGE, "short", 1L);
+    cluster.run(5_000);
+    assertThat(status("short")).isEqualTo(RunStatus.RUNNING);
+    cluster.run(7_000);
+    assertThat(status("short")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.leader()).isEqualTo(drained);
+    cluster.run(52_000);
+    assertThat(status("long")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.leader()).isNotEqualTo(drained);
+  }
+
+  @Test
+  void effectsResumeIfTheChosenSuccessorHasJustDied() {
+    cluster.control.kill((int) cluster.engine(drained).ownership().slowNodes().successor());
+    drain();
+    cluster.run(5_000);
+    cluster.client.start(CHARGE, "short", 1L);
+    cluster.run(3_000);
+    assertThat(status("short")).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.leader()).isNotEqualTo(drained);
+  }
+}
