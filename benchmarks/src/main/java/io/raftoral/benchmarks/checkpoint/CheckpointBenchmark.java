@@ -48,6 +48,7 @@ import org.openjdk.jmh.infra.ThreadParams;
       "-Djdk.trackAllThreads=false",
       "-Djmh.executor=VIRTUAL",
       "-Dslf4j.internal.verbosity=ERROR",
+      "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
     })
 public class CheckpointBenchmark {
   /** Assignments that a workflow has in flight before it waits for their commit. */
