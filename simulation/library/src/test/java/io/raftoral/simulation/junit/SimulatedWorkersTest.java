@@ -339,6 +339,22 @@ class SimulatedWorkersTest {
   }
 
   @Test
+  void anOverloadedWorkerCompletesEveryTaskInItsFirstAttempt() {
+    // The backlog lasts longer than both a lease and the timeout of an attempt.
+    var type =
+        open(
+            (context, title) ->
+                context.task(RENDER, title).withTimeout(Duration.ofSeconds(1)).call());
+    var _ = startWorker(Duration.ofMillis(500), 2);
+    List<String> ids = IntStream.range(0, 40).mapToObj(i -> "w" + i).toList();
+    var runs = ids.stream().map(id -> cluster.start(type, id, id)).toList();
+    assertThat(taskEvents).hasSizeLessThan(ids.size() / 2);
+
+    runs.forEach(run -> assertThat(run.result()).isEqualTo(run.id() + "1"));
+    assertThat(taskEvents).containsExactlyInAnyOrderElementsOf(ids);
+  }
+
+  @Test
   void aSequentialTaskWaitsForNoTimer() {
     builder.owners(Owners.LEADER);
     var type =

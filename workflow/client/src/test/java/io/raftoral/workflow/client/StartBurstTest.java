@@ -41,6 +41,12 @@ class StartBurstTest implements RequestChannel {
         new Request.Start("type", 1, "w" + number, new byte[] {'1'}), Deadline.afterMs(timeoutMs));
   }
 
+  private boolean isRefusedEarly() {
+    Deadline deadline = Deadline.afterMs(200);
+    assertThatThrownBy(() -> start(-1, 200)).isInstanceOf(RefusedException.class);
+    return !deadline.isOver();
+  }
+
   @Test
   void aStartWaitsForItsTurnOrIsRefusedWithoutBeingSent() throws InterruptedException {
     List<CompletableFuture<Answer>> starts =
@@ -55,6 +61,10 @@ class StartBurstTest implements RequestChannel {
     assertThatThrownBy(() -> start(-1, 1))
         .isInstanceOf(RefusedException.class)
         .hasMessageContaining("1000 other starts in flight");
+
+    // It is refused before its deadline, since it would time out in flight. A busy machine can
+    // delay a refusal, but never advance one.
+    assertThat(IntStream.range(0, 200).anyMatch(i -> isRefusedEarly())).isTrue();
 
     response.complete(ClientCodec.encode(new ClientCodec.Reply(new Answer.Accepted(), "")));
     assertThat(starts).allMatch(start -> start.join() instanceof Answer.Accepted);

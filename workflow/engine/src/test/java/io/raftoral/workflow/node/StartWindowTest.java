@@ -10,7 +10,10 @@ import io.raftoral.workflow.wire.Answer.Refusal;
 import io.raftoral.workflow.wire.Request;
 import java.time.Duration;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -28,9 +31,12 @@ class StartWindowTest extends RequestServerFixture {
   }
 
   private CompletableFuture<Answer> send(Request.Command command, Duration timeout) {
+    return send(command, Deadline.after(timeout));
+  }
+
+  private CompletableFuture<Answer> send(Request.Command command, Deadline deadline) {
     var pending =
-        new RequestServer.PendingRequest(
-            command, false, Deadline.after(timeout), new CompletableFuture<>());
+        new RequestServer.PendingRequest(command, false, deadline, new CompletableFuture<>());
     new CommandRouter(command, pending, replica, members(), roomyThreads).run();
     return pending.answer();
   }
@@ -55,6 +61,31 @@ class StartWindowTest extends RequestServerFixture {
     applied.complete(new Answer.Accepted());
     assertThat(starts).allMatch(start -> start.join() instanceof Answer.Accepted);
     assertThat(replica.starts).hasValue(starts.size());
+  }
+
+  @Test
+  void aNewStartOvertakesOneThatHasUsedHalfOfItsTime() {
+    Queue<CompletableFuture<Answer>> inFlight = new ConcurrentLinkedQueue<>();
+    replica.role = LEADS;
+    replica.onStart =
+        () -> {
+          CompletableFuture<Answer> outcome = new CompletableFuture<>();
+          inFlight.add(outcome);
+          return outcome;
+        };
+    var _ = Stream.generate(() -> send(START, LONG)).limit(StartWindow.SIZE).toList();
+    await().until(() -> inFlight.size() == StartWindow.SIZE);
+    AtomicLong clock = new AtomicLong();
+    var old = send(START, new Deadline(LONG.toNanos(), clock::get));
+    clock.set(LONG.toNanos() * 6 / 10);
+    var recent = send(START, LONG);
+
+    inFlight.remove().complete(new Answer.Accepted());
+    await().until(() -> inFlight.size() == StartWindow.SIZE);
+    List.copyOf(inFlight).getLast().complete(new Answer.Accepted());
+
+    assertThat(recent.join()).isInstanceOf(Answer.Accepted.class);
+    assertThat(old).isNotDone();
   }
 
   @Test
