@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
  * Declare it as a final field without {@code @Replicated}: {@code private final
  * ReplicatedMap<String, Integer> stock = new ReplicatedMap<>("stock");}.
  *
- * <p>Each checkpoint contains the whole map, so it suits tens of entries, not thousands. Values
- * must not be mutated in place, and keys and values must survive a JSON round trip. Entries and
- * iterators are read-only. Use the map only on the workflow's own thread. Outside a run it behaves
- * as an ordinary map.
+ * <p>Each checkpoint contains the whole map, so it suits tens of entries, not thousands: keep a
+ * growing map in an ordinary field, which replay rebuilds. Values must not be mutated in place, and
+ * keys and values must survive a JSON round trip. Entries and iterators are read-only. Use the map
+ * only on the workflow's own thread. Outside a run it behaves as an ordinary map.
  *
  * <p>Checkpoints are sorted by key, so clients, and queries that are not replayed, see that order.
  * Use a {@link ReplicatedList} if they need the insertion order.

@@ -11,6 +11,12 @@ public interface RunOfFormat extends WorkflowContext {
   /** One of {@link io.raftoral.workflow.wire.Format}. */
   int format();
 
+  /**
+   * The format in which the journal was started, even if a restart has copied it; 0 before format
+   * 7.
+   */
+  int journalFormat();
+
   /** Returns the edition in which the run started, which may be older than the code's. */
   int edition();
 

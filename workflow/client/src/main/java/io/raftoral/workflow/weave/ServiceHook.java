@@ -24,7 +24,7 @@ public final class ServiceHook {
     RunOfFormat run = currentRun();
     return run != null
         && isStep(effect, atMostOnce)
-        && (RunFeature.DEFAULT_ARGUMENT_STEPS.isIn(run.format())
+        && (RunFeature.DEFAULT_ARGUMENT_STEPS.isIn(run.journalFormat())
             || !run.hasSkipped(effect, atMostOnce));
   }
 

@@ -4,6 +4,9 @@ package io.raftoral.workflow.wire;
  * Names the behaviour that depends on the {@link Format} in which a run started. That format never
  * changes, so every replay of the run behaves the same. See {@link FormatFeature} for the group's
  * format.
+ *
+ * <p>A restart copies entries into a run of the current format. Features that change which entries
+ * the code writes therefore use the journal's format.
  */
 public enum RunFeature {
   /** Values are encoded by their declared type, including its type arguments. */
@@ -67,7 +70,10 @@ public enum RunFeature {
   JOURNAL_FORMAT(Format.SEVENTH),
 
   /** Calls of services' side effects with Kotlin's default arguments are always steps. */
-  DEFAULT_ARGUMENT_STEPS(Format.SEVENTH);
+  DEFAULT_ARGUMENT_STEPS(Format.SEVENTH),
+
+  /** A bulk operation of a replicated list is one checkpoint. */
+  BULK_CHECKPOINTS(Format.SEVENTH);
 
   private final int since;
 

@@ -360,7 +360,7 @@ public final class Runs {
       case Applied.RequestsChanged changed -> {
         RunHost host = cachedHost(changed.info().run());
         if (host != null) {
-          host.onRequestsChanged(changed.requests());
+          host.onRequestsChanged(changed.requests(), changed.message());
         }
       }
       case Applied.ProgressReported reported -> {

@@ -145,8 +145,15 @@ public final class SleepingRuns implements SleepScheduler {
         continue;
       }
       needsAnotherSweep = true;
-      if (idle.nanos() >= settings.idleMs() * NANOS_PER_MS) {
+      if (idle.nanos() < settings.idleMs() * NANOS_PER_MS) {
+        continue;
+      }
+      // Only a sleeping run keeps its queue positions through a failover.
+      if (!idle.awaitedPermits().isEmpty() || !host.residency().tryKeepIdle()) {
         proposeSleep(host, idle, nowMs);
+        sleepProposals++;
+      } else if (host.info().origin().queued() != null) {
+        services.runtime().runInBackground(() -> sleepIfThatReleasesPermit(host, idle, nowMs));
         sleepProposals++;
       }
     }
@@ -155,6 +162,22 @@ public final class SleepingRuns implements SleepScheduler {
       services.runtime().schedulePoll(MIN_SWEEP_MS, () -> sweep(remaining, foundSoFar));
     } else if (needsAnotherSweep) {
       scheduleSweep();
+    }
+  }
+
+  /**
+   * A run releases its queue permit only by sleeping, however costly its replay is. Reads the
+   * store.
+   */
+  private void sleepIfThatReleasesPermit(RunHost host, IdleState idle, long nowMs) {
+    long longSleepMs = services.reader().longSleepMs(host.info());
+    long sinceMs =
+        activities(host).stream()
+            .mapToLong(wait -> wait.since().toEpochMilli())
+            .max()
+            .orElse(nowMs);
+    if (longSleepMs > 0 && idle.untilMs() - longSleepMs >= sinceMs) {
+      proposeSleep(host, idle, nowMs);
     }
   }
 

@@ -5,6 +5,7 @@ import io.raftoral.proto.v1.WorkflowProto.StepDecision;
 import io.raftoral.workflow.ReplicatedVar;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
+import io.raftoral.workflow.engine.replica.InboxIndex;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -215,6 +216,7 @@ final class BranchWaits {
     context.startMessages().beforeOperation();
     while (!done.getAsBoolean()) {
       Branch branch = context.branch();
+      context.recordDeferredCheckpoint();
       context.startMessages().onYield();
       // An effect's own thread must not touch the scheduler.
       branch.scope().checkNotNested();
@@ -380,7 +382,7 @@ final class BranchWaits {
     }
 
     private @Nullable InboxEntry nextSignal() {
-      return signals.isEmpty() ? null : context.firstUnclaimed(this::accepts);
+      return signals.isEmpty() ? null : context.firstUnclaimed(signals, this::accepts);
     }
 
     /**
@@ -394,8 +396,12 @@ final class BranchWaits {
           : null;
     }
 
-    private boolean accepts(InboxEntry entry) {
-      return signals.contains(entry.name()) && !(entry.update() && entry.name().equals(signal));
+    private boolean accepts(InboxIndex.Header message) {
+      if (!message.name().equals(signal)) {
+        return signals.contains(message.name());
+      }
+      BranchTurn turn = context.branch().turn();
+      return !message.update() && (turn == null || turn.mayReceive(signal));
     }
 
     @Override

@@ -9,7 +9,6 @@ import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
-import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -309,9 +308,8 @@ final class EffectAttempt<T extends @Nullable Object> {
    * on the group's clock. A suspended run is loaded again then.
    */
   void handleSignalsUntil(BooleanSupplier condition, long untilMs, boolean maySuspend) {
-    RunHost host = branch.incarnation().host();
     while (true) {
-      long lastChangeCount = host.changeCount();
+      long lastChangeCount = branch.changeCount();
       boolean canHandleMessages =
           !signals.isEmpty()
               && !branch.scope().hasHandlerFailure(false)
@@ -327,7 +325,7 @@ final class EffectAttempt<T extends @Nullable Object> {
         }
       } else {
         branch.parkUntil(
-            () -> condition.getAsBoolean() || host.changeCount() != lastChangeCount,
+            () -> condition.getAsBoolean() || branch.changeCount() != lastChangeCount,
             untilMs,
             maySuspend);
         branch.markProgress();

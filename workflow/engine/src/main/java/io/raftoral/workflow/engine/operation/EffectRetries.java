@@ -42,6 +42,7 @@ final class EffectRetries<T extends @Nullable Object> {
   }
 
   T call() {
+    context.recordDeferredCheckpoint();
     return context.scheduler().<T>callEffect(options.delivery(), this::runAndReportFailure);
   }
 

@@ -5,6 +5,7 @@ import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchTurn;
+import io.raftoral.workflow.engine.replica.InboxIndex;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import java.util.HashSet;
 import java.util.Set;
@@ -122,7 +123,7 @@ final class LastTurn {
             && (missedByHandlers || run.firstUnclaimed(this::wasMissed) != null);
   }
 
-  private boolean wasMissed(Outcome.InboxEntry message) {
+  private boolean wasMissed(InboxIndex.Header message) {
     return !message.update() && missedSignals.contains(message.name());
   }
 
@@ -135,7 +136,7 @@ final class LastTurn {
       return;
     }
     // Read before the inbox, so that the applier sees every message that the search misses.
-    long lastMessage = main.incarnation().lastKnownMessage();
+    long lastMessage = main.incarnation().inbox().lastKnown();
     Set<String> handled = main.scope().handledNames();
     boolean mayLookAgain = journal.isHeld(missedAt);
     // Reading the store makes the applier write its batch, and most runs never get a message.

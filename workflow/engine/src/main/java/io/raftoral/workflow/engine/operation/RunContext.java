@@ -15,6 +15,7 @@ import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.analysis.Initialization;
+import io.raftoral.workflow.base.BulkCheckpoints;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchScope;
@@ -33,6 +34,7 @@ import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
@@ -58,7 +60,7 @@ import org.slf4j.Logger;
  * Implements the durable operations for one {@link Incarnation} of a run. Each operation applies to
  * the branch of the calling thread.
  */
-public final class RunContext extends RunEnvironment implements RunOfFormat {
+public final class RunContext extends RunEnvironment implements RunOfFormat, BulkCheckpoints {
 
   private final BranchScheduler scheduler;
   private final SignalDispatcher signals;
@@ -522,6 +524,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
 
   @Override
   public boolean nextEffectIs(String name) {
+    recordDeferredCheckpoint();
     checkName("effect", name);
     Branch branch = branch();
     branch.scope().checkNotNested();
@@ -544,6 +547,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
 
   @Override
   public void commit() {
+    recordDeferredCheckpoint();
     Branch branch = branch();
     branch.scope().checkNotNested();
     branch.markYield(YieldPoint.Kind.COMMIT, branch.scope().handledNames());
@@ -551,6 +555,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
   }
 
   private ForkJoin newForkJoin() {
+    recordDeferredCheckpoint();
 
     startMessages.onYield();
     return new ForkJoin(scheduler);
@@ -607,12 +612,48 @@ public final class RunContext extends RunEnvironment implements RunOfFormat {
   }
 
   @Override
+  public int journalFormat() {
+    return info.rules().journalFormat();
+  }
+
+  @Override
+  public boolean hasBulkCheckpoints() {
+    return RunFeature.BULK_CHECKPOINTS.isIn(journalFormat());
+  }
+
+  @Override
+  public boolean deferCheckpoint(BooleanSupplier changes, Runnable checkpoint) {
+    BranchScope scope = branch().scope();
+    Runnable outer = scope.deferredCheckpoint;
+    scope.deferredCheckpoint =
+        () -> {
+          if (outer != null) {
+            outer.run();
+          }
+          checkpoint.run();
+        };
+    try {
+      return changes.getAsBoolean();
+    } finally {
+      scope.deferredCheckpoint = outer;
+    }
+  }
+
+  void recordDeferredCheckpoint() {
+    Runnable checkpoint = branch().scope().deferredCheckpoint;
+    if (checkpoint != null) {
+      checkpoint.run();
+    }
+  }
+
+  @Override
   public void report(String problem) {
     warn(RunWarning.CODE, problem);
   }
 
   @Override
   public boolean hasSkipped(String effect, boolean atMostOnce) {
+    recordDeferredCheckpoint();
     Branch branch = branch();
     branch.scope().checkNotNested();
     return branch.scope().runningHandler != null && !scheduler.allowsStepsInHandlers()

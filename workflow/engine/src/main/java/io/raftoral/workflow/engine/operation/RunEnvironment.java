@@ -5,6 +5,7 @@ import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
+import io.raftoral.workflow.engine.replica.InboxIndex;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.replica.Suspension;
@@ -17,6 +18,7 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -93,21 +95,21 @@ abstract class RunEnvironment {
   }
 
   /** Returns the oldest matching message that no branch has claimed, or null. */
-  @Nullable InboxEntry firstUnclaimed(Predicate<InboxEntry> filter) {
-    return incarnation
-        .host()
-        .findSignal(entry -> filter.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+  @Nullable InboxEntry firstUnclaimed(Predicate<InboxIndex.Header> filter) {
+    return incarnation.inbox().find(incarnation.host().lastVisibleSignal(), filter);
+  }
+
+  /** Like {@link #firstUnclaimed(Predicate)}, for messages with one of these names. */
+  @Nullable InboxEntry firstUnclaimed(Set<String> names, Predicate<InboxIndex.Header> filter) {
+    return incarnation.inbox().find(incarnation.host().lastVisibleSignal(), names, filter);
   }
 
   /**
    * Like {@link #firstUnclaimed}, but includes stored messages of which the run has not been
    * notified yet.
    */
-  @Nullable InboxEntry firstUnclaimedInStore(Predicate<InboxEntry> filter) {
-    return incarnation
-        .host()
-        .findStoredSignal(
-            entry -> filter.test(entry) && incarnation.isSignalUnclaimed(entry.sequence()));
+  @Nullable InboxEntry firstUnclaimedInStore(Predicate<InboxIndex.Header> filter) {
+    return incarnation.inbox().find(Long.MAX_VALUE, filter);
   }
 
   /** See {@link Incarnation#warn}. */

@@ -325,7 +325,7 @@ final class SignalDispatcher {
    * after a successful claim.
    */
   @Nullable InboxEntry claimNext(Set<String> signals) {
-    InboxEntry entry = context.firstUnclaimed(each -> signals.contains(each.name()));
+    InboxEntry entry = context.firstUnclaimed(signals, _ -> true);
     if (entry == null) {
       return null;
     }
@@ -333,7 +333,7 @@ final class SignalDispatcher {
     BranchTurn turn = branch.turn();
     boolean claimed =
         turn == null
-            ? branch.incarnation().tryClaimSignal(entry.sequence())
+            ? branch.incarnation().inbox().tryClaim(entry)
             : !branch.journal().isNextPositionReserved() && turn.tryAcquireFor(entry);
     return claimed ? entry : null;
   }
@@ -410,12 +410,11 @@ final class SignalDispatcher {
 
   private Outcome pollInbox(String signal, Type type) {
     while (true) {
-      InboxEntry entry =
-          context.firstUnclaimed(waiting -> !waiting.update() && waiting.name().equals(signal));
+      InboxEntry entry = context.firstUnclaimed(Set.of(signal), waiting -> !waiting.update());
       if (entry == null) {
         return new Outcome.NothingReceived(signal);
       }
-      if (context.branch().incarnation().tryClaimSignal(entry.sequence())) {
+      if (context.branch().incarnation().inbox().tryClaim(entry)) {
         return receivedOutcome(entry, type);
       }
     }

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.ReplicatedVar;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.analysis.Initialization;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
@@ -12,6 +13,8 @@ import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +24,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Variable<T extends @Nullable Object>
     implements ReplicatedVar<T>, RunProgram.DeclaredVariable {
+  /** Smaller collections are cheap to rewrite. */
+  private static final int LARGE_COLLECTION_BYTES = 16 << 10;
+
+  private static final int REWRITES_BEFORE_WARNING = 100;
+
   private final RunContext context;
   private final Branch owner;
   private final String name;
@@ -34,6 +42,9 @@ public final class Variable<T extends @Nullable Object>
 
   /** The JSON size of the last assigned value. */
   private int valueBytes;
+
+  /** How often a large collection was assigned. */
+  private int largeRewrites;
 
   /** The value when it was assigned; null unless a {@link MutationListener} watches it. */
   private byte @Nullable [] watchedJson;
@@ -113,6 +124,18 @@ public final class Variable<T extends @Nullable Object>
         context
             .checkedPayloads()
             .encodeStable(what + " of " + context.info().workflowId(), encodingType(), newValue);
+    if (json.length >= LARGE_COLLECTION_BYTES
+        && (newValue instanceof Collection || newValue instanceof Map)
+        && ++largeRewrites == REWRITES_BEFORE_WARNING) {
+      context.warn(
+          RunWarning.CODE,
+          "every change of "
+              + what
+              + " writes the whole collection, which has grown to "
+              + json.length / 1024
+              + " KiB; keep it in an ordinary field, such as an ArrayList without @Replicated,"
+              + " which replay rebuilds, or change it in bulk, as with addAll or putAll");
+    }
     Outcome outcome =
         writer.perform(
             new Operation.Assign(

@@ -111,6 +111,9 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   /** Written under the run's lock. Replicated variables read it without the lock. */
   private volatile boolean finished;
 
+  /** Counts the calls of {@link #pollAgain}. Written under the lock. */
+  private volatile long ownChangeCount;
+
   @GuardedByRun private boolean abandoned;
 
   /** Whether the watchdog has found the thread overdue, and the thread has not parked since. */
@@ -121,7 +124,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   public interface AwaitedEvent {
     /**
      * Returns the event's outcome, or null if it has not occurred. Reads applied state, and is
-     * called again whenever something is applied to the run.
+     * called again whenever the branch's change count increases.
      */
     @Nullable Outcome poll();
 
@@ -683,8 +686,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
 
   private void notifyParent() {
     if (parent != null && turn == null) {
-      host.countChange();
-      parent.wakeUp();
+      parent.pollAgain();
     }
   }
 
@@ -759,6 +761,20 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
   @Override
   public void onLeaseLost() {
     effects.onLeaseLost();
+  }
+
+  /** A counter of the events, other than journal entries, that this branch may be waiting for. */
+  public long changeCount() {
+    return host.changeCount() + ownChangeCount;
+  }
+
+  /** Makes this branch, and no other, check again for the event that it awaits. */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // written under the lock, read anywhere
+  void pollAgain() {
+    try (ShortLock _ = host.hold()) {
+      ownChangeCount++;
+      wakeUp();
+    }
   }
 
   /** Wakes the thread if it is parked. */

@@ -222,7 +222,7 @@ public final class BranchJournal {
    */
   Outcome await(Operation operation, Branch.AwaitedEvent event) {
     while (true) {
-      long lastChangeCount = host.changeCount();
+      long lastChangeCount = branch.changeCount();
       if (awaitEntryOrActive(false)) {
         return replayEntry(operation);
       }
@@ -240,6 +240,25 @@ public final class BranchJournal {
    * interrupted}.
    */
   @Nullable Outcome poll(
+      Operation operation, Branch.AwaitedEvent event, BooleanSupplier interrupted) {
+    String child = event.awaitedChildId();
+    if (child.isEmpty()) {
+      return pollEvent(operation, event, interrupted);
+    }
+    // Register before reading, so that an end in between is not missed.
+    try (ShortLock _ = host.hold()) {
+      branch.incarnation().registerChildWaiter(child, branch);
+    }
+    Outcome eventOutcome = pollEvent(operation, event, interrupted);
+    if (eventOutcome != null) {
+      try (ShortLock _ = host.hold()) {
+        branch.incarnation().removeChildWaiter(child, branch);
+      }
+    }
+    return eventOutcome;
+  }
+
+  private @Nullable Outcome pollEvent(
       Operation operation, Branch.AwaitedEvent event, BooleanSupplier interrupted) {
     branch.incarnation().guard().beforeNewStep(branch, operation);
     if (!host.awaitOverdueAncestors(
@@ -269,16 +288,11 @@ public final class BranchJournal {
    */
   boolean tryClaim(Outcome eventOutcome) {
     return !(eventOutcome instanceof Outcome.Received received)
-        || branch.incarnation().tryClaimSignal(received.entry().sequence());
+        || branch.incarnation().inbox().tryClaim(received.entry());
   }
 
   void parkForEvent(
       Branch.AwaitedEvent event, long lastChangeCount, long untilMs, BooleanSupplier interrupted) {
-    if (!event.awaitedChildId().isEmpty()) {
-      try (ShortLock _ = host.hold()) {
-        branch.incarnation().registerChildWaiter(event.awaitedChildId(), branch);
-      }
-    }
     awaitedEvent = event;
     branch.parkUntil(
         () -> shouldPollAgain(lastChangeCount) || interrupted.getAsBoolean(), untilMs, true);
@@ -290,7 +304,7 @@ public final class BranchJournal {
    * outcomes. Requires the lock.
    */
   private boolean shouldPollAgain(long lastChangeCount) {
-    return host.changeCount() != lastChangeCount || !canProduce();
+    return branch.changeCount() != lastChangeCount || !canProduce();
   }
 
   /** Whether the code is executing for the first time, rather than replaying the journal. */
@@ -447,7 +461,7 @@ public final class BranchJournal {
       branch.requireTurn().turns().onHandlerEndsReplayed(lastNotes.getEndedHandlersList());
     }
     branch.markProgress();
-    count(entry.outcome());
+    count(entry.outcome(), entry.sizeBytes());
     // An intent that a restart has copied belongs to the source run, whose effect had a different
     // idempotency key.
     hasIntentEntry &= entry.author().incarnation() != 0;
@@ -594,7 +608,7 @@ public final class BranchJournal {
       // consistent.
       writer.addToBatch(encoded);
       reader.onProduced(next);
-      count(outcome);
+      count(outcome, encoded.length);
       writer.send(mayLinger);
       if (endGuard != null) {
         writer.endTurn();
@@ -664,8 +678,8 @@ public final class BranchJournal {
   }
 
   /** Accounts for an outcome that was replayed or produced. */
-  private void count(Outcome outcome) {
-    branch.incarnation().countPosition(branch.scope().isItem());
+  private void count(Outcome outcome, long bytes) {
+    branch.incarnation().countPosition(branch.scope().isItem(), bytes);
     if (!(outcome instanceof Outcome.Received)) {
       hasIntentEntry = outcome instanceof Outcome.EffectIntent;
     }

@@ -121,6 +121,9 @@ public final class BranchScope {
   /** The signal or update that is being handled, or null. */
   public @Nullable String runningHandler;
 
+  /** Records the changes of the bulk operations in progress; null if there are none. */
+  public @Nullable Runnable deferredCheckpoint;
+
   /**
    * The request ID of the last message that this branch, or its parent before the fork, received.
    */

@@ -49,7 +49,7 @@ public final class BranchTurn {
   /** The unfinished branches and handlers that this branch has started. */
   private final Set<BranchTurn> children = new LinkedHashSet<>(2);
 
-  /** The branches whose events have to follow this branch's. */
+  /** The branches whose timers have to follow this branch's. */
   private final Set<BranchTurn> followers = new LinkedHashSet<>(2);
 
   /** The branch that this one's entries name. Until a handler waits, that is its parent. */
@@ -359,16 +359,19 @@ public final class BranchTurn {
     wakeFollowers();
   }
 
-  void wakeFollowers() {
+  private void wakeFollowers() {
     followers.forEach(BranchTurn::pollAgain);
     followers.clear();
   }
 
-  private void pollAgain() {
-    try (ShortLock _ = host.hold()) {
-      host.countChange();
-      branch.wakeUp();
-    }
+  void pollAgain() {
+    branch.pollAgain();
+  }
+
+  /** Whether a signal that several branches await may go to this one. */
+  public boolean mayReceive(String signal) {
+    return handler != null && handler == turns.exclusive()
+        || turns.eventOrder().firstReceiver(signal) == this;
   }
 
   /** Waits until the branch may run workflow code again. */
@@ -428,7 +431,7 @@ public final class BranchTurn {
     journal.checkMayYield();
     yieldTurn();
     while (true) {
-      long lastChangeCount = host.changeCount();
+      long lastChangeCount = branch.changeCount();
       Grant granted = awaitGrantOr(journal::canProduce, true);
       if (granted != null) {
         stopWaiting();
@@ -456,8 +459,8 @@ public final class BranchTurn {
   }
 
   /**
-   * Takes the turn and claims a message that arrives during a side effect. If that fails, the run's
-   * change count increases when the caller should try again.
+   * Takes the turn and claims a message that arrives during a side effect. If that fails, the
+   * branch's change count increases when the caller should try again.
    */
   public boolean tryAcquireFor(InboxEntry message) {
     return tryAcquireFor(new Outcome.Received(message), branch.scope().isOwnCancelPending());
@@ -480,7 +483,9 @@ public final class BranchTurn {
                 .eventOrder()
                 .predecessor(Objects.requireNonNull(waiter), event, turns.exclusive());
     if (predecessor != null && predecessor != this) {
-      predecessor.followers.add(this);
+      if (!turns.eventOrder().isPostponed(this)) {
+        predecessor.followers.add(this);
+      }
     } else if (!turns.isHalted()) {
       if (predecessor == null && branch.journal().tryClaim(event)) {
         stopWaiting();

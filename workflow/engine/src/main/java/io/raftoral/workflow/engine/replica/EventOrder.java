@@ -1,13 +1,18 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.workflow.engine.replica.InboxIndex.Header;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -18,13 +23,22 @@ import org.jspecify.annotations.Nullable;
  * outage. Messages come first, in arrival order, and timers fire in the order of their deadlines.
  * Otherwise a timeout could win against the signal that arrived in time. Replay follows the
  * journal, so this order is not part of the format.
+ *
+ * <p>An event wakes only the branch that is next, so its cost does not depend on how many wait.
  */
 final class EventOrder {
   private final Incarnation incarnation;
   private final RunHost host;
 
-  /** The waits that accept messages, oldest first. */
-  @GuardedByRun private final Map<BranchTurn, Waiter> listeners = new LinkedHashMap<>(2);
+  /** The waits during which handlers may start, oldest first. */
+  @GuardedByRun private final Map<BranchTurn, Waiter> dispatchers = new LinkedHashMap<>(2);
+
+  /** The waits for a signal by its name, oldest first. */
+  @GuardedByRun
+  private final Map<String, SequencedMap<BranchTurn, Waiter>> receivers = new HashMap<>();
+
+  /** The branches whose event has to follow an older message, or the exclusive handler. */
+  @GuardedByRun private final Set<BranchTurn> postponed = new LinkedHashSet<>();
 
   @GuardedByRun private final NavigableSet<Waiter> timers = new TreeSet<>(Waiter.BY_DEADLINE);
   @GuardedByRun private long nextSequence;
@@ -38,12 +52,15 @@ final class EventOrder {
       return operation instanceof Operation.Wait wait ? wait.span().untilMs() : RunHead.NEVER;
     }
 
-    private boolean accepts(InboxEntry message) {
-      boolean receives =
-          operation instanceof Operation.Wait wait
-              && wait.purpose() == Operation.Purpose.SIGNAL
-              && wait.name().equals(message.name());
-      return receives ? !message.update() : operation.signals().contains(message.name());
+    /** The signal that ends the wait, or empty. */
+    private String signal() {
+      return operation instanceof Operation.Wait wait && wait.purpose() == Operation.Purpose.SIGNAL
+          ? wait.name()
+          : "";
+    }
+
+    private boolean handles(String name) {
+      return !signal().equals(name) && operation.signals().contains(name);
     }
   }
 
@@ -55,8 +72,12 @@ final class EventOrder {
   Waiter add(BranchTurn turn, Operation operation) {
     try (ShortLock _ = host.hold()) {
       Waiter waiter = new Waiter(turn, operation, nextSequence++);
-      if (!operation.signals().isEmpty()) {
-        listeners.put(turn, waiter);
+      boolean receives = !waiter.signal().isEmpty();
+      if (receives) {
+        receivers.computeIfAbsent(waiter.signal(), _ -> new LinkedHashMap<>(2)).put(turn, waiter);
+      }
+      if (operation.signals().size() > (receives ? 1 : 0)) {
+        dispatchers.put(turn, waiter);
       }
       if (waiter.deadlineMs() != RunHead.NEVER) {
         timers.add(waiter);
@@ -67,73 +88,153 @@ final class EventOrder {
 
   void remove(Waiter waiter) {
     try (ShortLock _ = host.hold()) {
-      listeners.remove(waiter.turn);
+      dispatchers.remove(waiter.turn);
+      postponed.remove(waiter.turn);
       timers.remove(waiter);
+      SequencedMap<BranchTurn, Waiter> queue = receivers.get(waiter.signal());
+      if (queue != null) {
+        queue.remove(waiter.turn);
+        if (queue.isEmpty()) {
+          receivers.remove(waiter.signal());
+        } else if (host.isActive()) {
+          queue.firstEntry().getKey().pollAgain();
+        }
+      }
     }
   }
 
   /** Adds the names of the messages that some branch accepts. Requires the lock. */
   void addAcceptedMessages(Set<String> names) {
-    listeners.values().forEach(each -> names.addAll(each.operation.signals()));
+    names.addAll(receivers.keySet());
+    dispatchers.values().forEach(each -> names.addAll(each.operation.signals()));
   }
 
-  /** Wakes the branches that accept messages. Requires the lock. */
-  void wakeListeners() {
-    listeners.keySet().forEach(turn -> turn.branch().wakeUp());
+  @Nullable BranchTurn firstReceiver(String signal) {
+    try (ShortLock _ = host.hold()) {
+      SequencedMap<BranchTurn, Waiter> queue = receivers.get(signal);
+      return queue == null ? null : queue.firstEntry().getKey();
+    }
+  }
+
+  /**
+   * Wakes the branches that may take a new message, and returns whether any may. Requires the lock.
+   */
+  boolean wakeListeners(String name) {
+    BranchTurn receiver = firstReceiver(name);
+    boolean accepted = receiver != null;
+    if (receiver != null) {
+      receiver.pollAgain();
+    }
+    for (Waiter each : dispatchers.values()) {
+      if (each.handles(name)) {
+        each.turn.pollAgain();
+        accepted = true;
+      }
+    }
+    return accepted;
+  }
+
+  /**
+   * Called under the lock when the owner's turn becomes free. Wakes the branch that takes the
+   * oldest message or, if there is none, the postponed branches.
+   */
+  void wakeNext(@Nullable BranchTurn exclusive) {
+    if (postponed.isEmpty() && (exclusive == null || receivers.isEmpty())) {
+      return;
+    }
+    Predicate<Waiter> competes = each -> exclusive == null || each.turn.handler() == exclusive;
+    Header oldest = incarnation.inbox().peek(message -> listener(message, competes) != null);
+    if (oldest == null) {
+      for (Iterator<BranchTurn> all = postponed.iterator(); all.hasNext(); ) {
+        BranchTurn turn = all.next();
+        if (exclusive == null || turn.handler() == exclusive) {
+          all.remove();
+          turn.pollAgain();
+        }
+      }
+    } else if (oldest.sequence() <= host.lastVisibleSignal()) {
+      Objects.requireNonNull(listener(oldest, competes)).pollAgain();
+    }
+  }
+
+  boolean isPostponed(BranchTurn turn) {
+    try (ShortLock _ = host.hold()) {
+      return postponed.contains(turn);
+    }
+  }
+
+  private void postpone(Waiter waiter) {
+    try (ShortLock _ = host.hold()) {
+      postponed.add(waiter.turn);
+    }
   }
 
   /**
    * Returns the branch whose event must be recorded first, or null if there is none. That is the
-   * waiter's own branch if it has to poll again. Reads the store.
+   * waiter's own branch if it has to poll again. A waiter that does not follow a timer is postponed
+   * until {@link #wakeNext}. Reads the store.
    *
    * @param exclusive the handler that currently keeps other branches from running, or null. Its own
    *     branches must not wait for the events of those branches
    */
   @Nullable BranchTurn predecessor(Waiter waiter, Outcome event, @Nullable BranchTurn exclusive) {
+    try (ShortLock _ = host.hold()) {
+      postponed.remove(waiter.turn);
+    }
     if (event instanceof Outcome.Cancelled) {
       return null;
     }
     boolean inExclusiveHandler = exclusive != null && waiter.turn.handler() == exclusive;
     if (event instanceof Outcome.Received && exclusive != null && !inExclusiveHandler) {
+      postpone(waiter);
       return exclusive;
     }
     Predicate<Waiter> competes = other -> !inExclusiveHandler || other.turn.handler() == exclusive;
-    InboxEntry oldest = oldestMessage(event, competes);
+    Header oldest = oldestMessage(event, competes);
     BranchTurn listener = oldest == null ? null : listener(oldest, competes);
     if (event instanceof Outcome.Received received
         && (oldest == null
             || listener == waiter.turn && oldest.sequence() == received.entry().sequence())) {
       return null;
     }
+    if (listener != null) {
+      postpone(waiter);
+    }
     return listener == null && event instanceof Outcome.TimerFired fired
         ? earlierTimer(waiter, fired.atMs(), competes)
         : listener;
   }
 
-  private @Nullable InboxEntry oldestMessage(Outcome event, Predicate<Waiter> competes) {
+  private @Nullable Header oldestMessage(Outcome event, Predicate<Waiter> competes) {
     try (ShortLock _ = host.hold()) {
-      if (listeners.isEmpty()) {
+      if (dispatchers.isEmpty() && receivers.isEmpty()) {
         return null;
       }
     }
-    Predicate<InboxEntry> isDeliverable =
-        message ->
-            listener(message, competes) != null
-                && incarnation.isSignalUnclaimed(message.sequence());
     // A child's end is read from the store, which may be ahead of the run's notifications.
-    return event instanceof Outcome.ChildEnded
-        ? host.findStoredSignal(isDeliverable)
-        : host.findSignal(isDeliverable);
+    long last = event instanceof Outcome.ChildEnded ? Long.MAX_VALUE : host.lastVisibleSignal();
+    return incarnation.inbox().findHeader(last, message -> listener(message, competes) != null);
   }
 
-  private @Nullable BranchTurn listener(InboxEntry message, Predicate<Waiter> competes) {
+  /** Returns the competing branch that accepts the message and has waited longest, or null. */
+  private @Nullable BranchTurn listener(Header message, Predicate<Waiter> competes) {
     try (ShortLock _ = host.hold()) {
-      for (Waiter each : listeners.values()) {
-        if (each.accepts(message) && competes.test(each)) {
-          return each.turn;
+      Waiter oldest = null;
+      for (Waiter each : dispatchers.values()) {
+        if (each.handles(message.name()) && competes.test(each)) {
+          oldest = each;
+          break;
         }
       }
-      return null;
+      Map<BranchTurn, Waiter> queue = message.update() ? null : receivers.get(message.name());
+      if (queue != null) {
+        for (Waiter each : queue.values()) {
+          if (competes.test(each) && (oldest == null || each.sequence < oldest.sequence)) {
+            return each.turn;
+          }
+        }
+      }
+      return oldest == null ? null : oldest.turn;
     }
   }
 

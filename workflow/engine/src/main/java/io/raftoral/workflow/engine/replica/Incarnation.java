@@ -14,7 +14,6 @@ import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.wire.FormatFeature;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -81,11 +80,8 @@ public final class Incarnation {
 
   @GuardedByRun private @Nullable Author author;
 
-  /**
-   * The sequence numbers of the signals that this incarnation has received. They may still be in
-   * the applied inbox.
-   */
-  @GuardedByRun private Set<Long> claimedSignals = Set.of();
+  /** Created on first use, under the lock. Shadows need none. */
+  private volatile @Nullable InboxIndex inbox;
 
   /**
    * The branches that wait for a child, by the child's workflow ID. Some may have stopped waiting.
@@ -106,6 +102,9 @@ public final class Incarnation {
 
   /** The part of {@link #positionCount} that the journal limit ignores. */
   private final AtomicLong exemptPositionCount = new AtomicLong();
+
+  /** The stored size of the entries that {@link #positionCount} counts. */
+  private final AtomicLong journalBytes = new AtomicLong();
 
   /** Growth of its estimated size that the memory budget has not been charged yet. */
   private final AtomicLong unchargedBytes = new AtomicLong();
@@ -250,12 +249,17 @@ public final class Incarnation {
     return exemptPositionCount.get();
   }
 
+  long journalBytes() {
+    return journalBytes.get();
+  }
+
   long itemPositionCount() {
     return itemPositionCount.get();
   }
 
   /** Counts a position that a branch has replayed or produced. */
-  void countPosition(boolean ofItem) {
+  void countPosition(boolean ofItem, long bytes) {
+    journalBytes.addAndGet(bytes);
     if (ofItem) {
       itemPositionCount.incrementAndGet();
     }
@@ -274,7 +278,7 @@ public final class Incarnation {
    * Adjusts the run's memory estimate. Small changes are accumulated and charged together, so that
    * most steps take no lock for them.
    */
-  private void chargeBytes(long bytes) {
+  void chargeBytes(long bytes) {
     if (Math.abs(unchargedBytes.addAndGet(bytes)) >= Residency.BRANCH_BYTES) {
       try (ShortLock _ = host.hold()) {
         if (host.isCurrent(this)) {
@@ -304,32 +308,16 @@ public final class Incarnation {
     }
   }
 
-  /**
-   * Claims a signal for the calling branch. Returns false if a branch of this incarnation has
-   * already received it.
-   */
-  public boolean tryClaimSignal(long sequence) {
+  public InboxIndex inbox() {
+    InboxIndex index = inbox;
+    if (index != null) {
+      return index;
+    }
     try (ShortLock _ = host.hold()) {
-      if (claimedSignals.isEmpty()) {
-        claimedSignals = new HashSet<>();
+      if (inbox == null) {
+        inbox = new InboxIndex(this, services.reader());
       }
-      return claimedSignals.add(sequence);
-    }
-  }
-
-  /**
-   * The sequence number of the newest known message. The store can be ahead of the notifications.
-   */
-  public long lastKnownMessage() {
-    try (ShortLock _ = host.hold()) {
-      return claimedSignals.stream().reduce(host.requests().signals(), Math::max);
-    }
-  }
-
-  /** Whether no branch of this incarnation has received the signal. */
-  public boolean isSignalUnclaimed(long sequence) {
-    try (ShortLock _ = host.hold()) {
-      return !claimedSignals.contains(sequence);
+      return inbox;
     }
   }
 
@@ -545,12 +533,20 @@ public final class Incarnation {
   }
 
   /** Wakes the threads that may take a new message. */
-  void onMessageArrived() {
-    BranchTurn turn = main == null ? null : main.turn();
+  void onMessageArrived(String name) {
+    Branch root = Objects.requireNonNull(main);
+    BranchTurn turn = root.turn();
+    // If no branch accepts the message, the main one checks whether a deployment has retired it.
     if (turn == null) {
-      wakeUp();
-    } else {
-      turn.turns().eventOrder().wakeListeners();
+      for (Branch branch : branches()) {
+        if (branch == root
+            || !(branch.currentOperation() instanceof Operation.Wait wait)
+            || wait.signals().contains(name)) {
+          branch.pollAgain();
+        }
+      }
+    } else if (!turn.turns().eventOrder().wakeListeners(name)) {
+      root.pollAgain();
     }
   }
 
@@ -603,6 +599,9 @@ public final class Incarnation {
     if (currentAuthor == null) {
       currentAuthor = new Author(host.activeEpoch(), number);
       author = currentAuthor;
+      if (inbox != null) {
+        inbox.reset();
+      }
     }
     return currentAuthor;
   }
@@ -634,11 +633,18 @@ public final class Incarnation {
     waitingForChild.computeIfAbsent(child, any -> new LinkedHashSet<>()).add(branch);
   }
 
+  void removeChildWaiter(String child, Branch branch) {
+    Set<Branch> waiting = waitingForChild.get(child);
+    if (waiting != null && waiting.remove(branch) && waiting.isEmpty()) {
+      waitingForChild.remove(child);
+    }
+  }
+
   /** Wakes the branches that wait for a child that has ended. */
   void onChildEnded(String child) {
     Set<Branch> waiting = waitingForChild.isEmpty() ? null : waitingForChild.remove(child);
     if (waiting != null) {
-      waiting.forEach(Branch::wakeUp);
+      waiting.forEach(Branch::pollAgain);
     }
   }
 

@@ -93,7 +93,11 @@ public final class ReplayGuard {
         branch.services().capabilities().deployments().schemas().changes(host.info());
     Outcome.InboxEntry retiredMessage =
         changes.hasRetiredMessages()
-            ? host.findSignal(entry -> changes.checkMessageName(entry.name()) != null)
+            ? incarnation
+                .inbox()
+                .find(
+                    host.lastVisibleSignal(),
+                    entry -> changes.checkMessageName(entry.name()) != null)
             : null;
     if (retiredMessage != null) {
       blockIfPresent(

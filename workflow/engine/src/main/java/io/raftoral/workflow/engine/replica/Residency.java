@@ -45,6 +45,12 @@ public final class Residency implements RunMemory.Resident {
   /** How long a proposal to let the run sleep may take before it is repeated. */
   private static final long SLEEP_RETRY_NANOS = 1_000_000_000;
 
+  /** An idle run stays loaded for one {@code idleMs} per this many journal entries. */
+  private static final long ENTRIES_PER_IDLE_PERIOD = 100;
+
+  /** Replaying this many bytes is assumed to cost as much as one more entry. */
+  private static final long REPLAYED_BYTES_PER_ENTRY = 4 << 10;
+
   private final RunHost host;
   private final RunServices services;
   private final SleepScheduler sleepScheduler;
@@ -75,6 +81,9 @@ public final class Residency implements RunMemory.Resident {
   @GuardedByRun private EngineRuntime.@Nullable Cancellable alarm;
   @GuardedByRun private @Nullable Long sleepProposedNanos;
 
+  /** When the replica started or its journal last grew, on the group's clock. */
+  @GuardedByRun private long lastActiveMs;
+
   Residency(RunHost host, RunServices services, SleepScheduler sleepScheduler) {
     this.host = host;
     this.services = services;
@@ -83,6 +92,7 @@ public final class Residency implements RunMemory.Resident {
 
   /** Starts accounting for the run. */
   void open(RunMemory memory) {
+    lastActiveMs = services.clock().nowMs();
     account = memory.open(this, host.info().type(), descriptorBytes(), initialBytes());
   }
 
@@ -237,6 +247,44 @@ public final class Residency implements RunMemory.Resident {
           ? trySleep()
           : trySuspend(incarnation);
     }
+  }
+
+  void onEntryApplied(long timeMs) {
+    lastActiveMs = Math.max(lastActiveMs, timeMs);
+  }
+
+  /**
+   * Returns whether a run that could sleep stays loaded, because it is costly to replay (decision
+   * 0106). Takes the run's lock.
+   */
+  public boolean tryKeepIdle() {
+    try (ShortLock _ = host.hold()) {
+      Incarnation incarnation = host.incarnation();
+      if (incarnation == null || account == null) {
+        return false;
+      }
+      long cost =
+          incarnation.positionCount() + incarnation.journalBytes() / REPLAYED_BYTES_PER_ENTRY;
+      return cost > ENTRIES_PER_IDLE_PERIOD
+          && services.clock().nowMs() - lastActiveMs
+              < services.config().sleep().idleMs() * cost / ENTRIES_PER_IDLE_PERIOD
+          && account.tryKeepIdle(lastActiveMs);
+    }
+  }
+
+  @Override
+  public void sleepIfIdleSince(long sinceMs) {
+    try (ShortLock _ = host.hold()) {
+      // The eviction frees this node's memory at once, and the sleep that of the shadows.
+      if (lastActiveMs == sinceMs && host.isActive() && tryEvict()) {
+        var _ = trySleep();
+      }
+    }
+  }
+
+  @Override
+  public String workflowId() {
+    return host.info().workflowId();
   }
 
   private static boolean isWaiting(Incarnation incarnation) {

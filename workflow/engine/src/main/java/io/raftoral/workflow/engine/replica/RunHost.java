@@ -10,7 +10,6 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
-import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
@@ -22,7 +21,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,11 +96,11 @@ public final class RunHost implements GuardedRun {
   private volatile boolean signalCountCurrent;
 
   /** A lower bound for the sequence numbers in the inbox. */
-  private volatile long firstSignal;
+  private final long firstSignal;
 
   /**
-   * Counts the events, other than journal entries, that a thread may be waiting for. Written under
-   * the lock.
+   * Counts the events, other than journal entries, that concern all threads. Written under the
+   * lock.
    */
   private volatile long changeCount;
 
@@ -201,7 +199,7 @@ public final class RunHost implements GuardedRun {
     return code;
   }
 
-  /** Requires the lock. */
+  /** Most of its methods require the lock. */
   public Residency residency() {
     return residency;
   }
@@ -391,6 +389,7 @@ public final class RunHost implements GuardedRun {
       } else if (current != null) {
         current.onUnknownBranchAdvanced(path, newHead);
       }
+      residency.onEntryApplied(entries.getLast().timeMs());
       long first = entries.getFirst().position();
       if (current != null && current.hasAuthor(author)
           || draining != null && draining.hasAuthor(author)) {
@@ -463,20 +462,23 @@ public final class RunHost implements GuardedRun {
    * Called when a signal, a cancellation or another event that a thread may be waiting for has been
    * applied.
    */
-  public void onRequestsChanged(RunHead.Requests changed) {
+  public void onRequestsChanged(RunHead.Requests changed, String message) {
     try (ShortLock _ = lock.hold()) {
       boolean cancelled = requests.cancelReason() == null && changed.cancelReason() != null;
       boolean decided = !requests.steps().equals(changed.steps());
       // Keep this order: a thread that sees the new change count without the lock must also see the
       // change.
       setRequests(changed);
-      countChange();
+      boolean isOnlyMessage = !message.isEmpty() && !cancelled && !decided;
+      if (!isOnlyMessage) {
+        countChange();
+      }
       residency.resume();
       if (current != null) {
         if (cancelled) {
           current.onCancelRequested();
-        } else if (changed.cancelReason() == null && !decided) {
-          current.onMessageArrived();
+        } else if (isOnlyMessage) {
+          current.onMessageArrived(message);
         } else {
           current.wakeUp();
         }
@@ -515,7 +517,6 @@ public final class RunHost implements GuardedRun {
    */
   public void onChildEnded(String child) {
     try (ShortLock _ = lock.hold()) {
-      countChange();
       residency.resume();
       if (current != null) {
         current.onChildEnded(child);
@@ -918,43 +919,18 @@ public final class RunHost implements GuardedRun {
 
   // The following methods may be called from any thread.
 
-  /** A counter of the events, other than journal entries, that a thread may be waiting for. */
-  public long changeCount() {
+  /** The part of {@link Branch#changeCount} that all branches share. */
+  long changeCount() {
     return changeCount;
   }
 
-  /**
-   * Returns the first signal in the inbox that matches {@code filter}, or null. Code with handlers
-   * calls this at every side effect and wait, so it reads only the sequence numbers that were sent
-   * and are not known to be consumed. That range is usually empty.
-   */
-  public @Nullable InboxEntry findSignal(Predicate<InboxEntry> filter) {
-    if (!signalCountCurrent) {
-      return findStoredSignal(filter);
-    }
-    long last = requests.signals();
-    long[] first = {last + 1};
-    InboxEntry found =
-        services
-            .reader()
-            .findSignal(
-                info,
-                firstSignal,
-                last,
-                entry -> {
-                  first[0] = Math.min(first[0], entry.sequence());
-                  return filter.test(entry);
-                });
-    firstSignal = first[0];
-    return found;
+  long firstSignal() {
+    return firstSignal;
   }
 
-  /**
-   * Like {@link #findSignal}, but also finds stored signals that this replica has not been notified
-   * of yet.
-   */
-  public @Nullable InboxEntry findStoredSignal(Predicate<InboxEntry> filter) {
-    return services.reader().findSignal(info, firstSignal, Long.MAX_VALUE, filter);
+  /** The sequence number up to which the threads may take messages. The store may have more. */
+  public long lastVisibleSignal() {
+    return signalCountCurrent ? requests.signals() : Long.MAX_VALUE;
   }
 
   /** On the owner, delays further messages until the run ends or {@link #releaseMessages}. */

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.replica;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,10 +22,12 @@ import org.jspecify.annotations.Nullable;
  * fills up:
  *
  * <ol>
- *   <li>Above 3/4 of the capacity no shadow is loaded. Evicted shadows are loaded again below 1/2.
+ *   <li>Above 1/2 of the capacity, idle runs that stayed loaded to avoid a costly replay sleep.
+ *   <li>Above 3/4 no shadow is loaded. Evicted shadows are loaded again below 1/2.
  *   <li>Above 7/8 an owned run queues for memory, and shadows and then waiting runs are evicted
  *       down to 3/4. The last eighth is reserved for workflow types that use little, so that the
- *       backlog of one type does not delay the others.
+ *       backlog of one type does not delay the others. They keep it even if other types have grown
+ *       beyond the capacity.
  *   <li>When descriptors take 1/2 of the budget, starts are rejected. At 3/4 the leader stops
  *       waking runs whose timers are due.
  * </ol>
@@ -71,6 +74,10 @@ public final class RunMemory {
   private final LinkedHashSet<Account> loadedShadows = new LinkedHashSet<>();
   private final LinkedHashSet<Account> loadedOwned = new LinkedHashSet<>();
   private final LinkedHashSet<Account> evictedShadows = new LinkedHashSet<>();
+
+  /** The owned runs that stay loaded instead of sleeping, each with the start of its idle time. */
+  private final LinkedHashMap<Account, Long> keptIdle = new LinkedHashMap<>();
+
   private long loadedBytes;
   private int queuedRuns;
   private int suspendedRuns;
@@ -222,7 +229,7 @@ public final class RunMemory {
             type.queue.addFirst(this);
           }
         }
-        if (!isMemoryShort()) {
+        if (!isMemoryShort() && !mustReleaseIdle()) {
           return reserved;
         }
       }
@@ -255,14 +262,37 @@ public final class RunMemory {
         long growth = shrunk ? sizeBytes - bytes : Math.max(0, sizeBytes - bytes);
         bytes += growth;
         charge(growth);
-        if (loadedBytes <= capacityBytes()) {
+        boolean full = loadedBytes > capacityBytes();
+        if (!full && !mustReleaseIdle()) {
           return false;
         }
         outgrown =
-            stage == Stage.LOADED_SHADOW || bytes > 2 * reservedBytes && type.loadedBytes > bytes;
+            full
+                && keptIdle.isEmpty()
+                && (stage == Stage.LOADED_SHADOW
+                    || bytes > 2 * reservedBytes
+                        && type.loadedBytes > bytes
+                        && !fitsReserve(type, 0));
       }
       schedulePass();
       return outgrown;
+    }
+
+    /** Lets an idle run stay loaded until its memory is needed, unless it is too large for that. */
+    boolean tryKeepIdle(long sinceMs) {
+      try (ShortLock _ = lock.hold()) {
+        if (stage != Stage.LOADED_OWNED || bytes > capacityBytes() / 2) {
+          return false;
+        }
+        if (!Long.valueOf(sinceMs).equals(keptIdle.get(this))) {
+          keptIdle.putLast(this, sinceMs);
+        }
+        if (!mustReleaseIdle()) {
+          return true;
+        }
+      }
+      schedulePass();
+      return true;
     }
 
     /** Charges a download of this run, unless it has to wait for memory. */
@@ -355,6 +385,7 @@ public final class RunMemory {
 
     private void moveTo(Stage next) {
       if (stage != next) {
+        keptIdle.remove(this);
         count(-1);
         stage = next;
         count(1);
@@ -420,8 +451,9 @@ public final class RunMemory {
   public @Nullable String healthProblem() {
     String rejection = startRejection();
     int queued = usage().queuedRuns();
+    String largeRun = describeLargeRun(rejection != null || queued > 0);
     if (rejection == null && queued == 0) {
-      return null;
+      return largeRun;
     }
     String symptom =
         rejection != null
@@ -431,7 +463,32 @@ public final class RunMemory {
                 + budgetBytes
                 + " bytes (maxRunMemoryBytes)";
     return symptom
-        + "; find what delays the runs with `workflow list --stuck 1m`, or raise the heap or the budget";
+        + "; find what delays the runs with `workflow list --stuck 1m`, or raise the heap or the budget"
+        + (largeRun == null ? "" : "; " + largeRun);
+  }
+
+  /** Names an owned run that fills the capacity or, if work is delayed, a large part of it. */
+  private @Nullable String describeLargeRun(boolean delaysWork) {
+    try (ShortLock _ = lock.hold()) {
+      long minBytes = delaysWork ? capacityBytes() / 4 : capacityBytes() - reserveBytes();
+      if (loadedBytes < minBytes) {
+        return null;
+      }
+      return loadedOwned.stream()
+          .filter(account -> account.bytes >= minBytes)
+          .max(Comparator.comparingLong(account -> account.bytes))
+          .map(
+              account ->
+                  "workflow \""
+                      + account.resident.workflowId()
+                      + "\" is charged "
+                      + account.bytes
+                      + " of the "
+                      + budgetBytes
+                      + " bytes of maxRunMemoryBytes, because every value that it has received"
+                      + " counts; return less from its steps, or split it with child workflows or continueAsNew")
+          .orElse(null);
+    }
   }
 
   /** Whether sleeping runs whose timers are due may be woken. */
@@ -484,7 +541,31 @@ public final class RunMemory {
     long typeBytes = account.type.loadedBytes;
     return typeBytes == 0
         || loadedBytes + account.bytes
-            <= capacityBytes() - (typeBytes < reserveBytes() ? 0 : reserveBytes());
+            <= capacityBytes() - (typeBytes < reserveBytes() ? 0 : reserveBytes())
+        || fitsReserve(account.type, account.bytes);
+  }
+
+  /** Whether the type uses little, and all such types would stay within the reserve. */
+  private boolean fitsReserve(TypeUsage type, long moreBytes) {
+    long usedBytes = moreBytes;
+    for (TypeUsage each : types.values()) {
+      if (each == type || each.loadedBytes < reserveBytes()) {
+        usedBytes += each.loadedBytes;
+      }
+    }
+    return usedBytes < reserveBytes();
+  }
+
+  /** Whether a run is within the reserve, and no queued run needs that memory. */
+  private boolean isProtected(Account account) {
+    return account.stage == Stage.LOADED_OWNED
+        && fitsReserve(account.type, 0)
+        && types.values().stream()
+            .allMatch(type -> type.queue.isEmpty() || type.loadedBytes >= reserveBytes());
+  }
+
+  private boolean mustReleaseIdle() {
+    return !keptIdle.isEmpty() && (queuedRuns > 0 || loadedBytes > capacityBytes() / 2);
   }
 
   private boolean fitsDownload(int jsonBytes) {
@@ -539,7 +620,11 @@ public final class RunMemory {
     if (stopped) {
       return;
     }
-    evict();
+    if (releaseIdle()) {
+      evict();
+    } else {
+      schedulePass();
+    }
     List<Account> admitted = admit();
     admitted.forEach(account -> account.resident.load());
     boolean isShort;
@@ -551,6 +636,21 @@ public final class RunMemory {
     } else if (isShort) {
       schedule(pollScheduled, POLL_MS);
     }
+  }
+
+  /** Puts idle runs to sleep, longest idle first. Returns false if more of them have to sleep. */
+  private boolean releaseIdle() {
+    for (int i = 0; i < MAX_PER_PASS; i++) {
+      Map.Entry<Account, Long> oldest;
+      try (ShortLock _ = lock.hold()) {
+        if (!mustReleaseIdle()) {
+          return true;
+        }
+        oldest = keptIdle.pollFirstEntry();
+      }
+      oldest.getKey().resident.sleepIfIdleSince(oldest.getValue());
+    }
+    return false;
   }
 
   private void evict() {
@@ -587,6 +687,9 @@ public final class RunMemory {
         candidate = candidates.getFirst();
         bytes = candidate.bytes;
         candidates.addLast(candidate);
+        if (isProtected(candidate)) {
+          continue;
+        }
       }
       evictedBytes += candidate.resident.tryEvict() ? bytes : 0;
     }
@@ -629,5 +732,10 @@ public final class RunMemory {
 
     /** Drops the run's threads if that is possible now. */
     boolean tryEvict();
+
+    /** Evicts the run and puts it to sleep, unless it has continued since then. */
+    void sleepIfIdleSince(long sinceMs);
+
+    String workflowId();
   }
 }

@@ -55,8 +55,8 @@ final class Turns {
   /** The branches that wait for a condition, in the order in which they started to wait. */
   private final Set<BranchTurn> conditions = new LinkedHashSet<>();
 
-  /** The handler that excludes all other code, or null. */
-  private @Nullable BranchTurn exclusive;
+  /** The handler that excludes all other code, or null. Polling branches also read it. */
+  private volatile @Nullable BranchTurn exclusive;
 
   /** How often workflow code has resumed. A condition cannot change between two resumptions. */
   private long resumptions;
@@ -112,7 +112,7 @@ final class Turns {
       if (exclusive == null || exclusive.hasOpenEffects()) {
         break;
       }
-      exclusive.wakeFollowers();
+
       exclusive = null;
     }
     release();
@@ -161,6 +161,9 @@ final class Turns {
   void release() {
     try (ShortLock _ = host.hold()) {
       main.journal().writer().endTurn();
+      if (!halted && main.journal().hasBeenActive()) {
+        eventOrder.wakeNext(exclusive);
+      }
       JournalEntry next = reader.peek();
       if (pauseWanted && next == null) {
         capturePause(Set.of());
@@ -266,7 +269,7 @@ final class Turns {
     recordedEnds.remove(handler.messagePosition());
     openHandlers--;
     if (exclusive == handler) {
-      handler.wakeFollowers();
+
       exclusive = null;
     }
   }

@@ -174,7 +174,7 @@ public final class Signals {
             RecordCodec.AuditEntry.of(s.update() ? "update" : "signal", s.name(), s.requester()),
             RequestFingerprint.of(s.update(), s.name(), s.value()));
       }
-      writer.events.add(new Applied.RequestsChanged(info, run.asks()));
+      writer.events.add(new Applied.RequestsChanged(info, run.asks(), s.name()));
       status = Applied.RequestStatus.ACCEPTED;
     }
     writer.events.add(new Applied.RequestHandled(s.workflowId(), s.requestId(), status));
@@ -212,7 +212,7 @@ public final class Signals {
         run,
         new InboxEntry(
             0, requestId, message.signal(), message.value(), false, false, message.validated()));
-    writer.events.add(new Applied.RequestsChanged(run.info, run.asks()));
+    writer.events.add(new Applied.RequestsChanged(run.info, run.asks(), message.signal()));
   }
 
   /** Appends a signal to the run's inbox under the next sequence number. */

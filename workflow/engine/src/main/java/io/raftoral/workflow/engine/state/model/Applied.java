@@ -66,8 +66,18 @@ public sealed interface Applied {
   /** A child of an open run ended. */
   record ChildEnded(RunInfo parent, String child) implements Applied {}
 
-  /** An open run was sent a signal or a cancellation request. */
-  record RequestsChanged(RunInfo info, RunHead.Requests requests) implements Applied {}
+  /**
+   * An open run was sent a signal or a cancellation request.
+   *
+   * @param message the name of the new signal or update, if that is the only change; otherwise
+   *     empty
+   */
+  record RequestsChanged(RunInfo info, RunHead.Requests requests, String message)
+      implements Applied {
+    public RequestsChanged(RunInfo info, RunHead.Requests requests) {
+      this(info, requests, "");
+    }
+  }
 
   /** A client request was applied or rejected. */
   record RequestHandled(

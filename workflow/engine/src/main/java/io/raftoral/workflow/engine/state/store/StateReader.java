@@ -880,6 +880,16 @@ public sealed class StateReader permits StateWriter {
     return records;
   }
 
+  /** Returns the shortest wait for which a run releases its queue permit; 0 if it releases none. */
+  public long longSleepMs(RunInfo info) {
+    RunInfo.Queued queued = info.origin().queued();
+    byte[] stored =
+        queued == null || dispatchedMs(info) == 0 ? null : get(keys.queue(queued.entry().queue()));
+    return stored == null
+        ? 0
+        : RecordCodec.parse(WorkflowProto.Queue.parser(), stored).getLimits().getLongSleepMs();
+  }
+
   /** Whether there is a queue of this name. */
   public boolean hasQueue(String name) {
     return get(keys.queue(name)) != null;
