@@ -5,6 +5,7 @@ import io.raftoral.benchmarks.count.Cost;
 import io.raftoral.benchmarks.count.CountedStep;
 import io.raftoral.benchmarks.count.CountingProcess;
 import io.raftoral.benchmarks.count.Counts;
+import io.raftoral.benchmarks.count.Growth;
 import io.raftoral.benchmarks.load.TextTable;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -47,8 +48,8 @@ final class PartsCommand implements Callable<Integer> {
       names = "--check",
       description =
           "Count allocations, syncs, wake-ups, writes and sends per step, and compare them with the committed"
-              + " baseline. Exit code 1 if any has grown by more than 10 percent (wake-ups: 30 percent). Takes about"
-              + " 30 s, and is insensitive to other load.")
+              + " baseline. Exit code 1 if any has grown by more than 10 percent (wake-ups: 30 percent), or if an"
+              + " operation costs more per item at a larger size. Takes about 45 s, and is insensitive to other load.")
   private boolean check;
 
   @Option(names = "--accept", description = "With --check: save the results as the new baseline.")
@@ -63,7 +64,7 @@ final class PartsCommand implements Callable<Integer> {
         throw new ParameterException(
             spec.commandLine(), "--check can be combined only with --accept");
       }
-      return check();
+      return Math.max(check(), accept ? 0 : checkGrowth());
     }
     List<String> options = new ArrayList<>(arguments);
     if (!options.contains("-foe")) {
@@ -97,6 +98,25 @@ final class PartsCommand implements Callable<Integer> {
     regressions.forEach(each -> out.println("  " + each));
     out.flush();
     return regressions.isEmpty() ? 0 : 1;
+  }
+
+  private int checkGrowth() throws IOException, InterruptedException {
+    PrintWriter out = spec.commandLine().getOut();
+    TextTable table =
+        new TextTable(9, "bytes per item", Growth.FEW + " items", Growth.MANY + " items", "linear");
+    out.println();
+    out.println(table.header());
+    List<Growth> cases = CountingProcess.countGrowth();
+    for (Growth each : cases) {
+      out.println(
+          table.row(
+              each.operation(),
+              rounded((double) each.bytesWithFew()),
+              rounded((double) each.bytesWithMany()),
+              each.isLinear() ? "yes" : "NO"));
+    }
+    out.flush();
+    return cases.stream().allMatch(Growth::isLinear) ? 0 : 1;
   }
 
   private static void print(Counts counts, PrintWriter out) {

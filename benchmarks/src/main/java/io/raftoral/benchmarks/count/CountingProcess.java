@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 
-/** Runs {@link StepCounts} in a child JVM with fixed flags. */
+/** Runs {@link StepCounts} or {@link GrowthCounts} in a child JVM with fixed flags. */
 public final class CountingProcess {
   private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
@@ -20,20 +20,28 @@ public final class CountingProcess {
           "-XX:+UseSerialGC",
           "-Xms1g",
           "-Xmx1g",
+          "--add-opens=java.base/java.lang=ALL-UNNAMED",
           "-Djdk.trackAllThreads=false");
 
   private CountingProcess() {}
 
   public static Counts count() throws IOException, InterruptedException {
-    List<String> command =
-        ChildJvm.command(FLAGS, ChildJvm.CLASS_PATH, StepCounts.class.getName(), List.of());
+    return Counts.parse(run(StepCounts.class));
+  }
+
+  public static List<Growth> countGrowth() throws IOException, InterruptedException {
+    return run(GrowthCounts.class).stream().map(Growth::parse).toList();
+  }
+
+  private static List<String> run(Class<?> main) throws IOException, InterruptedException {
+    List<String> command = ChildJvm.command(FLAGS, ChildJvm.CLASS_PATH, main.getName(), List.of());
     Path directory = Files.createTempDirectory("raftoral-counts");
     // The few lines of output fit in the pipe's buffer.
     try (ChildProcess process = ChildProcess.startPiped("step-counts", directory, command)) {
       if (process.awaitExit(TIMEOUT) != 0) {
         throw process.failure("failed");
       }
-      return Counts.parse(process.stdout().lines().toList());
+      return process.stdout().lines().toList();
     } finally {
       ScratchDirectories.delete(directory);
     }

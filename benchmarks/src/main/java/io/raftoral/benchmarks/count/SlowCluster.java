@@ -29,9 +29,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Counts the Raft messages of the headline workflow on three simulated nodes whose commits take
- * about 5 ms. Whether a commit notification can wait for the next append depends on the time
- * between entries, so this count is reproducible only in virtual time.
+ * Three simulated nodes whose commits take about 5 ms, for counts that are reproducible only in
+ * virtual time. For example, whether a commit notification can wait for the next append depends on
+ * the time between entries.
  */
 final class SlowCluster {
   private static final int NODES = 3;
@@ -61,33 +61,35 @@ final class SlowCluster {
           /* applyMicros= */ 20,
           /* groups= */ 1);
 
-  private static final WorkflowType<?, ?> ORDER = WorkflowType.of(OrderWorkflow.class);
-
   private final World world = new World(SEED);
-  private final SimCluster cluster =
-      new SimCluster(
-          world,
-          SimPlan.calm(SEED, NODES, TIMEOUT_MS).withKnobs(KNOBS),
-          Trace.recent(),
-          new Marks(),
-          new Setup());
-  private final ClusterControl control = new ClusterControl(cluster);
+  private final SimCluster cluster;
+  private final ClusterControl control;
 
-  private SlowCluster() {}
+  private SlowCluster(List<WorkflowType<?, ?>> types) {
+    SimPlan plan = SimPlan.calm(SEED, NODES, TIMEOUT_MS).withKnobs(KNOBS);
+    cluster = new SimCluster(world, plan, Trace.recent(), new Marks(), new Setup(types));
+    control = new ClusterControl(cluster);
+  }
+
+  static SlowCluster start(List<WorkflowType<?, ?>> types) {
+    SlowCluster slow = new SlowCluster(types);
+    slow.bootstrap();
+    return slow;
+  }
 
   /** Runs workflows sequentially on a new cluster, and returns the average number of messages. */
   static double framesPerOrder(int valueBytes) {
-    SlowCluster slow = new SlowCluster();
-    slow.start();
+    WorkflowType<?, ?> type = WorkflowType.of(OrderWorkflow.class);
+    SlowCluster slow = start(List.of(type));
     SampleOrders orders = new SampleOrders(valueBytes);
     long sentBefore = slow.cluster.messagesSent();
     for (int i = 0; i < RUNS; i++) {
-      slow.run("order-" + i, orders.next());
+      slow.run(type, "order-" + i, orders.next());
     }
     return (double) (slow.cluster.messagesSent() - sentBefore) / RUNS;
   }
 
-  private void start() {
+  private void bootstrap() {
     cluster.start();
     await(() -> control.active() != 0);
     EngineViews leader = Objects.requireNonNull(control.engine(control.active())).views();
@@ -97,22 +99,44 @@ final class SlowCluster {
     await(() -> leader.format() == Format.NEWEST);
   }
 
-  private void run(String id, SampleOrder order) {
+  private void run(WorkflowType<?, ?> type, String id, SampleOrder order) {
     byte[] input = Payloads.ofRequests().encode("the order", SampleOrder.class, order);
-    send(new Request.Start(ORDER.name(), ORDER.version(), id, input));
+    send(new Request.Start(type.name(), type.version(), id, input));
+    awaitCompletion(id);
+  }
+
+  void awaitCompletion(String id) {
     Answer end = send(new Request.AwaitEnd(id, Request.AwaitEnd.ANY));
     if (!(end instanceof Answer.Completed)) {
       throw new IllegalStateException(id + " did not complete: " + end);
     }
   }
 
-  private Answer send(Request request) {
-    CompletableFuture<Answer> response = cluster.serve(control.active(), request, TIMEOUT_MS);
+  void awaitShadows() {
+    await(control::isIdle);
+  }
+
+  String leader() {
+    return "n" + control.active();
+  }
+
+  Answer send(Request request) {
+    return await(serve(request));
+  }
+
+  CompletableFuture<Answer> serve(Request request) {
+    return cluster.serve(control.active(), request, TIMEOUT_MS);
+  }
+
+  Answer await(CompletableFuture<Answer> response) {
     await(response::isDone);
+    if (response.join() instanceof Answer.Refused refused) {
+      throw new IllegalStateException("the simulated cluster refused a request: " + refused);
+    }
     return response.join();
   }
 
-  private void await(BooleanSupplier condition) {
+  void await(BooleanSupplier condition) {
     while (!condition.getAsBoolean()) {
       if (!world.step(TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS))) {
         throw new IllegalStateException("the simulated cluster stalled" + cluster.describeNodes());
@@ -120,7 +144,7 @@ final class SlowCluster {
     }
   }
 
-  private static final class Setup implements EngineSetup {
+  private record Setup(List<WorkflowType<?, ?>> registered) implements EngineSetup {
     @Override
     public EngineConfig config(int node, SimRandom random) {
       return EngineConfig.of("slow", "n" + node, SimCluster.GROUP);
@@ -128,7 +152,7 @@ final class SlowCluster {
 
     @Override
     public List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
-      return List.of(ORDER);
+      return registered;
     }
 
     @Override
