@@ -58,12 +58,12 @@ final class ChildRetries {
         case Outcome.EffectDone attempt
             when attempt.handling() != null && attempt.handling().allowsRetry() ->
             inBackoff.add(entry.tag().branch());
-        case Outcome.TimeRead _, Outcome.TimerSet _, Outcome.Received _ -> {}
-        default -> {
+        case Outcome.TimerFired _, Outcome.Cancelled _, Outcome.EffectDone _ -> {
           if (inBackoff.remove(entry.tag().branch())) {
             lastBackoffEndMs = entry.timeMs();
           }
         }
+        default -> {}
       }
     }
     return inBackoff.isEmpty() ? lastBackoffEndMs : nowMs;
