@@ -10,6 +10,7 @@ import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RefusedException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -55,13 +56,23 @@ final class StatusCommand implements Callable<Integer> {
         return report.leader().isPresent() ? ExitCode.OK : ExitCode.FAILED;
       }
       ClusterStatus status = cluster.clusterStatus();
-      List<ImpairedNode> impaired = cluster.impairedNodes();
+      List<ImpairedNode> impaired = impairedNodes(cluster);
       if (client.json()) {
         screen.line(Json.text(json(status).putPOJO("impaired", impaired)));
       } else {
         print(status, impaired);
       }
       return leader(status).isPresent() ? ExitCode.OK : ExitCode.FAILED;
+    }
+  }
+
+  /** The status is useful even if this second request fails. */
+  private List<ImpairedNode> impairedNodes(RaftoralClient cluster) {
+    try {
+      return cluster.impairedNodes();
+    } catch (RefusedException e) {
+      screen.err().println("Warning: slow and drained nodes are not shown: " + e.getMessage());
+      return List.of();
     }
   }
 

@@ -67,7 +67,7 @@ final class SlowPlans {
           faults.addAll(
               List.of(
                   slowLinks,
-                  new Fault.Crash(SICK_MS + random.between(0, 10_000), other, 15_000, true)));
+                  new Fault.Crash(SICK_MS + random.between(6_000, 10_000), other, 15_000, true)));
       case SAME_FOR_ALL -> {
         int kind = random.nextInt(3);
         long ms = random.between(30, 60);

@@ -117,7 +117,12 @@ final class ClusterRoutes {
         status.nodes().stream()
             .map(each -> each.node() + "=" + each.address())
             .collect(Collectors.joining(","));
-    return ClusterView.of(status, client.impairedNodes());
+    try {
+      return ClusterView.of(status, client.impairedNodes());
+    } catch (RefusedException unresponsive) {
+      // The status shows the node that did not respond as unreachable.
+      return ClusterView.of(status, List.of());
+    }
   }
 
   /** Counts of runs. */
