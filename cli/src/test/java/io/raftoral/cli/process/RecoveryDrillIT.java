@@ -404,7 +404,9 @@ class RecoveryDrillIT {
   }
 
   private static List<String> cli(String line) {
-    return ChildJvm.command(256, Main.class, List.of(line.split(" ")));
+    // On a busy machine, a new JVM can miss the default timeout. Only restore contacts no node.
+    String timeout = line.startsWith("restore") ? "" : " --timeout 2m";
+    return ChildJvm.command(256, Main.class, List.of((line + timeout).split(" ")));
   }
 
   private void raftoral(String line) throws IOException, InterruptedException {
