@@ -30,6 +30,9 @@ final class RetryMoves {
   /** A move is tried, and protected from rebalancing, for at most this part of a backoff. */
   private static final long MAX_BACKOFF_MS = 60_000;
 
+  /** Keeps a slot pinned for a recipient that lags, and so starts the retry late. */
+  private static final long PIN_SLACK_NANOS = TimeUnit.SECONDS.toNanos(4);
+
   private final RunServices services;
   private final Ownership ownership;
 
@@ -76,7 +79,8 @@ final class RetryMoves {
 
   private synchronized boolean add(int slot, Failure failure) {
     if (!ownership.owns(slot)) {
-      pinnedUntilNanos.merge(slot, failure.untilNanos, (a, b) -> a - b > 0 ? a : b);
+      pinnedUntilNanos.merge(
+          slot, failure.untilNanos + PIN_SLACK_NANOS, (a, b) -> a - b > 0 ? a : b);
     }
     if (recipient(slot, failure) == null) {
       return false;

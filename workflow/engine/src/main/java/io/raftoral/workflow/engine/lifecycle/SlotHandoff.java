@@ -194,6 +194,8 @@ final class SlotHandoff {
       if (!targetHadSlots || owners.owners().contains(to)) {
         BitSet transferableSlots = owners.slots(services.ownership().self());
         transferableSlots.and(eligibleSlots);
+        // A slot may have left, and come back with a retry, since it became pending.
+        transferableSlots.andNot(retryMoves.pinnedSlots());
         withdrawnSlots.andNot(transferableSlots);
       } else {
         // The target has died in the meantime.
