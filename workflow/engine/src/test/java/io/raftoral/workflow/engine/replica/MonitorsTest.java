@@ -26,6 +26,7 @@ class MonitorsTest {
           "CrashGuard",
           "Probation",
           "QueryReplicas",
+          "RetryMoves",
           "ShadowWakeups",
           "SleepingRuns",
           "SlotHandoff",
