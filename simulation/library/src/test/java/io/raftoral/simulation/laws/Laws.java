@@ -250,7 +250,11 @@ final class Laws {
       if (note.detail().equals(Failures.CANCELLED)) {
         checkCancelledCode(run, note);
       } else if (!isOwnFailure(run, note)) {
-        boolean mayInterrupt = note.kind().equals("caught") || note.detail().endsWith("throw");
+        // Edition 1 also throws a handler's failed step at a guarded wait for a child (decision
+        // 0095).
+        boolean awaitsChild = note.tag().matches(".*/\\d+\\w*child\\w*");
+        boolean mayInterrupt =
+            note.kind().equals("caught") || awaitsChild || note.detail().endsWith("throw");
         boolean interrupted = mayInterrupt && isHandlerFailure(run, note.detail());
         require(
             false,
