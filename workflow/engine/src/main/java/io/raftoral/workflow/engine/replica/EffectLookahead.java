@@ -149,7 +149,32 @@ public final class EffectLookahead {
     return null;
   }
 
+  /**
+   * Whether this branch is a handler, and recorded the entry instead of yielding for a side effect.
+   * Until a handler yields, its entries name its parent. During its side effects no other code
+   * runs.
+   */
+  private boolean continuesHandler(JournalEntry entry) {
+    return branch.scope().isHandler()
+        && entry.position() == branch.journal().position() + 1
+        && switch (entry.outcome()) {
+          case Outcome.Assigned _,
+              Outcome.Computed _,
+              Outcome.UuidDrawn _,
+              Outcome.VersionMarked _,
+              Outcome.TimerSet _,
+              Outcome.ChildStarted _,
+              Outcome.MessageSent _,
+              Outcome.Answered _ ->
+              true;
+          default -> false;
+        };
+  }
+
   private @Nullable Boolean answerInSharedJournal(JournalEntry entry) {
+    if (skipSearch != null && continuesHandler(entry)) {
+      return false;
+    }
     return entry.tag().branch().equals(branch.path()) || entry.outcome() instanceof Outcome.Ended
         ? answerFor(entry.outcome())
         : null;
