@@ -133,13 +133,18 @@ final class RestartPoint {
     if (failure.isPresent()) {
       return RestartWarnings.newKey(id, failure.get().toString());
     }
+    boolean repeatsSaga =
+        last(step -> step.position > position && step.facts.hasCompensation()).isPresent();
+    if (repeatsSaga && hasWarning(client, id, run.run(), RunWarning.COMPENSATION_INCOMPLETE)) {
+      return RestartWarnings.incompleteCompensation(id);
+    }
     boolean mayHaveOutlastedCompensation =
-        last(step -> step.position > position && step.facts.hasCompensation()).isPresent()
-            && (hasUnknownOutcome(client, id, run.run())
+        repeatsSaga
+            && (hasWarning(client, id, run.run(), RunWarning.OUTCOME_UNKNOWN)
                 || last(step ->
                         step.position > position
                             && step.kind.equals("child-start")
-                            && hasUnknownOutcome(client, step.name, 0))
+                            && hasWarning(client, step.name, 0, RunWarning.OUTCOME_UNKNOWN))
                     .isPresent());
     if (mayHaveOutlastedCompensation) {
       return RestartWarnings.unknownOutcome(id);
@@ -159,10 +164,10 @@ final class RestartPoint {
         && journal.lastCancel < step.position;
   }
 
-  private static boolean hasUnknownOutcome(RaftoralClient client, String id, long run) {
+  private static boolean hasWarning(RaftoralClient client, String id, long run, String kind) {
     try {
       return client.warnings(id, run == 0 ? client.describe(id).summary().run() : run).stream()
-          .anyMatch(warning -> warning.kind().equals(RunWarning.OUTCOME_UNKNOWN));
+          .anyMatch(warning -> warning.kind().equals(kind));
     } catch (RefusedException refused) {
       if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
         throw refused;

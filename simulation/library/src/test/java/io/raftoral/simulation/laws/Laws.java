@@ -104,8 +104,19 @@ final class Laws {
           body);
     }
     for (String tag : successes(source).filter(executed::contains).toList()) {
+      // The journal does not show that a compensation's own code threw, so the restart only warns.
+      boolean isReported =
+          source.reports().count("compensation-incomplete") > 0
+              && source.notes("caught").stream()
+                  .anyMatch(
+                      note ->
+                          note.tag().endsWith("/1undo")
+                              && note.detail().endsWith("throw")
+                              && isWithin(tag, note.tag().replaceFirst("1undo$", "0body")));
       require(
-          isCleanup(tag) || compensatedBodies.stream().anyMatch(body -> isWithin(tag, body)),
+          isReported
+              || isCleanup(tag)
+              || compensatedBodies.stream().anyMatch(body -> isWithin(tag, body)),
           Rule.RESTART_REPEATS_ONLY_UNDONE_CALLS,
           tag);
     }
@@ -345,8 +356,13 @@ final class Laws {
     if (execution.events.contains(Event.SIGNAL_WITH_START)) {
       return;
     }
+    // A compensation that continues as new discards the exception, as a catch block does.
+    boolean continuesInCompensation =
+        execution.runs.stream()
+            .flatMap(run -> run.notes("continuing").stream())
+            .anyMatch(note -> note.tag().contains("undo"));
     Rule rule =
-        program.has(Construct.CATCH_ALL, Construct.FINALLY)
+        program.has(Construct.CATCH_ALL, Construct.FINALLY) || continuesInCompensation
             ? Rule.CANCELLED_CODE_STAYS_CANCELLED
             : Rule.CANCELLATION_STOPS_RUN;
     businessCallsAfter(execution.cancelledAtMs)

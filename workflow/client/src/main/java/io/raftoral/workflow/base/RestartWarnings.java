@@ -22,6 +22,13 @@ public final class RestartWarnings {
         + "\" repeats a saga with new operation keys, although one of its steps may have taken effect after its compensation; check the outcome-unknown warnings of the run and its children";
   }
 
+  /** Returns the warning that a restart repeats a saga whose compensation did not finish. */
+  public static String incompleteCompensation(String workflowId) {
+    return NEW_KEY
+        + workflowId
+        + "\" repeats a saga with new operation keys, although a compensation did not finish; check the run's compensation-incomplete warning, and undo the step by hand first";
+  }
+
   /** Returns the message that refuses to retry a step of a finished run. */
   public static String notRetried(String workflowId, String reason) {
     return "workflow \""

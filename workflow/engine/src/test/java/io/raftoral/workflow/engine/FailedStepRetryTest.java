@@ -105,6 +105,28 @@ class FailedStepRetryTest {
         .contains("new operation key");
   }
 
+  @Test
+  void aRestartWarnsAboutACompensationWhoseCodeFailedBetweenItsSteps() {
+    cluster.run(
+        Rules.EDITION_2.type(
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(
+                          () -> {
+                            call(context, "findReservation");
+                            throw new IllegalStateException("a bug before the release");
+                          });
+                      call(context, "reserve");
+                      return context.receive("never", String.class);
+                    })));
+    cluster.racing.cancel();
+    cluster.racing.finish();
+
+    assertThat(ClientProvider.restartKeyWarning(cluster.client, "w", 0))
+        .contains("compensation-incomplete");
+  }
+
   @ParameterizedTest
   @EnumSource
   void otherIterationsAndContinuationsHaveTheirOwnKeys(Rules rules) {
