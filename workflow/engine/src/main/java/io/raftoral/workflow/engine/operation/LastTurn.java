@@ -136,7 +136,7 @@ final class LastTurn {
       return;
     }
     // Read before the inbox, so that the applier sees every message that the search misses.
-    long lastMessage = main.incarnation().inbox().lastKnown();
+    long lastMessage = main.incarnation().lastKnownMessage();
     Set<String> handled = main.scope().handledNames();
     boolean mayLookAgain = journal.isHeld(missedAt);
     // Reading the store makes the applier write its batch, and most runs never get a message.

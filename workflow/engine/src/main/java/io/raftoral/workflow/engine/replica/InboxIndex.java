@@ -2,6 +2,7 @@ package io.raftoral.workflow.engine.replica;
 
 import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +30,9 @@ public final class InboxIndex {
   /** A signal or update without its value. Filters must not depend on the sequence number. */
   public record Header(long sequence, String name, boolean update) {}
 
-  private final Incarnation incarnation;
-  private final RunHost host;
+  private final RunInfo info;
+  private final RunLock lock;
+  private final LongConsumer chargeBytes;
   private final StateReader reader;
 
   @GuardedByRun private final Map<String, Deque<Header>> signals = new HashMap<>();
@@ -47,11 +50,13 @@ public final class InboxIndex {
   @GuardedByRun private int size;
   @GuardedByRun private int chargedSize;
 
-  InboxIndex(Incarnation incarnation, StateReader reader) {
-    this.incarnation = incarnation;
+  InboxIndex(
+      RunInfo info, RunLock lock, StateReader reader, long firstSignal, LongConsumer chargeBytes) {
+    this.info = info;
+    this.lock = lock;
     this.reader = reader;
-    host = incarnation.host();
-    indexedThrough = host.firstSignal() - 1;
+    this.chargeBytes = chargeBytes;
+    indexedThrough = firstSignal - 1;
   }
 
   /** Returns the oldest matching message with a sequence number up to {@code last}, or null. */
@@ -68,7 +73,7 @@ public final class InboxIndex {
     while (true) {
       Scan scan = catchUp(last);
       Header found;
-      try (ShortLock _ = host.hold()) {
+      try (ShortLock _ = lock.hold()) {
         if (scan.startGeneration != generation) {
           continue;
         }
@@ -80,12 +85,12 @@ public final class InboxIndex {
       InboxEntry entry =
           scan.newest != null && scan.newest.sequence() == found.sequence
               ? scan.newest
-              : reader.findSignal(host.info(), found.sequence, found.sequence, _ -> true);
+              : reader.findSignal(info, found.sequence, found.sequence, _ -> true);
       if (entry != null) {
         return entry;
       }
       // Another branch or owner has received it.
-      try (ShortLock _ = host.hold()) {
+      try (ShortLock _ = lock.hold()) {
         var _ = remove(found);
       }
     }
@@ -100,7 +105,7 @@ public final class InboxIndex {
 
   /** Returns the oldest matching message that is indexed already. Reads nothing. */
   @Nullable Header peek(Predicate<Header> filter) {
-    try (ShortLock _ = host.hold()) {
+    try (ShortLock _ = lock.hold()) {
       for (Header head : heads.values()) {
         if (filter.test(head)) {
           return head;
@@ -111,7 +116,7 @@ public final class InboxIndex {
   }
 
   private @Nullable Header peek(Set<String> names, Predicate<Header> filter) {
-    try (ShortLock _ = host.hold()) {
+    try (ShortLock _ = lock.hold()) {
       Header oldest = null;
       for (String name : names) {
         oldest = older(older(oldest, signals.get(name), filter), updates.get(name), filter);
@@ -131,16 +136,16 @@ public final class InboxIndex {
   /** Claims a message for an active branch. Returns false if another has received it. */
   public boolean tryClaim(InboxEntry entry) {
     var _ = catchUp(entry.sequence());
-    try (ShortLock _ = host.hold()) {
+    try (ShortLock _ = lock.hold()) {
       lastClaimed = Math.max(lastClaimed, entry.sequence());
       return remove(new Header(entry.sequence(), entry.name(), entry.update()));
     }
   }
 
-  /** The sequence number of the newest known message. The store can be ahead of notifications. */
-  public long lastKnown() {
-    try (ShortLock _ = host.hold()) {
-      return Math.max(lastClaimed, host.requests().signals());
+  /** The sequence number of the newest claimed message; 0 if there is none. */
+  long lastClaimed() {
+    try (ShortLock _ = lock.hold()) {
+      return lastClaimed;
     }
   }
 
@@ -162,19 +167,18 @@ public final class InboxIndex {
     while (true) {
       Scan scan;
       long from;
-      try (ShortLock _ = host.hold()) {
+      try (ShortLock _ = lock.hold()) {
         scan = new Scan(generation);
         from = indexedThrough + 1;
         if (from > last && size == chargedSize) {
           return scan;
         }
       }
-      boolean complete =
-          reader.findSignal(host.info(), from, last, each -> !scan.add(each)) == null;
-      try (ShortLock _ = host.hold()) {
+      boolean complete = reader.findSignal(info, from, last, each -> !scan.add(each)) == null;
+      try (ShortLock _ = lock.hold()) {
         if (complete && scan.startGeneration == generation) {
           indexedThrough = Math.max(indexedThrough, last == Long.MAX_VALUE ? 0 : last);
-          incarnation.chargeBytes(MESSAGE_BYTES * (size - chargedSize));
+          chargeBytes.accept(MESSAGE_BYTES * (size - chargedSize));
           chargedSize = size;
           return scan;
         }
@@ -195,7 +199,7 @@ public final class InboxIndex {
 
     /** Returns false if the scan is invalid, or another has overtaken it. */
     boolean add(InboxEntry entry) {
-      try (ShortLock _ = host.hold()) {
+      try (ShortLock _ = lock.hold()) {
         if (startGeneration != generation || entry.sequence() <= indexedThrough) {
           return false;
         }

@@ -278,7 +278,7 @@ public final class Incarnation {
    * Adjusts the run's memory estimate. Small changes are accumulated and charged together, so that
    * most steps take no lock for them.
    */
-  void chargeBytes(long bytes) {
+  private void chargeBytes(long bytes) {
     if (Math.abs(unchargedBytes.addAndGet(bytes)) >= Residency.BRANCH_BYTES) {
       try (ShortLock _ = host.hold()) {
         if (host.isCurrent(this)) {
@@ -308,6 +308,13 @@ public final class Incarnation {
     }
   }
 
+  /** The sequence number of the newest known message. The store can be ahead of notifications. */
+  public long lastKnownMessage() {
+    try (ShortLock _ = host.hold()) {
+      return Math.max(inbox == null ? 0 : inbox.lastClaimed(), host.requests().signals());
+    }
+  }
+
   public InboxIndex inbox() {
     InboxIndex index = inbox;
     if (index != null) {
@@ -315,7 +322,9 @@ public final class Incarnation {
     }
     try (ShortLock _ = host.hold()) {
       if (inbox == null) {
-        inbox = new InboxIndex(this, services.reader());
+        inbox =
+            new InboxIndex(
+                host.info(), host::hold, services.reader(), host.firstSignal(), this::chargeBytes);
       }
       return inbox;
     }

@@ -189,7 +189,8 @@ final class RunLockAnalysis {
       if (elements.get(i) instanceof InvokeInstruction call) {
         acquired =
             call.name().equalsString("hold")
-                && (call.owner().name().equalsString(PACKAGE + "RunHost")
+                && (call.owner().name().equalsString(PACKAGE + "RunLock")
+                    || call.owner().name().equalsString(PACKAGE + "RunHost")
                     || owner.equals(PACKAGE + "RunHost"));
       } else if (elements.get(i) instanceof LabelTarget target) {
         indexes.put(target.label(), i);
