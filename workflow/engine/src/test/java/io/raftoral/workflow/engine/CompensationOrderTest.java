@@ -249,10 +249,15 @@ class CompensationOrderTest {
     assertOneWarning(run, "w", RunWarning.OUTCOME_UNKNOWN, "step charge failed");
   }
 
-  @Test
-  void aNewOwnerReportsTheAttemptThatItsPredecessorBegan() {
+  @ParameterizedTest
+  @ValueSource(ints = {Format.SIXTH, Format.SEVENTH})
+  void aNewOwnerReportsTheAttemptThatItsPredecessorBegan(int format) {
     RacingCluster run =
-        start((context, _) -> refundable(context, charge(context).withFinishOnCancel()::call));
+        start(
+            format,
+            60_000,
+            Rules.EDITION_2.type(
+                (context, _) -> refundable(context, charge(context).withFinishOnCancel()::call)));
     run.cancel();
     run.nodes.elect(run.nodes.leader() % 3 + 1);
     var _ = run.finish();

@@ -144,9 +144,7 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   /** Whether the journal ends this attempt with a cancellation that may have interrupted it. */
   boolean wasInterrupted() {
-    return branch.journal().position() >= position
-        && (branch.journal().lastNotes().getEffectInFlight()
-            || branch.journal().lastNotes().getEffectMayHaveBegun());
+    return branch.journal().position() >= position && branch.effects().wasInFlight(position);
   }
 
   /** Whether this incarnation produced the outcome. */

@@ -37,6 +37,13 @@ public final class BranchEffects {
 
   private final RunHost host;
   private final RunServices services;
+
+  /**
+   * The start of the last cancelled attempt that may have begun earlier, which format 6 cannot
+   * record; 0 if none. Confined to the branch's thread.
+   */
+  private long doubtedPosition;
+
   private final Branch branch;
 
   @GuardedByRun private ExecutionRight executionRight = ExecutionRight.NONE;
@@ -291,7 +298,10 @@ public final class BranchEffects {
   Outcome noteCancellation(Operation.Effect effect, long position, Outcome outcome) {
     BranchJournal journal = branch.journal();
     if (outcome instanceof Outcome.Cancelled && mayHaveBegunEarlier(effect, position)) {
-      journal.annotateNext(EntryNotes.newBuilder().setEffectMayHaveBegun(true).build());
+      doubtedPosition = position;
+      if (FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(services.capabilities().format())) {
+        journal.annotateNext(EntryNotes.newBuilder().setEffectMayHaveBegun(true).build());
+      }
     }
     String cancel = effect.finishesOnCancel() ? branch.scope().pendingCancel() : null;
     if (cancel == null || !(outcome instanceof Outcome.EffectDone)) {
@@ -306,6 +316,14 @@ public final class BranchEffects {
       return new Outcome.Cancelled(cancel);
     }
     return outcome;
+  }
+
+  /** Whether the cancellation in the last entry ends an attempt that may have been running. */
+  public boolean wasInFlight(long position) {
+    EntryNotes notes = branch.journal().lastNotes();
+    return notes.getEffectInFlight()
+        || notes.getEffectMayHaveBegun()
+        || position == doubtedPosition;
   }
 
   /** Whether an earlier owner or incarnation may have started an attempt without recording it. */
