@@ -34,6 +34,7 @@
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-boot-starter-test</artifactId></dependency>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-spring-ai</artifactId></dependency>
+    <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transactions</artifactId></dependency>
   </dependencies>
 
   <build>
