@@ -17,8 +17,11 @@ import java.util.stream.Stream;
 final class Meter {
   private static final ThreadMXBean HEAP = (ThreadMXBean) ManagementFactory.getThreadMXBean();
   private static final Path THREADS = Path.of("/proc/self/task");
-  private static final int IDLE_MS = 100;
-  private static final int IDLE_SAMPLES = 4;
+
+  /** Spans several health probes. A sample that missed some would charge them to the steps. */
+  private static final int IDLE_MS = 1_500;
+
+  private static final int IDLE_SAMPLES = 2;
   private static final String CONTEXT_SWITCHES_FIELD = "voluntary_ctxt_switches:";
 
   private final Supplier<Traffic> traffic;

@@ -52,12 +52,16 @@ public final class StepCounts {
     Map<CountedStep, Map<Cost, Double>> perStep = new EnumMap<>(CountedStep.class);
     try {
       try (CountedWorkflows workflows = new CountedWorkflows(directory.resolve("workflows"))) {
+        workflows.runSteps(new Work(CountedStep.LONE_ASSIGNMENT, STEPS, VALUE_BYTES));
+        Map<Cost, Double> idle = Meter.idle(workflows::traffic);
         for (CountedStep step : CountedStep.values()) {
           if (step != CountedStep.RAW_ENTRY && step != CountedStep.SLOW_ORDER) {
             perStep.put(
                 step,
                 count(
-                    bytes -> workflows.runSteps(new Work(step, STEPS, bytes)), workflows::traffic));
+                    bytes -> workflows.runSteps(new Work(step, STEPS, bytes)),
+                    workflows::traffic,
+                    idle));
           }
         }
       }
@@ -80,7 +84,8 @@ public final class StepCounts {
             nodes.assign(STEPS, bytes, PAUSE);
             return STEPS;
           };
-      return count(steps, () -> traffic(nodes.counters()));
+      Supplier<Traffic> traffic = () -> traffic(nodes.counters());
+      return count(steps, traffic, Meter.idle(traffic));
     }
   }
 
@@ -89,10 +94,11 @@ public final class StepCounts {
         0, counters.syncs(), counters.logBytes(), counters.frames(), counters.sentBytes());
   }
 
-  private static Map<Cost, Double> count(Steps steps, Supplier<Traffic> traffic)
+  private static Map<Cost, Double> count(
+      Steps steps, Supplier<Traffic> traffic, Map<Cost, Double> idle)
       throws IOException, InterruptedException {
     steps.runSteps(VALUE_BYTES);
-    Map<Cost, Double> idle = Meter.idle(traffic);
+
     List<Map<Cost, Double>> rounds = new ArrayList<>();
     for (int i = 0; i < ROUNDS; i++) {
       Map<Cost, Double> small = perStep(steps, VALUE_BYTES, traffic, idle);
