@@ -227,6 +227,50 @@ class TaskAdoptionTest {
     assertThat(run.result()).isEqualTo("w");
   }
 
+  /** The shorter outages end the owner's lease, but not its epoch. */
+  @ParameterizedTest
+  @ValueSource(ints = {200, 300, 400, 500, 700, 1_000, 3_000})
+  void aTaskIsAdoptedIfAnOutageDelaysItsRecord(int outageMs) {
+    type =
+        WorkflowType.of("report", 1, String.class, String.class, this::renderAndCleanUp)
+            .withEdition(2);
+    cluster = VirtualCluster.of(2).register(type).open();
+    startWorker(15_000);
+    var cancelled = start("cancelled");
+    var completed = start("completed");
+    runForMs(900);
+    String follower = cluster.leader().equals("n1") ? "n2" : "n1";
+    cluster.kill(follower);
+    runForMs(outageMs);
+    cluster.restart(follower);
+    runForMs(3_000);
+    cluster.client().cancel("cancelled", "test");
+
+    assertThat(completed.result()).isEqualTo("completed");
+    assertThatThrownBy(cancelled::result).hasMessageContaining("cancelled");
+    assertThat(events)
+        .containsExactly(
+            "begin cancelled",
+            "begin completed",
+            "stopped cancelled",
+            "cleanup cancelled",
+            "end completed",
+            "cleanup completed");
+  }
+
+  private String renderAndCleanUp(WorkflowContext context, String input) {
+    try {
+      return context.task(RENDER, input).withCancellationWait(Duration.ofMinutes(1)).call();
+    } finally {
+      var _ =
+          context.shielded(
+              () ->
+                  context
+                      .sideEffect("cleanup", Boolean.class, _ -> events.add("cleanup " + input))
+                      .call());
+    }
+  }
+
   @Test
   void aTaskWithoutAdoptionStartsAgain() {
     open((context, input) -> context.task(RENDER.withoutAdoption(), input).call());

@@ -31,6 +31,9 @@ final class ExecutionRecorder {
   /** The executions whose records may hold the permit. */
   private final Set<String> permitHolders = new LinkedHashSet<>();
 
+  /** The adopted execution's record, which may have to be proposed again; otherwise null. */
+  private @Nullable ExecutionRecord adopted;
+
   ExecutionRecorder(
       RunEnvironment context,
       String task,
@@ -47,6 +50,7 @@ final class ExecutionRecorder {
   /** Continues with an existing record. */
   ExecutionRecorder(RunEnvironment context, ExecutionRecord adopted) {
     this(context, adopted.task(), adopted.position(), null);
+    this.adopted = adopted;
     if (adopted.permit() != ExecutionRecord.NO_PERMIT) {
       permitHolders.add(adopted.id());
     }
@@ -59,26 +63,32 @@ final class ExecutionRecorder {
         : Epoch.NONE;
   }
 
-  void propose(TaskBoard.Lessee lessee, TaskTimeout timeout) {
+  /** Returns an execution's record, and takes its permit out of the cache. */
+  ExecutionRecord prepare(TaskBoard.Lessee lessee, TaskTimeout timeout) {
+    if (adopted != null) {
+      return adopted;
+    }
     long number = ExecutionRecord.NO_PERMIT;
     if (permit != null) {
       number = permit.uncache();
       permitHolders.add(lessee.execution());
     }
     RunInfo run = context.info();
-    ExecutionRecord record =
-        new ExecutionRecord(
-            lessee.execution(),
-            new Command.RunRef(run.run(), run.slot()),
-            run.ownerSlot(),
-            context.branch().path(),
-            position,
-            task,
-            lessee.worker(),
-            lessee.leaseMs(),
-            timeout.startedMs(),
-            timeout.deadlineMs(),
-            number);
+    return new ExecutionRecord(
+        lessee.execution(),
+        new Command.RunRef(run.run(), run.slot()),
+        run.ownerSlot(),
+        context.branch().path(),
+        position,
+        task,
+        lessee.worker(),
+        lessee.leaseMs(),
+        timeout.startedMs(),
+        timeout.deadlineMs(),
+        number);
+  }
+
+  void propose(ExecutionRecord record) {
     services.propose(
         new Command.RecordExecution(
             services.clock().nowMs(), epoch, services.ownership().self(), record));

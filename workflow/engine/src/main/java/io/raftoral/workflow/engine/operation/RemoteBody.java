@@ -324,7 +324,9 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
         progress.setHeartbeatPaused(declined);
       }
       if (news.toRecord() != null) {
-        recorder.propose(news.toRecord(), timeout);
+        ExecutionRecord record = recorder.prepare(news.toRecord(), timeout);
+        offer.markProposed(record);
+        recorder.propose(record);
       } else if (news.recorded()) {
         recorder.onRecorded();
       }

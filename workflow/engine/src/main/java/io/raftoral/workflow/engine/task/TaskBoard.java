@@ -376,6 +376,8 @@ public final class TaskBoard {
       }
       Offer offer = new Offer("", record.startedMs(), () -> {});
       offer.state = State.ADOPTED;
+      offer.ownerSlot = lease.ownerSlot;
+      offer.epoch = lease.epoch;
       offer.attach(lease);
       lease.resultUsed = false;
       return offer;
@@ -571,6 +573,15 @@ public final class TaskBoard {
             false,
             toRecord,
             leases.isRecorded(current));
+      }
+    }
+
+    /** Notes the record that the body is about to propose. */
+    public void markProposed(ExecutionRecord record) {
+      try (ShortLock _ = lock.hold()) {
+        if (lease != null) {
+          leases.onProposed(lease, record);
+        }
       }
     }
 

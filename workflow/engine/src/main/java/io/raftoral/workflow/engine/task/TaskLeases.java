@@ -93,6 +93,12 @@ final class TaskLeases {
   /** The applied records of all owners. */
   private final ExecutionIndex records = new ExecutionIndex();
 
+  /**
+   * The records that this process has proposed for running executions, until they are applied. A
+   * run that is rebuilt meanwhile adopts these too, because they may still commit.
+   */
+  private final ExecutionIndex proposed = new ExecutionIndex();
+
   private final LinkedHashMap<String, Tasks.Receipt> endedReceipts = new LinkedHashMap<>();
   private long bufferedBytes;
 
@@ -196,6 +202,7 @@ final class TaskLeases {
   }
 
   private void onEnded(TaskLease lease, Tasks.Receipt forLaterReports) {
+    proposed.remove(lease.id);
     if (!lease.mayBeRecorded()) {
       leases.remove(lease.id);
       cancelTimer(lease);
@@ -228,12 +235,13 @@ final class TaskLeases {
     } else if (lease.hasResult()) {
       // The outcome is about to delete the record, which may itself still be in flight.
       setTimer(lease, isRecorded(lease) ? RESEND_MS : lease.leaseMs, () -> syncRecord(lease));
-    } else {
+    } else if (!isProposed(lease)) {
       syncRecord(lease);
     }
   }
 
   private void remove(TaskLease lease, Tasks.@Nullable Receipt verdict) {
+    proposed.remove(lease.id);
     leases.remove(lease.id);
     cancelTimer(lease);
     bufferedBytes -= lease.bufferedBytes;
@@ -300,6 +308,11 @@ final class TaskLeases {
   private Tasks.@Nullable Receipt onReport(TaskLease lease, TaskReport report, Reporter reporter) {
     // Rule Owner lease: the next owner counts the worker's lease from when it took over.
     if (lease.mayBeRecorded() && !owner.holdsLease(lease.ownerSlot, lease.epoch)) {
+      return TaskProtocol.RETRY;
+    }
+    if (lease.listener == null && isProposed(lease)) {
+      // Its run may have ended. If the record still commits, the execution gets a new lease.
+      remove(lease, null);
       return TaskProtocol.RETRY;
     }
     if (lease.lost != null) {
@@ -402,8 +415,24 @@ final class TaskLeases {
     return records.find(lease.id) != null;
   }
 
+  private boolean isProposed(TaskLease lease) {
+    return proposed.find(lease.id) != null;
+  }
+
+  void onProposed(TaskLease lease, ExecutionRecord record) {
+    if (lease.id.equals(record.id())
+        && isCurrent(lease)
+        && lease.isRunning()
+        && !isRecorded(lease)
+        && proposed.find(record.run().run(), record.branch()) == null) {
+      proposed.put(record);
+    }
+  }
+
   @Nullable ExecutionRecord findRecord(long run, BranchPath branch, long position) {
-    ExecutionRecord record = records.find(run, branch);
+    ExecutionRecord pending = proposed.find(run, branch);
+    ExecutionRecord record =
+        pending != null && pending.position() == position ? pending : records.find(run, branch);
     return record != null && record.position() == position ? record : null;
   }
 
@@ -453,6 +482,7 @@ final class TaskLeases {
 
   void onRecorded(ExecutionRecord record) {
     records.put(record);
+    proposed.remove(record.id());
     TaskLease lease = leaseIfOwned(record);
     if (lease != null) {
       lease.recordAtMs = NEVER;
@@ -526,6 +556,10 @@ final class TaskLeases {
       // caller may hold a run's lock.
       lease.reporter = null;
       remove(lease, null);
+    }
+    if (records.find(record.id()) == null) {
+      // It was only proposed, in an epoch that has ended.
+      return null;
     }
     TaskLease adopted =
         new TaskLease(
