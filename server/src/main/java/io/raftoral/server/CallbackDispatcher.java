@@ -1,5 +1,7 @@
 package io.raftoral.server;
 
+import io.raftoral.proto.log.QueuedLog;
+import org.slf4j.Logger;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -19,11 +21,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread completes futures in order, which costs one wake-up per batch. If blocking
  * callbacks stall it for a quarter of a second, every waiting future gets a virtual thread, and a
- * new thread takes over the queue. A backlog of short callbacks keeps its order however long it
- * takes, and is bounded by rejecting requests. Idle threads end, so there is nothing to close.
+ * new thread takes over the queue. A backlog of short callbacks keeps its order, until it
+ * exceeds ten seconds or 64 MiB. Idle threads end, so there is nothing to close.
  */
 final class CallbackDispatcher {
-  private static final long CHECK_MS = 25;
+  private static final Logger log = QueuedLog.of(CallbackDispatcher.class);
+
+private static final long CHECK_MS = 25;
 
   /**
    * The delay is counted in checks and not by the clock, so that a pause of the whole process does
@@ -34,12 +38,13 @@ final class CallbackDispatcher {
   /** The thread is stalled if it starts no more completions than this between two checks. */
   private static final int STALLED_COMPLETIONS = 2;
 
-  private static final long MAX_BACKLOG_BYTES = 64 << 20;
+  private static final int MAX_BACKLOG_CHECKS = 400;
+private static final long MAX_BACKLOG_BYTES = 64 << 20;
 
   /** The estimated size of a future and its callback, without the result. */
   private static final long COMPLETION_BYTES = 256;
 
-  private final long checkMs;
+  
   private final ThreadFactory overflow;
   private final ExecutorService threads;
   private final ScheduledThreadPoolExecutor watchdog;
@@ -58,20 +63,19 @@ final class CallbackDispatcher {
   @GuardedBy("this")
   private int delayChecks;
 
-  /** Written under the lock. */
-  private volatile long backlogBytes;
+  @GuardedBy("this") private long backlogBytes;
+
+@GuardedBy("this") private long checks;
+
+@GuardedBy("this") private boolean warned;
 
   @GuardedBy("this")
   private boolean watching;
 
-  private record QueuedCompletion(Runnable task, long bytes) {}
+  private record QueuedCompletion(Runnable task, long bytes, long check) {}
 
   CallbackDispatcher(String threadPrefix) {
-    this(threadPrefix, CHECK_MS);
-  }
-
-  CallbackDispatcher(String threadPrefix, long checkMs) {
-    this.checkMs = checkMs;
+    
     ThreadFactory factory =
         Thread.ofPlatform().daemon().name(threadPrefix + "-callbacks").factory();
     overflow = Thread.ofVirtual().name(threadPrefix + "-callbacks").factory();
@@ -83,15 +87,7 @@ final class CallbackDispatcher {
     watchdog.allowCoreThreadTimeOut(true);
   }
 
-  /** Starts a request and dispatches its result, unless too many results await their callbacks. */
-  CompletableFuture<byte[]> admit(Supplier<CompletableFuture<byte[]>> request) {
-    return backlogBytes < MAX_BACKLOG_BYTES
-        ? dispatch(request.get())
-        : CompletableFuture.failedFuture(
-            new NotAppliedException(
-                NotAppliedException.Reason.OVERLOADED,
-                "the callbacks of earlier requests are too far behind; retry later, or register them with the Async methods of CompletableFuture"));
-  }
+  
 
   /** Returns a future for the application that completes like {@code source}. */
   <T extends @Nullable Object> CompletableFuture<T> dispatch(CompletableFuture<T> source) {
@@ -119,7 +115,7 @@ final class CallbackDispatcher {
   }
 
   private synchronized void add(Runnable task, long bytes) {
-    queue.add(new QueuedCompletion(task, bytes));
+    queue.add(new QueuedCompletion(task, bytes, checks));
     backlogBytes += bytes;
     if (drainer == null) {
       Object token = new Object();
@@ -158,7 +154,12 @@ final class CallbackDispatcher {
     int change = completionsSinceCheck <= STALLED_COMPLETIONS ? 1 : -1;
     delayChecks = queue.isEmpty() ? 0 : Math.max(0, delayChecks + change);
     completionsSinceCheck = 0;
-    if (delayChecks > MAX_DELAY_CHECKS) {
+    checks++;
+long age = queue.isEmpty() ? 0 : checks - queue.element().check();
+if (delayChecks > MAX_DELAY_CHECKS || age > (backlogBytes < MAX_BACKLOG_BYTES ? MAX_BACKLOG_CHECKS : MAX_DELAY_CHECKS)) {
+if (!warned) { warned = true;
+log.warn("Slow callbacks have delayed {} futures, which now complete concurrently and out of order. Register such callbacks with an Async method, and with a single-threaded executor if their order matters", queue.size()); }
+
       queue.forEach(each -> overflow.newThread(each.task()).start());
       queue.clear();
       backlogBytes = 0;
@@ -167,7 +168,7 @@ final class CallbackDispatcher {
     }
     watching = !queue.isEmpty();
     if (watching) {
-      var ignored = watchdog.schedule(this::check, checkMs, TimeUnit.MILLISECONDS);
+      var ignored = watchdog.schedule(this::check, CHECK_MS, TimeUnit.MILLISECONDS);
     }
   }
 }

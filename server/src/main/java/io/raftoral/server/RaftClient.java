@@ -67,7 +67,7 @@ public final class RaftClient implements AutoCloseable {
    * in submission order.
    */
   public CompletableFuture<byte[]> submit(byte[] command) {
-    return callbacks.admit(() -> commands.add(command));
+    return callbacks.dispatch(commands.add(command));
   }
 
   /**
@@ -75,7 +75,7 @@ public final class RaftClient implements AutoCloseable {
    * command that completed before this call. It may overtake pending commands.
    */
   public CompletableFuture<byte[]> read(byte[] query) {
-    return callbacks.admit(() -> reads.add(query));
+    return callbacks.dispatch(reads.add(query));
   }
 
   /** Fails the pending requests, and closes the session and the connections. Idempotent. */

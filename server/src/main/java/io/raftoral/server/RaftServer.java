@@ -65,7 +65,7 @@ public final class RaftServer implements AutoCloseable {
    * submission order.
    */
   public CompletableFuture<byte[]> submit(byte[] command) {
-    return process.callbacks.admit(() -> process.replica.submit(command));
+    return process.callbacks.dispatch(process.replica.submit(command));
   }
 
   /**
@@ -91,7 +91,7 @@ public final class RaftServer implements AutoCloseable {
               + " bytes in UTF-8; this one has "
               + id.length);
     }
-    return process.callbacks.admit(() -> process.replica.submit(id, command));
+    return process.callbacks.dispatch(process.replica.submit(id, command));
   }
 
   /**
@@ -100,7 +100,7 @@ public final class RaftServer implements AutoCloseable {
    * log and does not depend on clocks.
    */
   public CompletableFuture<byte[]> read(byte[] query) {
-    return process.callbacks.admit(() -> process.replica.read(query));
+    return process.callbacks.dispatch(process.replica.read(query));
   }
 
   /**
@@ -117,7 +117,7 @@ public final class RaftServer implements AutoCloseable {
           minSequence
               + " is not a sequence number; pass 0, appliedSequence() or CommandContext.sequence()");
     }
-    return process.callbacks.admit(() -> process.replica.readLocal(query, minSequence));
+    return process.callbacks.dispatch(process.replica.readLocal(query, minSequence));
   }
 
   /**

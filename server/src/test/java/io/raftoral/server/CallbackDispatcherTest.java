@@ -1,5 +1,7 @@
 package io.raftoral.server;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -29,22 +31,21 @@ class CallbackDispatcherTest {
     assertThat(callbacks.getLast()).succeedsWithin(Duration.ofMinutes(1));
   }
 
-  @Test
-  void aFullBacklogRejectsRequestsUntilItHasDrained() {
-    CallbackDispatcher dispatcher = new CallbackDispatcher("test", Duration.ofDays(1).toMillis());
-    var blocked = enqueue(dispatcher, release::join);
-    byte[] result = new byte[1 << 20];
-    var requests =
-        Stream.generate(() -> dispatcher.admit(() -> completedFuture(result))).limit(65).toList();
-    assertThat(requests.getLast().exceptionNow())
-        .isInstanceOfSatisfying(
-            NotAppliedException.class,
-            refusal ->
-                assertThat(refusal.reason()).isEqualTo(NotAppliedException.Reason.OVERLOADED));
+  /** As in 0.6.0, callbacks that cannot keep up fail no request, and do not fall behind forever. */
+@ParameterizedTest
+@ValueSource(ints = {0, 1 << 20})
+void aBacklogOfShortCallbacksIsBoundedInTimeAndBytes(int resultBytes) {
+CallbackDispatcher dispatcher = new CallbackDispatcher("test");
+byte[] result = new byte[resultBytes];
+Runnable brief = () -> { if (!Thread.currentThread().isVirtual()) { var _ = release.copy().completeOnTimeout(false, 3, TimeUnit.MILLISECONDS).join(); } };
+CompletableFuture<Thread> last = new CompletableFuture<>();
+// One after another, the large results would take 6 seconds, and the empty ones a minute.
+for (int i = resultBytes == 0 ? 20_000 : 2_000; i > 0; i--) {
+CompletableFuture<byte[]> source = new CompletableFuture<>();
+last = dispatcher.dispatch(source).thenRun(brief).thenApply(_ -> Thread.currentThread());
+source.complete(result);
+}
 
-    release.complete(true);
-    blocked.join();
-    requests.subList(0, 64).forEach(CompletableFuture::join);
-    assertThat(dispatcher.admit(() -> completedFuture(result)).join()).isSameAs(result);
-  }
+assertThat(last.copy().join().isVirtual()).isTrue();
+}
 }
