@@ -379,7 +379,10 @@ public final class TaskBoard {
       offer.ownerSlot = lease.ownerSlot;
       offer.epoch = lease.epoch;
       offer.attach(lease);
-      lease.resultUsed = false;
+      lease.resultUsed = false; lease.adopted = true;
+if (record.permit() != ExecutionRecord.NO_PERMIT) {
+// A repeated proposal could commit after the permit has been released.
+lease.recordAtMs = Long.MAX_VALUE; lease.recordDue = false; }
       return offer;
     }
   }

@@ -38,7 +38,10 @@ final class TaskLease {
    */
   @Nullable Listener listener;
 
-  long expiryMs;
+  /** Whether the listener is not the attempt that started the execution. */
+boolean adopted;
+
+long expiryMs;
   EngineRuntime.@Nullable Cancellable timer;
   boolean stopRequested;
   byte @Nullable [] progress;

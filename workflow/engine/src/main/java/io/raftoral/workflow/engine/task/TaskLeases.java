@@ -94,7 +94,7 @@ final class TaskLeases {
   private final ExecutionIndex records = new ExecutionIndex();
 
   /**
-   * The records that this process has proposed for running executions, until they are applied. A
+   * The records that this process has proposed, until they are applied. A
    * run that is rebuilt meanwhile adopts these too, because they may still commit.
    */
   private final ExecutionIndex proposed = new ExecutionIndex();
@@ -191,7 +191,7 @@ final class TaskLeases {
    * offered again.
    */
   private void giveUp(TaskLease lease, String reason) {
-    lease.lost = reason;
+    lease.lost = reason; proposed.remove(lease.id);
     onEnded(lease, gone(lease.id, reason));
   }
 
@@ -202,7 +202,6 @@ final class TaskLeases {
   }
 
   private void onEnded(TaskLease lease, Tasks.Receipt forLaterReports) {
-    proposed.remove(lease.id);
     if (!lease.mayBeRecorded()) {
       leases.remove(lease.id);
       cancelTimer(lease);
@@ -310,11 +309,9 @@ final class TaskLeases {
     if (lease.mayBeRecorded() && !owner.holdsLease(lease.ownerSlot, lease.epoch)) {
       return TaskProtocol.RETRY;
     }
-    if (lease.listener == null && isProposed(lease)) {
-      // Its run may have ended. If the record still commits, the execution gets a new lease.
-      remove(lease, null);
-      return TaskProtocol.RETRY;
-    }
+    if (lease.isRunning() && !isRecorded(lease) && (lease.listener == null || lease.adopted)) {
+// The attempt that held its permit is gone, so it expires unless the record commits.
+return TaskProtocol.RETRY; }
     if (lease.lost != null) {
       return gone(lease.id, lease.lost);
     }
@@ -420,13 +417,10 @@ final class TaskLeases {
   }
 
   void onProposed(TaskLease lease, ExecutionRecord record) {
-    if (lease.id.equals(record.id())
-        && isCurrent(lease)
-        && lease.isRunning()
-        && !isRecorded(lease)
-        && proposed.find(record.run().run(), record.branch()) == null) {
-      proposed.put(record);
-    }
+    if (lease.id.equals(record.id()) && isCurrent(lease) && lease.lost == null && !isRecorded(lease)) {
+ExecutionRecord earlier = proposed.find(record.run().run(), record.branch());
+if (earlier != null) { proposed.remove(earlier.id()); }
+proposed.put(record); }
   }
 
   @Nullable ExecutionRecord findRecord(long run, BranchPath branch, long position) {
