@@ -1,8 +1,7 @@
 package io.raftoral.server;
 
-import io.raftoral.proto.log.QueuedLog;
-import org.slf4j.Logger;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftoral.proto.log.QueuedLog;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
@@ -12,8 +11,8 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Completes the futures that the application holds, so that its callbacks block neither the server
@@ -21,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One thread completes futures in order, which costs one wake-up per batch. If blocking
  * callbacks stall it for a quarter of a second, every waiting future gets a virtual thread, and a
- * new thread takes over the queue. A backlog of short callbacks keeps its order, until it
- * exceeds ten seconds or 64 MiB. Idle threads end, so there is nothing to close.
+ * new thread takes over the queue. A backlog of short callbacks keeps its order, until it exceeds
+ * ten seconds or 64 MiB. Idle threads end, so there is nothing to close.
  */
 final class CallbackDispatcher {
   private static final Logger log = QueuedLog.of(CallbackDispatcher.class);
 
-private static final long CHECK_MS = 25;
+  private static final long CHECK_MS = 25;
 
   /**
    * The delay is counted in checks and not by the clock, so that a pause of the whole process does
@@ -39,12 +38,11 @@ private static final long CHECK_MS = 25;
   private static final int STALLED_COMPLETIONS = 2;
 
   private static final int MAX_BACKLOG_CHECKS = 400;
-private static final long MAX_BACKLOG_BYTES = 64 << 20;
+  private static final long MAX_BACKLOG_BYTES = 64 << 20;
 
   /** The estimated size of a future and its callback, without the result. */
   private static final long COMPLETION_BYTES = 256;
 
-  
   private final ThreadFactory overflow;
   private final ExecutorService threads;
   private final ScheduledThreadPoolExecutor watchdog;
@@ -63,11 +61,14 @@ private static final long MAX_BACKLOG_BYTES = 64 << 20;
   @GuardedBy("this")
   private int delayChecks;
 
-  @GuardedBy("this") private long backlogBytes;
+  @GuardedBy("this")
+  private long backlogBytes;
 
-@GuardedBy("this") private long checks;
+  @GuardedBy("this")
+  private long checks;
 
-@GuardedBy("this") private boolean warned;
+  @GuardedBy("this")
+  private boolean warned;
 
   @GuardedBy("this")
   private boolean watching;
@@ -75,7 +76,7 @@ private static final long MAX_BACKLOG_BYTES = 64 << 20;
   private record QueuedCompletion(Runnable task, long bytes, long check) {}
 
   CallbackDispatcher(String threadPrefix) {
-    
+
     ThreadFactory factory =
         Thread.ofPlatform().daemon().name(threadPrefix + "-callbacks").factory();
     overflow = Thread.ofVirtual().name(threadPrefix + "-callbacks").factory();
@@ -86,8 +87,6 @@ private static final long MAX_BACKLOG_BYTES = 64 << 20;
     watchdog.setKeepAliveTime(1, TimeUnit.SECONDS);
     watchdog.allowCoreThreadTimeOut(true);
   }
-
-  
 
   /** Returns a future for the application that completes like {@code source}. */
   <T extends @Nullable Object> CompletableFuture<T> dispatch(CompletableFuture<T> source) {
@@ -155,10 +154,15 @@ private static final long MAX_BACKLOG_BYTES = 64 << 20;
     delayChecks = queue.isEmpty() ? 0 : Math.max(0, delayChecks + change);
     completionsSinceCheck = 0;
     checks++;
-long age = queue.isEmpty() ? 0 : checks - queue.element().check();
-if (delayChecks > MAX_DELAY_CHECKS || age > (backlogBytes < MAX_BACKLOG_BYTES ? MAX_BACKLOG_CHECKS : MAX_DELAY_CHECKS)) {
-if (!warned) { warned = true;
-log.warn("Slow callbacks have delayed {} futures, which now complete concurrently and out of order. Register such callbacks with an Async method, and with a single-threaded executor if their order matters", queue.size()); }
+    long age = queue.isEmpty() ? 0 : checks - queue.element().check();
+    if (delayChecks > MAX_DELAY_CHECKS
+        || age > (backlogBytes < MAX_BACKLOG_BYTES ? MAX_BACKLOG_CHECKS : MAX_DELAY_CHECKS)) {
+      if (!warned) {
+        warned = true;
+        log.warn(
+            "Slow callbacks have delayed {} futures, which now complete concurrently and out of order. Register such callbacks with an Async method, and with a single-threaded executor if their order matters",
+            queue.size());
+      }
 
       queue.forEach(each -> overflow.newThread(each.task()).start());
       queue.clear();

@@ -1,8 +1,5 @@
 package io.raftoral.server;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
@@ -10,6 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class CallbackDispatcherTest {
   private final CompletableFuture<Boolean> release = new CompletableFuture<>();
@@ -32,20 +31,25 @@ class CallbackDispatcherTest {
   }
 
   /** As in 0.6.0, callbacks that cannot keep up fail no request, and do not fall behind forever. */
-@ParameterizedTest
-@ValueSource(ints = {0, 1 << 20})
-void aBacklogOfShortCallbacksIsBoundedInTimeAndBytes(int resultBytes) {
-CallbackDispatcher dispatcher = new CallbackDispatcher("test");
-byte[] result = new byte[resultBytes];
-Runnable brief = () -> { if (!Thread.currentThread().isVirtual()) { var _ = release.copy().completeOnTimeout(false, 3, TimeUnit.MILLISECONDS).join(); } };
-CompletableFuture<Thread> last = new CompletableFuture<>();
-// One after another, the large results would take 6 seconds, and the empty ones a minute.
-for (int i = resultBytes == 0 ? 20_000 : 2_000; i > 0; i--) {
-CompletableFuture<byte[]> source = new CompletableFuture<>();
-last = dispatcher.dispatch(source).thenRun(brief).thenApply(_ -> Thread.currentThread());
-source.complete(result);
-}
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1 << 20})
+  void aBacklogOfShortCallbacksIsBoundedInTimeAndBytes(int resultBytes) {
+    CallbackDispatcher dispatcher = new CallbackDispatcher("test");
+    byte[] result = new byte[resultBytes];
+    Runnable brief =
+        () -> {
+          if (!Thread.currentThread().isVirtual()) {
+            var _ = release.copy().completeOnTimeout(false, 3, TimeUnit.MILLISECONDS).join();
+          }
+        };
+    CompletableFuture<Thread> last = new CompletableFuture<>();
+    // One after another, the large results would take 6 seconds, and the empty ones a minute.
+    for (int i = resultBytes == 0 ? 20_000 : 2_000; i > 0; i--) {
+      CompletableFuture<byte[]> source = new CompletableFuture<>();
+      last = dispatcher.dispatch(source).thenRun(brief).thenApply(_ -> Thread.currentThread());
+      source.complete(result);
+    }
 
-assertThat(last.copy().join().isVirtual()).isTrue();
-}
+    assertThat(last.copy().join().isVirtual()).isTrue();
+  }
 }

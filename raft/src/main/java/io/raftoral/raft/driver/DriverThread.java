@@ -177,7 +177,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
       try {
         woken = false;
         longestSleepNanos = Long.MAX_VALUE;
-        LentThread.current().pump(activeDriver);
+        activeDriver.pump();
         if (longestSleepNanos != Long.MAX_VALUE) {
           lentSleepNanos = longestSleepNanos;
           sleepsTooLong = System.nanoTime() + longestSleepNanos - asleepUntil < 0;
@@ -417,11 +417,6 @@ public final class DriverThread implements DriverHost, AutoCloseable {
    * lent.giveBack();      // runs the loop iterations that were requested
    * }</pre>
    *
-   * <p>The same thread may also perform the iteration's log write ({@link #takes(Runnable)}), and
-   * then waits for the disk. This saves a follower two more wake-ups per entry: of the log thread,
-   * and of the thread that sends the acknowledgement. A leader never does this, because it must
-   * keep receiving messages while its disk stalls.
-   *
    * <p>Lend a thread only while it holds no lock and can be spared for the duration of a {@link
    * RaftDriver#pump()}. Give it back promptly: until then, the loops that it would have woken
    * process no input from any thread before their next tick. Application threads are not lent,
@@ -433,14 +428,6 @@ public final class DriverThread implements DriverHost, AutoCloseable {
 
     private final List<Runnable> iterations = new ArrayList<>(1);
     private boolean lent;
-
-    /** The driver that this thread is currently pumping. */
-    private @Nullable RaftDriver activeDriver;
-
-    /** The accepted task, which runs after the loop iterations. It stays set while it runs. */
-    private @Nullable Runnable work;
-
-    private boolean working;
 
     private LentThread() {}
 
@@ -465,45 +452,6 @@ public final class DriverThread implements DriverHost, AutoCloseable {
         iterations.get(i).run();
       }
       iterations.clear();
-      Runnable next = work;
-      if (next != null && !working) {
-        working = true;
-        try {
-          next.run();
-        } finally {
-          working = false;
-          work = null;
-        }
-      }
-    }
-
-    private void pump(RaftDriver driver) {
-      activeDriver = driver;
-      try {
-        driver.pump();
-      } finally {
-        activeDriver = null;
-      }
-    }
-
-    /**
-     * Offers the current thread a task that may block for about as long as a disk sync. The task
-     * runs after the current loop iteration. At most one task is accepted each time the thread is
-     * lent.
-     *
-     * @return false if the caller is not in a loop iteration on a lent thread, or the node is a
-     *     leader; another thread must then run the task
-     */
-    public static boolean takes(Runnable work) {
-      if (Thread.currentThread().isVirtual()) {
-        return false;
-      }
-      LentThread current = CURRENT.get();
-      if (current.activeDriver == null || current.work != null || current.activeDriver.leads()) {
-        return false;
-      }
-      current.work = work;
-      return true;
     }
 
     /** Defers a loop iteration to the calling thread. Returns false if that thread is not lent. */

@@ -312,10 +312,6 @@ final class GroupLoop {
     return core.status();
   }
 
-  boolean leads() {
-    return role.leads();
-  }
-
   void handOver() {
     long best = bestSuccessor();
     if (best != Message.NOBODY) {

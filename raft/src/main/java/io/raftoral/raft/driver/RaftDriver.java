@@ -207,16 +207,6 @@ public final class RaftDriver implements Transport.Receiver {
     return true;
   }
 
-  /** Whether this node leads any group. On the loop's thread. */
-  boolean leads() {
-    for (GroupLoop group : groups) {
-      if (group.leads()) {
-        return true;
-      }
-    }
-    return false;
-  }
-
   /**
    * Stops the driver permanently, so that nothing more is sent, written or applied. Pending
    * requests are rejected. Call it on the loop thread, or after the loop has ended. For a graceful

@@ -14,9 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -25,43 +23,17 @@ import org.jspecify.annotations.Nullable;
  * The on-disk logs of all of a node's groups, in either {@link LogLayout}.
  *
  * <p>One platform thread, {@code raftoral-log}, writes and syncs; RocksDB calls would pin a virtual
- * thread's carrier. A single small write may run inline on the submitting thread, if that thread
- * can block ({@link LentThread#takes}). {@link #open(long)}, {@link #write}, {@link #compact} and
- * the logs themselves are confined to the Raft loop's thread. The other methods are thread-safe.
+ * thread's carrier. Any sync can hang, so no other thread writes. {@link #open(long)}, {@link
+ * #write}, {@link #compact} and the logs themselves are confined to the Raft loop's thread. The
+ * other methods are thread-safe.
  */
 public final class DiskLogStore implements LogStore, AutoCloseable {
-  /**
-   * Larger writes go to the worker, because the submitting thread has other work to do meanwhile.
-   */
-  private static final int MAX_INLINE_BYTES = 16 << 10;
-
-  /**
-   * A slower inline write disables inline writes for {@link #INLINE_BACKOFF_FACTOR} times its
-   * duration.
-   */
-  private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
-  private static final int INLINE_BACKOFF_FACTOR = 20;
-
-  /**
-   * While syncs take longer than this, the worker performs them. The submitting thread must stay
-   * free to receive the commits that other nodes' disks make possible.
-   */
-  private static final long SLOW_SYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final Path directory;
   private final LogBackend backend;
   private final GroupCommitLog log;
   private final Thread worker;
-  private final Runnable inlineWriteTask = this::writeInline;
 
-  /** Held by the thread that writes. */
-  private final ReentrantLock writeLock = new ReentrantLock();
-
-  /** Inline writes are disabled until this time. */
-  private volatile long inlineDisabledUntilNanos = System.nanoTime();
-
-  private volatile boolean lastSyncWasSlow;
   private volatile boolean stopping;
 
   private DiskLogStore(
@@ -203,18 +175,14 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
     LockSupport.unpark(worker);
     // Joining from a completion callback would deadlock. The worker closes the database when it
     // exits.
-    if (Thread.currentThread() != worker && !writeLock.isHeldByCurrentThread()) {
+    if (Thread.currentThread() != worker) {
       joinUninterruptibly(worker);
     }
   }
 
   /** Called when the queue becomes non-empty. */
   private void wake() {
-    if (lastSyncWasSlow
-        || System.nanoTime() - inlineDisabledUntilNanos < 0
-        || !LentThread.takes(inlineWriteTask)) {
-      LockSupport.unpark(worker);
-    }
+    LockSupport.unpark(worker);
   }
 
   private void work() {
@@ -222,8 +190,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
       while (true) {
         // Read the flag before polling, so that work queued before the stop is not missed.
         boolean stopRequested = stopping;
-        writeLock.lock();
-        if (!writeAndUnlock()) {
+        if (!writeWaiting()) {
           if (stopRequested) {
             return;
           }
@@ -235,66 +202,31 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
         }
       }
     } finally {
-      writeLock.lock();
-      try {
-        backend.close();
-      } finally {
-        writeLock.unlock();
-      }
+      backend.close();
     }
   }
 
   /**
-   * Writes the queued work on the calling thread if that will be fast; otherwise wakes the worker.
+   * Writes, syncs and completes the queued calls; returns false if there were none. If the queue is
+   * then empty, this thread also runs the work that the completions triggered.
    */
-  private void writeInline() {
-    // Clear the interrupt flag: I/O on an interrupted thread closes the file channel.
-    Thread.interrupted();
-    long begin = System.nanoTime();
-    // If the worker holds the lock, the unpark below makes it poll again.
-    boolean written = writeLock.tryLock() && writeIfSmall();
-    if (!written || log.hasWaiting() || stopping) {
-      LockSupport.unpark(worker);
-    }
-    long end = System.nanoTime();
-    if (end - begin > SLOW_NANOS) {
-      inlineDisabledUntilNanos = end + INLINE_BACKOFF_FACTOR * (end - begin);
-    }
-  }
-
-  /** Writes the queued work if it is small. Requires the lock, and releases it. */
-  private boolean writeIfSmall() {
-    if (log.waitingBytes() <= MAX_INLINE_BYTES && backend.isReadyFor(MAX_INLINE_BYTES)) {
-      return writeAndUnlock();
-    }
-    writeLock.unlock();
-    return false;
-  }
-
-  /**
-   * Writes, syncs and completes the queued calls; returns false if there were none. Requires the
-   * lock, and releases it. If the queue is then empty, this thread also runs the work that the
-   * completions triggered, after unlocking.
-   */
-  private boolean writeAndUnlock() {
+  private boolean writeWaiting() {
     LentThread lent = LentThread.current();
-    long beginNanos = System.nanoTime();
+
     try {
       if (!log.appendWaiting()) {
         runIdleWork();
         return false;
       }
-      boolean syncs = log.syncIsDue();
+
       log.sync();
-      if (syncs) {
-        lastSyncWasSlow = System.nanoTime() - beginNanos > SLOW_SYNC_NANOS;
-      }
+
       if (!log.hasWaiting()) {
         lent.lend();
       }
       log.answer();
     } finally {
-      writeLock.unlock();
+
       lent.giveBack();
     }
     return true;

@@ -290,15 +290,6 @@ public final class GroupCommitLog implements LogStore {
     return !waiting.isEmpty();
   }
 
-  /** Returns the approximate size of the work queued for {@link #appendWaiting()}, or 0 if none. */
-  public synchronized long waitingBytes() {
-    long bytes = 0;
-    for (Work work : waiting) {
-      bytes += work.sizeBytes();
-    }
-    return bytes;
-  }
-
   private StoredGroupLog group(long group) {
     StoredGroupLog log = groups.get(group);
     if (log == null) {

@@ -20,14 +20,6 @@ public interface LogBackend extends AutoCloseable {
   void append(RawBatch batch);
 
   /**
-   * Whether a batch of this size can be appended and synced without preparation, such as starting a
-   * new file. Called by the writer thread.
-   */
-  default boolean isReadyFor(long bytes) {
-    return false;
-  }
-
-  /**
    * Offers to remove the entries up to {@code lastIndex} without deletion records. The next batch
    * moves the log's start there. A backend that accepts must keep the entries until that batch is
    * durable, and may keep them longer. Called only for a store with a single group.

@@ -116,7 +116,7 @@ public final class LogBackends {
       // Release 0.1.0 looks for segments before checking the version, and would report corruption
       // without them.
       emptySegments();
-      return new PlainBackend(rocks, newest, options.writeBufferBytes(), syncing);
+      return new PlainBackend(rocks, newest, syncing);
     } catch (Throwable e) {
       rocks.close();
       throw e;

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 final class PlainBackend extends TableBackend {
   private final RocksTable rocks;
   private final NewestWal newest;
-  private final long writeBufferBytes;
+
   private final boolean syncing;
 
   /** Entries whose files are deleted after the next sync, which makes the new start durable. */
@@ -24,11 +24,11 @@ final class PlainBackend extends TableBackend {
   private record Prefix(long group, long lastIndex) {}
 
   /** The database must have been opened with {@link RocksTuning#writingAhead}. */
-  PlainBackend(RocksTable rocks, NewestWal newest, long writeBufferBytes, boolean syncing) {
+  PlainBackend(RocksTable rocks, NewestWal newest, boolean syncing) {
     super(rocks);
     this.rocks = rocks;
     this.newest = newest;
-    this.writeBufferBytes = writeBufferBytes;
+
     this.syncing = syncing;
   }
 
@@ -41,20 +41,6 @@ final class PlainBackend extends TableBackend {
   public boolean reclaimPrefix(long group, long lastIndex) {
     obsolete = new Prefix(group, lastIndex);
     return true;
-  }
-
-  @Override
-  public boolean isReadyFor(long bytes) {
-    return obsolete == null
-        && fitsMemtable(Family.LOG, bytes, writeBufferBytes)
-        && fitsMemtable(Family.META, 0, RocksTuning.SMALL_WRITE_BUFFER_BYTES)
-        && rocks.property(Family.LOG, "rocksdb.is-write-stopped") == 0
-        && rocks.property(Family.LOG, "rocksdb.actual-delayed-write-rate") == 0;
-  }
-
-  /** Leaves a margin, because RocksDB switches memtables up to an arena block before the limit. */
-  private boolean fitsMemtable(Family family, long bytes, long limit) {
-    return rocks.property(family, "rocksdb.cur-size-active-mem-table") + bytes < limit - limit / 8;
   }
 
   @Override

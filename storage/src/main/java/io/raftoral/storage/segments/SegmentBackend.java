@@ -174,11 +174,6 @@ public final class SegmentBackend implements LogBackend {
   }
 
   @Override
-  public boolean isReadyFor(long bytes) {
-    return files.hasRoom(bytes);
-  }
-
-  @Override
   public void sync() {
     try {
       files.sync();

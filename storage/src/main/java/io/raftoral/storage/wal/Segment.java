@@ -124,11 +124,6 @@ final class Segment implements AutoCloseable {
     last = sequence;
   }
 
-  /** Whether a record with this payload size fits in the preallocated space. */
-  boolean hasRoom(long payloadBytes) {
-    return position + payloadBytes + 2 * PREFIX_BYTES + ALIGNMENT <= allocatedBytes;
-  }
-
   /** Appends a seal in the space reserved for it. */
   void seal(ByteBuffer seal) throws IOException {
     long at = position;

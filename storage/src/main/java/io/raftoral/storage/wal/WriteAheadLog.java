@@ -191,14 +191,6 @@ public final class WriteAheadLog implements AutoCloseable {
     return place;
   }
 
-  /**
-   * Whether a payload fits in the current file's preallocated space. Only for the appending thread.
-   */
-  public boolean hasRoom(long bytes) {
-    Segment segment = current;
-    return segment != null && segment.position() < limits.segmentBytes() && segment.hasRoom(bytes);
-  }
-
   /** Returns the log position of a record's payload. */
   static long place(long segment, long recordAt) {
     return segment << PLACE_BITS | recordAt + Segment.PREFIX_BYTES;

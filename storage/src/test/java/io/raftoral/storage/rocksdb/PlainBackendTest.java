@@ -63,7 +63,7 @@ class PlainBackendTest {
     rocks = RocksTable.open(directory, "log", tuning, RocksTable.Mode.CREATE);
     LogFormat.stamp(new TableBackend(rocks), LogFormat.PLAIN);
     new RocksFiles(directory, "log").markCreated();
-    backend = new PlainBackend(rocks, newest, MEMTABLE_BYTES, true);
+    backend = new PlainBackend(rocks, newest, true);
     store = new GroupCommitLog(backend, "log", false, OPTIONS.maxBatchBytes(), 0, () -> {});
     log = store.open(GROUP);
   }
@@ -143,12 +143,9 @@ class PlainBackendTest {
     store.compact(GROUP, 19);
     write(new LogWrite(GROUP, new HardState(1, 0, 20), null, List.of(), false));
     assertThat(storedIndexes()).hasSize(20);
-    assertThat(backend.isReadyFor(1)).isFalse();
 
     write(hardState(GROUP, 1, 0, 20));
     assertThat(storedIndexes()).startsWith(11L).endsWith(20L);
-    assertThat(backend.isReadyFor(1)).isTrue();
-    assertThat(backend.isReadyFor(MEMTABLE_BYTES)).isFalse();
   }
 
   @Test

@@ -33,8 +33,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Tests which thread performs a single small write: the log's own thread, or a caller that offers
- * its thread through {@link LentThread}.
+ * Tests that only the log's own thread waits for the disk, even if a caller is a {@link
+ * LentThread}.
  */
 class SingleWriteTest {
   private static final long LEADER = 2;
@@ -49,8 +49,6 @@ class SingleWriteTest {
   /** The threads that have sent acknowledgements of entries. */
   private final Queue<Thread> acknowledgingThreads = new ConcurrentLinkedQueue<>();
 
-  private volatile long extraSyncNanos;
-
   /** A test body that uses the node's driver and group. */
   @FunctionalInterface
   private interface TestBody {
@@ -59,12 +57,7 @@ class SingleWriteTest {
 
   private void withNode(LogLayout layout, List<Long> members, TestBody body) throws Exception {
     try (DiskLogStore log = DiskLogStore.open(directory, layout)) {
-      log.onSync(
-          nanos -> {
-            syncingThreadNames.add(Thread.currentThread().getName());
-            long endNanos = System.nanoTime() + extraSyncNanos;
-            await(() -> System.nanoTime() - endNanos >= 0);
-          });
+      log.onSync(_ -> syncingThreadNames.add(Thread.currentThread().getName()));
       DriverConfig config = DriverConfig.defaults(1);
       DriverThread host = new DriverThread("n1", config, 1, cause -> {});
       RaftDriver driver = new RaftDriver(config, log, this::sent, host);
@@ -92,44 +85,14 @@ class SingleWriteTest {
 
   @ParameterizedTest
   @EnumSource
-  void aFollowerWritesAndAcknowledgesOnTheReceivingThread(LogLayout layout) throws Exception {
+  void aFollowerWritesOnlyOnTheLogThread(LogLayout layout) throws Exception {
     withNode(
         layout,
         List.of(1L, LEADER, 3L),
         (driver, group) -> {
-          long[] index = {0};
-          // Retry: the loop's own thread may be processing a tick, and the first entry starts a new
-          // file.
-          await(
-              () -> {
-                long next = ++index[0];
-                Entry entry = new Entry.Normal(1, next, new byte[0]);
-                int before = acknowledgingThreads.size();
-                LentThread.current().lend();
-                driver.received(
-                    1,
-                    new Message.AppendRequest(
-                        LEADER, 1, 1, next - 1, next == 1 ? 0 : 1, 0, List.of(entry)));
-                LentThread.current().giveBack();
-                boolean acknowledgedOnThisThread =
-                    acknowledgingThreads.contains(Thread.currentThread());
-                await(() -> acknowledgingThreads.size() > before);
-                return acknowledgedOnThisThread
-                    && syncingThreadNames.contains(Thread.currentThread().getName());
-              });
-        });
-  }
-
-  @Test
-  void aFollowerWithASlowDiskKeepsTheReceivingThreadFree() throws Exception {
-    extraSyncNanos = TimeUnit.MILLISECONDS.toNanos(20);
-    withNode(
-        LogLayout.ROCKSDB,
-        List.of(1L, LEADER, 3L),
-        (driver, group) -> {
-          for (int index = 1; index <= 10; index++) {
+          for (int index = 1; index <= 50; index++) {
             int next = index;
-            syncingThreadNames.clear();
+
             LentThread.current().lend();
             driver.received(
                 1,
@@ -143,10 +106,8 @@ class SingleWriteTest {
                     List.of(Entry.Normal.blank(1, next))));
             LentThread.current().giveBack();
             await(() -> acknowledgingThreads.size() == next);
-            if (index > 1) {
-              assertThat(syncingThreadNames).containsExactly("raftoral-log");
-            }
           }
+          assertThat(syncingThreadNames).containsExactly("raftoral-log");
         });
   }
 

@@ -326,9 +326,11 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       if (news.toRecord() != null) {
         ExecutionRecord record = recorder.prepare(news.toRecord(), timeout);
         offer.markProposed(record);
-        
-// The next incarnation may have looked for the record already.
-if (branch.incarnation().isAlive()) { recorder.propose(record); }
+
+        // The next incarnation may have looked for the record already.
+        if (branch.incarnation().isAlive()) {
+          recorder.propose(record);
+        }
       } else if (news.recorded()) {
         recorder.onRecorded();
       }

@@ -379,10 +379,13 @@ public final class TaskBoard {
       offer.ownerSlot = lease.ownerSlot;
       offer.epoch = lease.epoch;
       offer.attach(lease);
-      lease.resultUsed = false; lease.adopted = true;
-if (record.permit() != ExecutionRecord.NO_PERMIT) {
-// A repeated proposal could commit after the permit has been released.
-lease.recordAtMs = Long.MAX_VALUE; lease.recordDue = false; }
+      lease.resultUsed = false;
+      lease.adopted = true;
+      if (record.permit() != ExecutionRecord.NO_PERMIT) {
+        // A repeated proposal could commit after the permit has been released.
+        lease.recordAtMs = Long.MAX_VALUE;
+        lease.recordDue = false;
+      }
       return offer;
     }
   }

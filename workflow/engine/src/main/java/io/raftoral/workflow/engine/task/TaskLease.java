@@ -39,9 +39,9 @@ final class TaskLease {
   @Nullable Listener listener;
 
   /** Whether the listener is not the attempt that started the execution. */
-boolean adopted;
+  boolean adopted;
 
-long expiryMs;
+  long expiryMs;
   EngineRuntime.@Nullable Cancellable timer;
   boolean stopRequested;
   byte @Nullable [] progress;

@@ -94,8 +94,8 @@ final class TaskLeases {
   private final ExecutionIndex records = new ExecutionIndex();
 
   /**
-   * The records that this process has proposed, until they are applied. A
-   * run that is rebuilt meanwhile adopts these too, because they may still commit.
+   * The records that this process has proposed, until they are applied. A run that is rebuilt
+   * meanwhile adopts these too, because they may still commit.
    */
   private final ExecutionIndex proposed = new ExecutionIndex();
 
@@ -191,7 +191,8 @@ final class TaskLeases {
    * offered again.
    */
   private void giveUp(TaskLease lease, String reason) {
-    lease.lost = reason; proposed.remove(lease.id);
+    lease.lost = reason;
+    proposed.remove(lease.id);
     onEnded(lease, gone(lease.id, reason));
   }
 
@@ -310,8 +311,9 @@ final class TaskLeases {
       return TaskProtocol.RETRY;
     }
     if (lease.isRunning() && !isRecorded(lease) && (lease.listener == null || lease.adopted)) {
-// The attempt that held its permit is gone, so it expires unless the record commits.
-return TaskProtocol.RETRY; }
+      // The attempt that held its permit is gone, so it expires unless the record commits.
+      return TaskProtocol.RETRY;
+    }
     if (lease.lost != null) {
       return gone(lease.id, lease.lost);
     }
@@ -417,10 +419,16 @@ return TaskProtocol.RETRY; }
   }
 
   void onProposed(TaskLease lease, ExecutionRecord record) {
-    if (lease.id.equals(record.id()) && isCurrent(lease) && lease.lost == null && !isRecorded(lease)) {
-ExecutionRecord earlier = proposed.find(record.run().run(), record.branch());
-if (earlier != null) { proposed.remove(earlier.id()); }
-proposed.put(record); }
+    if (lease.id.equals(record.id())
+        && isCurrent(lease)
+        && lease.lost == null
+        && !isRecorded(lease)) {
+      ExecutionRecord earlier = proposed.find(record.run().run(), record.branch());
+      if (earlier != null) {
+        proposed.remove(earlier.id());
+      }
+      proposed.put(record);
+    }
   }
 
   @Nullable ExecutionRecord findRecord(long run, BranchPath branch, long position) {
