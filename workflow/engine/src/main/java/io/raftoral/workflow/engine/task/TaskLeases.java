@@ -310,7 +310,10 @@ final class TaskLeases {
     if (lease.mayBeRecorded() && !owner.holdsLease(lease.ownerSlot, lease.epoch)) {
       return TaskProtocol.RETRY;
     }
-    if (lease.isRunning() && !isRecorded(lease) && (lease.listener == null || lease.adopted)) {
+    boolean ending = report.isFinal() || lease.stopRequested;
+    if (lease.isRunning()
+        && !isRecorded(lease)
+        && (lease.listener == null || lease.adopted && !ending)) {
       // The attempt that held its permit is gone, so it expires unless the record commits.
       return TaskProtocol.RETRY;
     }
