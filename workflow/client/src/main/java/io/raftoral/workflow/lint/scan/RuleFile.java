@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
  * line wins.
  */
 final class RuleFile {
+  private static final Pattern COMMENT = Pattern.compile("(?:#(?= )|^#|\0).*");
+  private static final Pattern WHITESPACE = Pattern.compile("\\s+");
+  private static final Pattern TARGET = Pattern.compile("[\\w.$*]+(#\\w+(\\([^()]*\\))?)?");
+
   private final Map<String, List<Line>> classes = new HashMap<>();
   private final List<Line> patterns = new ArrayList<>();
 
@@ -57,7 +61,7 @@ final class RuleFile {
     String withoutByteOrderMark = text.startsWith("\ufeff") ? text.substring(1) : text;
     for (String each : withoutByteOrderMark.split("\n", -1)) {
       number++;
-      String line = each.replaceAll("#(?= )|^#", "\0").replaceAll("\0.*", "").strip();
+      String line = COMMENT.matcher(each).replaceAll("").strip();
       if (!line.isEmpty()) {
         file.add(line, location + ", line " + number);
       }
@@ -66,12 +70,12 @@ final class RuleFile {
   }
 
   private void add(String line, String location) {
-    String[] parts = line.split("\\s+", 2);
+    String[] parts = WHITESPACE.split(line, 2);
     Rule rule = Rule.find(parts[0]);
     boolean isPure = parts[0].equals("pure");
     if (parts.length < 2
         || rule == null && !isPure
-        || !parts[1].matches("[\\w.$*]+(#\\w+(\\([^()]*\\))?)?")) {
+        || !TARGET.matcher(parts[1]).matches()) {
       throw new ConfigurationException(
           location
               + ": \""
@@ -84,14 +88,15 @@ final class RuleFile {
     String method = hashIndex < 0 ? "" : parts[1].substring(hashIndex + 1);
     int open = method.indexOf('(');
     String name = open < 0 ? method : method.substring(0, open);
+    int star = type.indexOf('*');
     Line parsedLine =
         new Line(
             rule,
             type,
-            type.contains("*")
+            star >= 0
                 ? Pattern.compile(Pattern.quote(type).replace("*", "\\E.*\\Q"))
                 : null,
-            type.replaceAll("\\*.*", ""),
+            star < 0 ? type : type.substring(0, star),
             name.equals("new") ? "<init>" : name,
             open < 0 ? null : method.substring(open + 1, method.length() - 1).replace(" ", ""));
     if (parsedLine.pattern == null) {
