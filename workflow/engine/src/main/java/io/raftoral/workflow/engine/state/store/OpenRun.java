@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OpenRun implements StepCodec.RunCounters {
   private static final long NOT_INDEXED = -2;
-  private static final long BASE_BYTES = 512;
+  private static final long BASE_BYTES = 576;
   private static final long BRANCH_BYTES = 160;
   private static final long HEADER_BYTES = 256;
   private static final long VARIABLE_BYTES = 128;
