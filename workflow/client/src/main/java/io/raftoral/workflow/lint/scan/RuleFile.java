@@ -73,9 +73,7 @@ final class RuleFile {
     String[] parts = WHITESPACE.split(line, 2);
     Rule rule = Rule.find(parts[0]);
     boolean isPure = parts[0].equals("pure");
-    if (parts.length < 2
-        || rule == null && !isPure
-        || !TARGET.matcher(parts[1]).matches()) {
+    if (parts.length < 2 || rule == null && !isPure || !TARGET.matcher(parts[1]).matches()) {
       throw new ConfigurationException(
           location
               + ": \""
@@ -93,9 +91,7 @@ final class RuleFile {
         new Line(
             rule,
             type,
-            star >= 0
-                ? Pattern.compile(Pattern.quote(type).replace("*", "\\E.*\\Q"))
-                : null,
+            star >= 0 ? Pattern.compile(Pattern.quote(type).replace("*", "\\E.*\\Q")) : null,
             star < 0 ? type : type.substring(0, star),
             name.equals("new") ? "<init>" : name,
             open < 0 ? null : method.substring(open + 1, method.length() - 1).replace(" ", ""));
