@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Each checkpoint contains the whole list, so it suits tens of elements, not thousands: keep a
  * growing collection in an ordinary field, which replay rebuilds. A bulk operation, such as {@link
  * #sort} or {@link #removeIf}, is one checkpoint, unless its callback waits or calls a side effect.
- * {@code Collections.reverse} and {@code Collections.shuffle} set each element separately, so apply
- * them to a copy.
+ * As in a {@code LinkedList}, its callback sees the changes so far, and an exception keeps them.
+ * Methods of {@code Collections} such as {@code reverse}, {@code shuffle} and {@code swap} set each
+ * element separately, so apply them to a copy.
  *
  * <p>Elements must not be mutated in place and must survive a JSON round trip. Use the list only on
  * the workflow's own thread. Outside a run it behaves as an ordinary list.
