@@ -137,7 +137,7 @@ public final class ServiceCluster implements AutoCloseable {
   }
 
   private CompletableFuture<String> send(int node, Verb verb, Object argument) {
-    String id = "" + requests.incrementAndGet();
+    String id = node + "/" + requests.incrementAndGet();
     CompletableFuture<String> response = new CompletableFuture<>();
     pending.put(id, response);
     try {
@@ -157,7 +157,8 @@ public final class ServiceCluster implements AutoCloseable {
     return node == restarting ? call() : call(node, number);
   }
 
-  private CompletableFuture<Reply> call(int node, long number) {
+  /** Runs an order on one node. Repeating its number, on any node, awaits the same run. */
+  public CompletableFuture<Reply> call(int node, long number) {
     return send(node, Verb.CALL, number).thenApply(text -> new Reply(node, Ending.valueOf(text)));
   }
 
@@ -167,7 +168,7 @@ public final class ServiceCluster implements AutoCloseable {
     return node == restarting ? poll() : status(node);
   }
 
-  private CompletableFuture<Optional<Status>> status(int node) {
+  public CompletableFuture<Optional<Status>> status(int node) {
     return send(node, Verb.STATUS, "")
         .thenApply(
             json ->
@@ -197,6 +198,17 @@ public final class ServiceCluster implements AutoCloseable {
     launch(node);
     awaitServing(node);
     restarting = 0;
+  }
+
+  /** Kills a node. Its pending calls end at once, as if their connections were reset. */
+  public void kill(int node) {
+    process(node).kill();
+    pending.forEach(
+        (id, response) -> {
+          if (id.startsWith(node + "/")) {
+            response.complete(Ending.UNANSWERED.name());
+          }
+        });
   }
 
   public InjectedDelay disk(int node) {

@@ -101,7 +101,7 @@ public final class ServiceNode {
   private static Object respond(RaftoralNode node, Verb verb, String argument) {
     return switch (verb) {
       case CALL -> {
-        SampleOrder order = ORDERS.next();
+        SampleOrder order = ORDERS.forStep(argument, 0);
         SampleOrder result =
             node.client().start(OrderWorkflow::run, "order-" + argument, order).result();
         yield result.equals(new SampleOrder(order.id(), order.items().reversed()))

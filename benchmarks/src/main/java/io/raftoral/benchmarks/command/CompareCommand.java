@@ -3,22 +3,30 @@ package io.raftoral.benchmarks.command;
 import io.raftoral.benchmarks.compare.ComparedOperation;
 import io.raftoral.benchmarks.compare.Comparison;
 import io.raftoral.benchmarks.compare.ComparisonReport;
+import io.raftoral.benchmarks.compare.ReplicatedReport;
+import io.raftoral.benchmarks.compare.ReplicatedTrial;
 import io.raftoral.benchmarks.compare.ResultFile;
 import io.raftoral.benchmarks.compare.RoundResult;
 import io.raftoral.benchmarks.compare.SystemSetup;
 import io.raftoral.benchmarks.compare.Trial;
+import io.raftoral.benchmarks.compare.Trial.UnavailableException;
+import io.raftoral.benchmarks.compare.TrialPlan;
 import io.raftoral.benchmarks.compare.TrialProcess;
 import io.raftoral.benchmarks.load.Machine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /** Compares Raftoral with other systems. */
 @Command(
@@ -38,6 +46,7 @@ import picocli.CommandLine.Option;
           + " temporal-five-workers.",
       "Order workflows: raftoral-orders, raftoral-orders-single, raftoral-orders-remote, restate-orders,"
           + " dbos-orders, dbos-orders-pool.",
+      "With --replicated: raftoral, restate, dbos.",
     },
     footer = {
       "",
@@ -75,6 +84,19 @@ final class CompareCommand extends MeasuringCommand {
       description =
           "Compare typical application workflows: five steps with arguments, retries and a status.")
   private boolean orders;
+
+  @Option(
+      names = "--replicated",
+      description =
+          "Compare order workflows on three-node clusters, also with a slow disk and a killed node. Needs Linux, root, ip and cc.")
+  private boolean replicated;
+
+  @Option(
+      names = "--rate",
+      defaultValue = "20",
+      description =
+          "Orders per second while --replicated measures latency (default: ${DEFAULT-VALUE}).")
+  private int rate;
 
   @Option(
       names = "--temporal",
@@ -161,10 +183,16 @@ final class CompareCommand extends MeasuringCommand {
     if (temporal != null && !(Files.isRegularFile(temporal) && Files.isExecutable(temporal))) {
       throw usage("--temporal " + temporal + " is not an executable file");
     }
+    if (from != null && !Files.isReadable(from)) {
+      throw usage("--from " + from + " cannot be read");
+    }
+    if (replicated) {
+      return compareReplicated();
+    }
     ResultFile.Content content =
         from == null
             ? new ResultFile.Content(measure(), Set.of(Machine.here().summary()))
-            : read(from);
+            : ResultFile.read(from);
     List<RoundResult> results = content.results();
     ComparisonReport report = new ComparisonReport(results);
     report.tables().forEach(this::print);
@@ -175,11 +203,76 @@ final class CompareCommand extends MeasuringCommand {
     return results.isEmpty() ? 1 : 0;
   }
 
-  private ResultFile.Content read(Path file) throws IOException {
-    if (!Files.isReadable(file)) {
-      throw usage("--from " + file + " cannot be read");
+  private int compareReplicated() throws IOException, InterruptedException {
+    ReplicatedReport report = new ReplicatedReport();
+    if (from == null) {
+      measureReplicated(report);
+    } else {
+      Files.readAllLines(from).forEach(line -> report.add(JsonMapper.shared().readTree(line)));
     }
-    return ResultFile.read(file);
+    report.table().forEach(this::print);
+    if (chart != null) {
+      Files.writeString(chart, report.chart());
+      print("chart: " + chart);
+    }
+    return report.isEmpty() ? 1 : 0;
+  }
+
+  private void measureReplicated(ReplicatedReport report) throws IOException, InterruptedException {
+    checkRange("--rate", rate, 2, 10_000);
+    if (workflows
+        || transactions
+        || fiveSteps
+        || !durable
+        || valueBytes != 256
+        || !outstanding.isEmpty()) {
+      throw usage(
+          "--replicated has a fixed load: synced orders of 256 bytes, from 64 and 256 callers");
+    }
+    List<SystemSetup> systems = new ArrayList<>(ReplicatedTrial.SYSTEMS);
+    systems.removeIf(each -> !only.isEmpty() && !only.contains(each.name()));
+    if (systems.size() < only.size()) {
+      throw usage("--only: with --replicated, valid systems are raftoral, restate, dbos");
+    }
+    printTitle("Order workflows on three nodes, with a round trip of 2 ms");
+    TrialProcess trials = new TrialProcess(root(), heap, List.of());
+    Reporter reporter = new Reporter(systems.size());
+    for (int round = 1; round <= rounds; round++) {
+      for (SystemSetup system : systems) {
+        reporter.trialStarted(round, system);
+        TrialPlan plan =
+            new TrialPlan(
+                "" + rate,
+                true,
+                freshDirectory().toAbsolutePath(),
+                valueBytes,
+                5,
+                false,
+                prewarmSeconds,
+                maxWarmSeconds,
+                warmSeconds,
+                seconds,
+                64);
+        try {
+          for (String line : trials.runReplicated(system, plan)) {
+            Optional<ObjectNode> window = ReplicatedReport.parse(system, line);
+            if (window.isPresent()) {
+              report.add(window.get());
+              save(window.get());
+            } else {
+              print(system.title() + ": " + ReplicatedReport.describe(line));
+            }
+          }
+        } catch (UnavailableException e) {
+          reporter.skipped(system, String.valueOf(e.getMessage()));
+        }
+      }
+      Collections.rotate(systems, -1);
+    }
+  }
+
+  private static Path root() {
+    return Path.of(System.getProperty("raftoral.root", "")).toAbsolutePath();
   }
 
   private List<RoundResult> measure() throws IOException, InterruptedException {
@@ -197,13 +290,13 @@ final class CompareCommand extends MeasuringCommand {
     printTitle(
         "%s with values of %d bytes, rounds: %d, heap %s for each JVM%s"
             .formatted(titles, valueBytes, rounds, heap, durable ? "" : ", NOTHING synced"));
-    Path root = Path.of(System.getProperty("raftoral.root", "")).toAbsolutePath();
+
     Reporter reporter = new Reporter(systems.size());
     List<String> properties =
         temporal == null
             ? List.of()
             : List.of("-D" + Trial.TEMPORAL_PROPERTY + "=" + temporal.toAbsolutePath());
-    new Comparison(new TrialProcess(root, heap, properties), parentDirectory(), reporter)
+    new Comparison(new TrialProcess(root(), heap, properties), parentDirectory(), reporter)
         .run(systems, load, durable, rounds);
     return reporter.results;
   }

@@ -9,7 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +29,7 @@ public final class Postgres implements AutoCloseable {
   private static final Path DEBIAN = Path.of("/usr/lib/postgresql");
 
   private static final int NOBODY = 65_534;
+  private static final boolean ROOT = "root".equals(System.getProperty("user.name"));
 
   private final ChildProcess server;
   private final String url;
@@ -39,31 +42,66 @@ public final class Postgres implements AutoCloseable {
   /** Starts a server with an empty database. {@code durable} enables synchronous commits. */
   public static Postgres start(Path directory, boolean durable)
       throws IOException, InterruptedException, UnavailableException {
-    List<String> runAs = new ArrayList<>();
-    if ("root".equals(System.getProperty("user.name"))) {
-      // The server refuses to run as root.
-      Files.setAttribute(directory, "unix:uid", NOBODY);
-      runAs.addAll(List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
-    }
-    String data = directory.resolve("data").toString();
-    List<String> init = new ArrayList<>(runAs);
-    init.addAll(List.of(program("initdb"), "-D", data, "-U", USER, "-A", "trust", "-E", "UTF8"));
-    ChildProcess.run(directory, Duration.ofMinutes(2), init);
+    Path data = directory.resolve("data");
+    initialize(data);
     int port = FreePorts.next();
-    List<String> command = new ArrayList<>(runAs);
-    command.addAll(List.of(program("postgres"), "-D", data, "-p", String.valueOf(port)));
-    Stream.of(
+    List<String> command =
+        serverCommand(
+            data,
+            "port=" + port,
             "listen_addresses=127.0.0.1",
+            "synchronous_commit=" + (durable ? "on" : "off"));
+    return launch(directory, "127.0.0.1:" + port, command);
+  }
+
+  /** Creates an empty database in the new directory {@code data}. */
+  public static void initialize(Path data)
+      throws IOException, InterruptedException, UnavailableException {
+    Path directory = data.resolve("..").normalize();
+    if (ROOT) {
+      Files.setAttribute(directory, "unix:uid", NOBODY);
+    }
+    ChildProcess.run(
+        directory,
+        Duration.ofMinutes(2),
+        command("initdb", "-D", "" + data, "-U", USER, "-A", "trust", "-E", "UTF8"));
+  }
+
+  /** Returns a server's command, with the common settings and the given ones. */
+  public static List<String> serverCommand(Path data, String... settings)
+      throws IOException, UnavailableException {
+    List<String> command = command("postgres", "-D", "" + data);
+    Stream<String> common =
+        Stream.of(
             "unix_socket_directories=",
             "max_connections=200",
             "shared_buffers=256MB",
-            "max_wal_size=4GB",
-            "synchronous_commit=" + (durable ? "on" : "off"))
+            "max_wal_size=4GB");
+    Stream.concat(common, Stream.of(settings))
         .forEach(setting -> command.addAll(List.of("-c", setting)));
+    return command;
+  }
+
+  /** Runs a server's command, and waits until {@code address} accepts connections. */
+  public static Postgres launch(Path directory, String address, List<String> command)
+      throws IOException {
     ChildProcess server = ChildProcess.start("postgres", directory, new ProcessBuilder(command));
-    Postgres postgres = new Postgres(server, "jdbc:postgresql://127.0.0.1:" + port + "/postgres");
+    Postgres postgres = new Postgres(server, "jdbc:postgresql://" + address + "/postgres");
     Await.until("PostgreSQL", postgres::acceptsConnections);
     return postgres;
+  }
+
+  private static List<String> command(String name, String... arguments)
+      throws IOException, UnavailableException {
+    List<String> command = new ArrayList<>();
+    if (ROOT) {
+      // The server refuses to run as root.
+      command.addAll(
+          List.of("setpriv", "--reuid=" + NOBODY, "--regid=" + NOBODY, "--clear-groups"));
+    }
+    command.add(program(name));
+    command.addAll(List.of(arguments));
+    return command;
   }
 
   private static String program(String name) throws IOException, UnavailableException {
@@ -92,6 +130,25 @@ public final class Postgres implements AutoCloseable {
     } catch (SQLException e) {
       return false;
     }
+  }
+
+  /** Returns the single value that a query selects. */
+  public String query(String sql) {
+    try (Connection connection = DriverManager.getConnection(url, USER, "");
+        Statement statement = connection.createStatement();
+        ResultSet rows = statement.executeQuery(sql)) {
+      rows.next();
+      return rows.getString(1);
+    } catch (SQLException e) {
+      throw server.failure("failed to execute " + sql + ": " + e);
+    }
+  }
+
+  /** Kills all processes of the server. */
+  public void kill() throws IOException, InterruptedException {
+    // Otherwise, the server could restart the children that die before it.
+    server.freeze(true);
+    server.close();
   }
 
   /** Returns the JDBC URL. */

@@ -8,6 +8,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 
 /** The code and settings that all trials share. A trial measures one system in its own JVM. */
@@ -73,9 +74,19 @@ public final class Trial {
   /** Runs a {@link TrialPlan}, prints the result, and exits: some systems leave threads behind. */
   public static void main(String[] arguments, Factory factory) {
     TrialPlan plan = TrialPlan.parse(arguments);
+    exitAfter(
+        () -> {
+          try (Workload workload = factory.start(plan)) {
+            measure(plan, workload, System.out);
+          }
+          return plan;
+        });
+  }
+
+  static void exitAfter(Callable<?> trial) {
     int exit = 0;
-    try (Workload workload = factory.start(plan)) {
-      measure(plan, workload, System.out);
+    try {
+      trial.call();
     } catch (UnavailableException e) {
       System.out.println(e.getMessage());
       exit = UNAVAILABLE;

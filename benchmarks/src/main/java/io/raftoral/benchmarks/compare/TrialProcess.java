@@ -3,6 +3,7 @@ package io.raftoral.benchmarks.compare;
 import io.raftoral.benchmarks.compare.Trial.UnavailableException;
 import io.raftoral.benchmarks.load.ChildJvm;
 import io.raftoral.benchmarks.load.ChildProcess;
+import io.raftoral.benchmarks.load.PrivateNetwork;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -50,22 +51,37 @@ public final class TrialProcess {
    */
   Figures run(SystemSetup system, TrialPlan plan)
       throws IOException, InterruptedException, UnavailableException {
-    List<String> flags = new ArrayList<>(FLAGS);
-    flags.addAll(
-        List.of("-Xms" + heap, "-Xmx" + heap, "-XX:+AlwaysPreTouch", "-Draftoral.root=" + root));
-    flags.addAll(properties);
-    List<String> command =
-        ChildJvm.command(flags, classPath(system), system.mainClass(), plan.arguments());
     double loadSeconds =
         Math.max(plan.prewarmSeconds(), plan.maxWarmSeconds())
             + plan.warmSeconds()
             + plan.seconds();
+    List<String> output = output(system, plan, List.of(), loadSeconds);
+    return Figures.parse(output.stream().filter(Figures::isLine).findFirst().orElseThrow());
+  }
+
+  /** Runs a {@link ReplicatedTrial} in a new network, and returns the lines that it printed. */
+  public List<String> runReplicated(SystemSetup system, TrialPlan plan)
+      throws IOException, InterruptedException, UnavailableException {
+    try (PrivateNetwork network = PrivateNetwork.of(ReplicatedSystem.NODES.size())) {
+      return output(system, plan, network.routerLauncher(), ReplicatedTrial.maxSeconds(plan));
+    }
+  }
+
+  private List<String> output(
+      SystemSetup system, TrialPlan plan, List<String> launcher, double loadSeconds)
+      throws IOException, InterruptedException, UnavailableException {
+    List<String> flags = new ArrayList<>(FLAGS);
+    flags.addAll(
+        List.of("-Xms" + heap, "-Xmx" + heap, "-XX:+AlwaysPreTouch", "-Draftoral.root=" + root));
+    flags.addAll(properties);
+    List<String> command = new ArrayList<>(launcher);
+    command.addAll(
+        ChildJvm.command(flags, classPath(system), system.mainClass(), plan.arguments()));
     try (ChildProcess process = ChildProcess.startPiped(system.name(), plan.directory(), command)) {
       CompletableFuture<List<String>> output =
           CompletableFuture.supplyAsync(() -> process.stdout().lines().toList());
       return switch (process.awaitExit(Duration.ofSeconds(OVERHEAD_SECONDS + (long) loadSeconds))) {
-        case 0 ->
-            Figures.parse(output.join().stream().filter(Figures::isLine).findFirst().orElseThrow());
+        case 0 -> output.join();
         case Trial.UNAVAILABLE ->
             throw new UnavailableException(
                 output.join().stream().reduce("no reason given", (_, last) -> last));

@@ -18,8 +18,8 @@ public final class PrivateNetwork implements AutoCloseable {
   private final Map<Integer, InjectedDelay> delays = new HashMap<>();
   private final List<ChildProcess> delayProcesses = new ArrayList<>();
 
-  private PrivateNetwork(String prefix, int hosts) {
-    this.prefix = prefix;
+  private PrivateNetwork(ProcessHandle creator, int hosts) {
+    prefix = "rb" + creator.pid() % 100_000 + "-";
     this.hosts = hosts;
   }
 
@@ -29,8 +29,7 @@ public final class PrivateNetwork implements AutoCloseable {
    * @throws IOException if namespaces are unsupported, or this user may not create them
    */
   public static PrivateNetwork of(int hosts) throws IOException {
-    PrivateNetwork network =
-        new PrivateNetwork("rb" + ProcessHandle.current().pid() % 100_000 + "-", hosts);
+    PrivateNetwork network = new PrivateNetwork(ProcessHandle.current(), hosts);
     boolean complete = false;
     try {
       network.build();
@@ -43,13 +42,20 @@ public final class PrivateNetwork implements AutoCloseable {
     }
   }
 
+  /** Returns the network that this process's parent has created, and will close. */
+  public static PrivateNetwork ofParent(int hosts) {
+    return new PrivateNetwork(ProcessHandle.current().parent().orElseThrow(), hosts);
+  }
+
   private void build() throws IOException {
     String router = prefix + 0;
     ip("netns", "add", router);
     ip("netns", "exec", router, "sh", "-c", "echo 1 > /proc/sys/net/ipv4/ip_forward");
+    onRouter("link set lo up");
+    onRouter("rule add priority 100 iif lo lookup main");
     for (int host = 1; host <= hosts; host++) {
       String name = prefix + host;
-      String gateway = "10.231." + host + ".1";
+      String gateway = gateway(host);
       ip("netns", "add", name);
       ip(
           "link",
@@ -76,6 +82,17 @@ public final class PrivateNetwork implements AutoCloseable {
   /** Returns the IP address of a host. */
   public String address(int host) {
     return "10.231." + host + ".2";
+  }
+
+  /** Returns the router's address on a host's link. Every host can reach it. */
+  public String gateway(int host) {
+    return "10.231." + host + ".1";
+  }
+
+  /** Returns the prefix that runs a command on the router, whose own packets are never delayed. */
+  public List<String> routerLauncher() {
+    // "ip netns exec" would hide the cgroup file system.
+    return List.of("nsenter", "--net=/var/run/netns/" + prefix + 0);
   }
 
   /** Wraps a command so that it runs on the given host. */

@@ -25,17 +25,17 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { CAPACITY = 16384, MTU = 1500, RECHECK_MS = 50 };
+enum { CAPACITY = 16384, MTU = 1500, RECHECK_US = 50000 };
 
 static struct item {
-  long arrival_ms, length;
+  long arrival_us, length;
   union { struct seccomp_notif sync; char packet[MTU]; };
 } queue[CAPACITY];
 
-static long now_ms(void) {
+static long now_us(void) {
   struct timespec now;
   clock_gettime(CLOCK_MONOTONIC, &now);
-  return now.tv_sec * 1000 + now.tv_nsec / 1000000;
+  return now.tv_sec * 1000000 + now.tv_nsec / 1000;
 }
 
 /* The command keeps this process ID. Returns in a child, which receives the command's syncs. */
@@ -80,21 +80,22 @@ int main(int argc, char **argv) {
   for (long head = 0, tail = 0;;) {
     if (head == tail) head = tail = 0; /* Touches little memory while nothing is delayed. */
     struct item *oldest = &queue[head % CAPACITY], *next = &queue[tail % CAPACITY];
-    long wait_ms = head == tail ? -1 : oldest->arrival_ms + *delay_ms - now_ms();
+    long wait_us = head == tail ? 0 : oldest->arrival_us + *delay_ms * 1000L - now_us();
+    struct timespec timeout = {.tv_nsec = (wait_us < RECHECK_US ? wait_us : RECHECK_US) * 1000};
     struct pollfd input = {.fd = fd, .events = tail - head < CAPACITY ? POLLIN : 0};
-    if (head < tail && wait_ms <= 0) {
+    if (head < tail && wait_us <= 0) {
       struct seccomp_notif_resp resume = {
           .id = oldest->sync.id, .flags = SECCOMP_USER_NOTIF_FLAG_CONTINUE};
       /* Resuming fails only if a signal has interrupted the call. */
       if (syncs) ioctl(fd, SECCOMP_IOCTL_NOTIF_SEND, &resume);
       else if (write(fd, oldest->packet, oldest->length) < 0) warn("lost a packet");
       head++;
-    } else if (poll(&input, 1, wait_ms < RECHECK_MS ? wait_ms : RECHECK_MS) > 0) {
+    } else if (ppoll(&input, 1, head == tail ? NULL : &timeout, NULL) > 0) {
       if (!syncs && input.revents & POLLERR) errx(1, "the device is gone");
       memset(&next->sync, 0, sizeof next->sync);
       next->length =
           syncs ? ioctl(fd, SECCOMP_IOCTL_NOTIF_RECV, &next->sync) : read(fd, next->packet, MTU);
-      next->arrival_ms = now_ms();
+      next->arrival_us = now_us();
       if (next->length >= 0) tail++;
     }
   }

@@ -43,26 +43,32 @@ public final class DbosOrdersTrial {
     }
   }
 
+  static HikariDataSource pool(String url, int size) {
+    HikariDataSource pool = new HikariDataSource();
+    pool.setJdbcUrl(url);
+    pool.setUsername(Postgres.USER);
+    pool.setMaximumPoolSize(size);
+    return pool;
+  }
+
+  static SampleOrder call(Orders orders, String id, SampleOrder order) {
+    try (var _ = new WorkflowOptions(id).withTimeout(Duration.ofMinutes(5)).setContext()) {
+      return orders.run(order);
+    }
+  }
+
   private static Workload start(TrialPlan plan) throws Exception {
     Postgres postgres = Postgres.start(plan.directory(), plan.durable());
     DBOSConfig config = DbosTrial.config(postgres);
     if (!plan.variant().isEmpty()) {
-      HikariDataSource pool = new HikariDataSource();
-      pool.setJdbcUrl(postgres.url());
-      pool.setUsername(Postgres.USER);
-      pool.setMaximumPoolSize(Integer.parseInt(plan.variant()));
-      config = config.withDataSource(pool);
+      config = config.withDataSource(pool(postgres.url(), Integer.parseInt(plan.variant())));
     }
     DBOS dbos = new DBOS(config);
     Orders orders = dbos.registerProxy(Orders.class, new OrderWorkflow(dbos));
     dbos.launch();
     return new OrderLoad(
         plan,
-        (id, order) -> {
-          try (var _ = new WorkflowOptions(id).withTimeout(Duration.ofMinutes(5)).setContext()) {
-            return orders.run(order);
-          }
-        },
+        (id, order) -> call(orders, id, order),
         id -> dbos.<String>getEvent(id, "status", Duration.ofSeconds(5)).orElse("NEW"),
         () -> {
           dbos.shutdown();

@@ -23,7 +23,7 @@ import java.util.List;
 /** Benchmarks the order workflow as a Restate workflow, which keeps its status as state. */
 public final class RestateOrdersTrial {
   private static final JacksonSerdeFactory JSON = new JacksonSerdeFactory();
-  private static final Serde<SampleOrder> ORDER = JSON.create(SampleOrder.class);
+  static final Serde<SampleOrder> ORDER = JSON.create(SampleOrder.class);
   private static final Serde<String> STRING = JSON.create(String.class);
   private static final StateKey<String> STATUS = StateKey.of("status", STRING);
   private static final RetryPolicy RETRY =
@@ -45,17 +45,20 @@ public final class RestateOrdersTrial {
     return context.get(STATUS).orElse(initial);
   }
 
-  private static Workload start(TrialPlan plan) throws Exception {
+  static ServiceDefinition service() {
     var run = HandlerRunner.of(RestateOrdersTrial::run, JSON, RestateServer.VIRTUAL_THREADS);
     var status = HandlerRunner.of(RestateOrdersTrial::status, JSON, RestateServer.VIRTUAL_THREADS);
+    return ServiceDefinition.of(
+        "Order",
+        ServiceType.WORKFLOW,
+        List.of(
+            HandlerDefinition.of("run", HandlerType.WORKFLOW, ORDER, ORDER, run),
+            HandlerDefinition.of("status", HandlerType.SHARED, STRING, STRING, status)));
+  }
+
+  private static Workload start(TrialPlan plan) throws Exception {
     RestateServer server = RestateServer.start(plan.directory(), plan.durable());
-    server.deploy(
-        ServiceDefinition.of(
-            "Order",
-            ServiceType.WORKFLOW,
-            List.of(
-                HandlerDefinition.of("run", HandlerType.WORKFLOW, ORDER, ORDER, run),
-                HandlerDefinition.of("status", HandlerType.SHARED, STRING, STRING, status))));
+    server.deploy(service());
     return new OrderLoad(
         plan,
         (id, order) ->

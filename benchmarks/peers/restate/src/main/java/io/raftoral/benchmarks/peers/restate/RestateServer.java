@@ -23,16 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
-/** Runs a single-node Restate server process for one benchmark trial, and calls its HTTP APIs. */
+/** Runs a Restate server process for one benchmark trial, and calls its HTTP APIs. */
 final class RestateServer implements AutoCloseable {
   static final HandlerRunner.Options VIRTUAL_THREADS =
       HandlerRunner.Options.withExecutor(Executors.newVirtualThreadPerTaskExecutor());
-
-  private static final String PROGRAM = "restate-server";
-
-  /** Where npm puts the program, below the directory into which its package is installed. */
-  private static final String NPM_DIRECTORY =
-      "node_modules/@restatedev/restate-server-linux-x64/bin";
 
   private static final int PARTITIONS = 4;
   private static final int REGISTER_TIMEOUT_SECONDS = 5;
@@ -43,7 +37,7 @@ final class RestateServer implements AutoCloseable {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_2).build();
 
-  private RestateServer(ChildProcess process, String ingress, String admin) {
+  RestateServer(ChildProcess process, String ingress, String admin) {
     this.process = process;
     this.ingress = ingress;
     this.admin = admin;
@@ -56,7 +50,7 @@ final class RestateServer implements AutoCloseable {
     String admin = "127.0.0.1:" + FreePorts.next();
     ProcessBuilder builder =
         new ProcessBuilder(
-            program().toString(), "--base-dir", directory.resolve("restate").toString());
+            program("restate-server"), "--base-dir", directory.resolve("restate").toString());
     builder
         .environment()
         .putAll(
@@ -88,38 +82,40 @@ final class RestateServer implements AutoCloseable {
     return new RestateServer(ChildProcess.start("restate", directory, builder), ingress, admin);
   }
 
-  private static Path program() throws UnavailableException {
+  /** Finds one of Restate's programs, as installed by npm or on the path. */
+  static String program(String name) throws UnavailableException {
     Path installed =
         Path.of(System.getProperty("raftoral.root", "."), "benchmarks/peers/restate/target/server");
-    return Trial.findProgram(
-            PROGRAM, Stream.concat(Stream.of(installed.resolve(NPM_DIRECTORY)), Trial.searchPath()))
-        .orElseThrow(
-            () ->
-                new UnavailableException(
-                    PROGRAM
-                        + " is not on the path; get it with: npm install --ignore-scripts --prefix "
-                        + installed
-                        + " @restatedev/restate-server-linux-x64@1.7.12"));
+    String npmPackage = "@restatedev/" + name + "-linux-x64";
+    Path bin = installed.resolve("node_modules/" + npmPackage + "/bin");
+    String advice =
+        "%s is not on the path; get it with: npm install --ignore-scripts --prefix %s %s"
+            .formatted(name, installed, npmPackage);
+    return Trial.findProgram(name, Stream.concat(Stream.of(bin), Trial.searchPath()))
+        .orElseThrow(() -> new UnavailableException(advice))
+        .toString();
   }
 
   /** Serves a service from this JVM, and registers it as soon as the server is up. */
   void deploy(ServiceDefinition service) {
+    deploy(service, "127.0.0.1");
+  }
+
+  void deploy(ServiceDefinition service, String host) {
     int port = FreePorts.next();
     // The SDK's own listen method binds every interface.
     RestateHttpServer.fromEndpoint(Endpoint.builder().bind(service).build())
-        .listen(port, "127.0.0.1")
+        .listen(port, host)
         .toCompletionStage()
         .toCompletableFuture()
         .join();
-    Await.until("Restate", () -> tryRegister(port));
+    Await.until("Restate", () -> tryRegister(host + ":" + port));
   }
 
-  private boolean tryRegister(int servicePort) {
+  private boolean tryRegister(String address) {
     process.requireAlive();
     try {
-      return post(
-                      admin + "/deployments",
-                      "{\"uri\":\"http://127.0.0.1:" + servicePort + "\",\"force\":true}")
+      return post(admin + "/deployments", "{\"uri\":\"http://" + address + "\",\"force\":true}")
                   .get(REGISTER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                   .statusCode()
               / 100
@@ -142,6 +138,22 @@ final class RestateServer implements AutoCloseable {
               }
               return response.body();
             });
+  }
+
+  /** Runs a workflow, or attaches to it if it was already started. */
+  HttpResponse<String> runOrAttach(String workflow, String json) {
+    HttpResponse<String> response = post(ingress + "/" + workflow + "/run", json).join();
+    if (response.statusCode() != 409) {
+      return response;
+    }
+    URI attach = URI.create("http://" + ingress + "/restate/workflow/" + workflow + "/attach");
+    return http.sendAsync(
+            HttpRequest.newBuilder(attach).build(), HttpResponse.BodyHandlers.ofString())
+        .join();
+  }
+
+  void kill() {
+    process.kill();
   }
 
   private CompletableFuture<HttpResponse<String>> post(String target, String json) {
