@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * COMPLETE} until the next announcement.
  *
  * <p>If the leader announces the same snapshot after a reconnection, the transfer resumes. A
- * different snapshot or leader restarts it. Announcements are dropped while the core holds a
+ * different snapshot, leader or term restarts it. Announcements are dropped while the core holds a
  * snapshot or the state machine installs one; the leader repeats them.
  *
  * <p>Confined to the event loop of {@link RaftDriver}, except for the tasks passed to {@link
@@ -103,7 +103,10 @@ final class SnapshotReceiver {
 
   /** Returns whether {@code message} announces this snapshot. */
   boolean isAnnouncedBy(Message.InstallSnapshot message) {
-    return from == message.from() && metadata.equals(message.snapshot().metadata());
+    // A restarted leader may have written the same state again, with different bytes.
+    return from == message.from()
+        && message.term() == announcement.term()
+        && metadata.equals(message.snapshot().metadata());
   }
 
   /** Handles the first or a repeated announcement of this snapshot. */

@@ -107,6 +107,30 @@ class SnapshotTransferTest {
   }
 
   @Test
+  void transferRestartsWhenItsLeaderAnnouncesItInALaterTerm() {
+    startWithLaggingFollower();
+    laggingFollower.start();
+    cluster.ticks(4);
+    assertThat(parts()).isNotEmpty();
+    Message.InstallSnapshot first =
+        cluster.sent.stream()
+            .filter(Message.InstallSnapshot.class::isInstance)
+            .map(Message.InstallSnapshot.class::cast)
+            .toList()
+            .getLast();
+
+    laggingFollower
+        .driver()
+        .received(
+            TestCluster.GROUP,
+            new Message.InstallSnapshot(
+                first.from(), first.to(), first.term() + 1, first.snapshot(), first.founding()));
+    cluster.ticks(2);
+
+    assertThat(laggingFollower.machine().stagings).isEqualTo(2);
+  }
+
+  @Test
   void lostChunkIsRequestedAgain() {
     Node leader = startWithLaggingFollower();
     int[] count = {0};
