@@ -53,7 +53,9 @@ final class NodeConfigs {
     this.bootstrap = bootstrap;
     this.logBytes = usesDefaultLimits ? 1L << 30 : 1024L * knobs.snapshotEntries();
     DriverLimits baseLimits =
-        usesDefaultLimits ? DriverLimits.DEFAULTS : drawLimits(world.random("limits"));
+        usesDefaultLimits
+            ? DriverLimits.DEFAULTS
+            : drawLimits(world.random("limits"), cluster.plan().workload().workflows() > 0);
     // The driver admits a server's forwarded batch as a whole, so the largest one must fit.
     this.limits =
         cluster.plan().profile() == Profile.SERVER
@@ -65,13 +67,15 @@ final class NodeConfigs {
             : world.random("limits.uncommitted").pick(2_048L, 16_384L, 1L << 20);
   }
 
-  private static DriverLimits drawLimits(SimRandom random) {
+  private static DriverLimits drawLimits(SimRandom random, boolean hasWorkflows) {
+    // The engine closes a batch of outcomes at 64 KiB, and sends it as one command.
+    long proposalBytes = hasWorkflows ? 1L << 17 : 1L << 14;
     return DriverLimits.DEFAULTS
         .withWrites((int) random.between(1, 4), random.pick(512L, 4096L, 1L << 20))
         .withApply(random.pick(256L, 4096L, 1L << 20), random.pick(4096L, 1L << 20))
         .withEntryBytes(random.pick(64, 1024, 65536))
         .withPeers((int) random.between(32, 4096), random.pick(1L << 14, 1L << 20))
-        .withProposals(random.pick(4, 64, 65_536), 1L << 14)
+        .withProposals(random.pick(4, 64, 65_536), proposalBytes)
         .withReads(random.pick(4, 64, 65_536));
   }
 
