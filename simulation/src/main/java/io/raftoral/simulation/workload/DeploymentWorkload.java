@@ -152,6 +152,7 @@ final class DeploymentWorkload {
 
   /** The types of a process that starts now. */
   List<WorkflowType<?, ?>> types(int node, SimRuntime runtime) {
+    boolean isOld = !nodesWithNewBuild.contains(node);
     return DeployedPrograms.build(
         nodesWithNewBuild.contains(node),
         nodesWithNewBuild.contains(node) ? newEdition : oldEdition,
@@ -170,7 +171,10 @@ final class DeploymentWorkload {
             Run run = runs.get(workflowId);
             // After a complete rollout, this may be a rolled-back shadow that has yet to read the
             // recorded marker.
-            if (run != null && !run.phases.contains(Phase.NEW)) {
+            // A rollout can also complete before this node has announced its rollback.
+            boolean unannouncedRollback =
+                isOld && announcedNewBuild.getOrDefault((long) node, false);
+            if (run != null && !run.phases.contains(Phase.NEW) && !unannouncedRollback) {
               run.skippedFee = true;
             }
           }
