@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Futures complete in order on a thread that is reserved for callbacks. A callback may block: it
  * delays other futures by about a quarter of a second, after which they complete on other threads.
+ *
+ * <p>A backlog of short callbacks can delay other futures by up to ten seconds.
  */
 public final class RaftServer implements AutoCloseable {
   final ServerProcess process;
