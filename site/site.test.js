@@ -13,6 +13,8 @@ const SEARCHES = {
   'payment provider is down': 'docs/runbook.html',
   'breakpoint does not stop': 'docs/debugging.html',
   'replace a failed node': 'docs/members.html',
+  'upgrade raftoral': 'docs/compatibility.html#upgrad',
+  'raftoral cluster drain': 'docs/slow-nodes.html',
   cron: 'docs/schedules.html',
 };
 

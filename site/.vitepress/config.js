@@ -53,9 +53,9 @@ export default defineConfig({
         // These functions are serialized for the browser, so they can use nothing outside themselves.
         miniSearch: {
           options: {
-            // Readers type whole questions. Drop the filler words, and match singular with plural.
+            // Readers type whole questions. Drop the words that every page has, and match singular with plural.
             processTerm: term =>
-              /^(an?|and|are|be|can|do|does|for|how|i|if|in|is|it|my|of|on|the|to|what|when|why|with)$/i.test(term)
+              /^(an?|and|are|be|can|do|does|for|how|i|if|in|is|it|my|of|on|raftoral|the|to|what|when|why|with)$/i.test(term)
                 ? null
                 : term.toLowerCase().replace(/ies$/, 'y').replace(/(?<=..[^s])s$/, ''),
           },

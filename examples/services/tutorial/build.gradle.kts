@@ -31,6 +31,6 @@ tasks.withType<JavaExec>().configureEach {
 }
 
 tasks.test {
-  jvmArgs("-javaagent:${agent.asPath}")
+  jvmArgs("-javaagent:${agent.asPath}", "--sun-misc-unsafe-memory-access=allow")
   useJUnitPlatform()
 }

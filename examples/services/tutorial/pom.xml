@@ -30,7 +30,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId><version>3.5.6</version>
-        <configuration><argLine>@{argLine} ${raftoral.agent}</argLine></configuration>
+        <configuration><argLine>@{argLine} ${raftoral.agent} --sun-misc-unsafe-memory-access=allow</argLine></configuration>
       </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId><version>3.6.4</version>
