@@ -16,6 +16,7 @@ import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,9 +33,14 @@ class MachineDefaultsTest {
           Charset.class.getName());
 
   /** Class and method name patterns of calls that can use a platform default. */
-  private record CallPattern(String owner, String methods) {
+  private record CallPattern(Pattern owner, Pattern methods) {
+    CallPattern(String owner, String methods) {
+      this(Pattern.compile(owner), Pattern.compile(methods));
+    }
+
     boolean matches(CodeUnitAccessTarget target) {
-      return target.getOwner().getFullName().matches(owner) && target.getName().matches(methods);
+      return owner.matcher(target.getOwner().getFullName()).matches()
+          && methods.matcher(target.getName()).matches();
     }
   }
 
