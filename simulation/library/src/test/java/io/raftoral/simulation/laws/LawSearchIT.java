@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -19,6 +21,7 @@ class LawSearchIT {
 
   @ParameterizedTest(name = "edition {0}")
   @MethodSource("editions")
+  @Execution(ExecutionMode.CONCURRENT)
   @Timeout(value = 6, unit = TimeUnit.HOURS)
   void generatedProgramsKeepTheLaws(int edition, @TempDir Path directory) throws IOException {
     Path progress = Path.of(System.getProperty("laws.progress", directory + "/passed.txt"));
