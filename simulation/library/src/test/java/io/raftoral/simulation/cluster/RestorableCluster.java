@@ -82,10 +82,28 @@ final class RestorableCluster implements EngineSetup, Requester {
   private String origin = "";
 
   RestorableCluster(long seed, boolean everyNode, WorkflowType<?, ?>... registered) {
+    this(seed, SimPlan.Profile.SWARM, everyNode, registered);
+  }
+
+  /** The profile injects no faults here. It only decides whether nodes may have apply stalls. */
+  RestorableCluster(
+      long seed, SimPlan.Profile profile, boolean everyNode, WorkflowType<?, ?>... registered) {
     this.everyNode = everyNode;
     types = _ -> List.of(registered);
     world = new World(seed);
-    SimPlan plan = SimPlan.calm(seed, 3, Long.MAX_VALUE / 2).withNodes(3, 1).withKnobs(KNOBS);
+    SimPlan calm = SimPlan.calm(seed, 3, Long.MAX_VALUE / 2);
+    SimPlan plan =
+        new SimPlan(
+            SimPlan.FORMAT,
+            seed,
+            profile,
+            3,
+            1,
+            KNOBS,
+            calm.workload(),
+            calm.faults(),
+            calm.faultMs(),
+            calm.healMs());
     cluster = new SimCluster(world, plan, Trace.recent(), new Marks(), this);
     control = new ClusterControl(cluster);
   }

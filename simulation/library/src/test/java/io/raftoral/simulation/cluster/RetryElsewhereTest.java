@@ -2,6 +2,7 @@ package io.raftoral.simulation.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.simulation.plan.SimPlan.Profile;
 import io.raftoral.simulation.workflow.SimRuntime;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.Effect;
@@ -49,6 +50,7 @@ class RetryElsewhereTest {
   private long backoffMs = 1_000;
   private int maxEffectMs;
   private int nodesWithSwitch = 3;
+  private boolean applyStalls = true;
 
   private record Attempt(EffectContext call, long startMs) {}
 
@@ -71,11 +73,27 @@ class RetryElsewhereTest {
   @MethodSource("seeds")
   void retriesWithoutABackoffWaitForTwoBatchesPerSecond(long seed) {
     backoffMs = 0;
+    applyStalls = false;
     start(seed).place(ORDERS);
 
     assertThat(failedOrders()).isZero();
     assertThat(retries()).isNotEmpty().noneMatch(this::isOnSickNode);
     // Rebalancing may add a change.
+    assertThat(tableChanges()).isBetween(1L, 2 + (nowMs() - startMs) / 500);
+  }
+
+  /** An owner that stalls while it applies one batch can be too late for the next. */
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aRetryStaysOnAStallingOwnerOnlyAfterWaitingOneSecond(long seed) {
+    backoffMs = 0;
+    start(seed).place(ORDERS);
+
+    assertThat(failedOrders()).isZero();
+    assertThat(retries()).isNotEmpty();
+    assertThat(attempts)
+        .filteredOn(each -> each.call.attempt() > 1 && isOnSickNode(each.call))
+        .allMatch(retry -> retry.startMs - previousAttempt(retry).startMs > 900);
     assertThat(tableChanges()).isBetween(1L, 2 + (nowMs() - startMs) / 500);
   }
 
@@ -267,7 +285,8 @@ class RetryElsewhereTest {
   private RetryElsewhereTest start(long seed) {
     sick = 1 + (int) (seed % 3);
     order = orderType(seed);
-    cluster = new RestorableCluster(seed, true, order, longType()).start();
+    Profile profile = applyStalls ? Profile.SWARM : Profile.SLOW;
+    cluster = new RestorableCluster(seed, profile, true, order, longType()).start();
     for (int node = 1; node <= 3; node++) {
       cluster.engine(node).setAvoidSlowNodes(node <= nodesWithSwitch);
       cluster.engine(node).startProbes();
@@ -313,6 +332,14 @@ class RetryElsewhereTest {
 
   private List<EffectContext> retries() {
     return attempts.stream().map(Attempt::call).filter(call -> call.attempt() > 1).toList();
+  }
+
+  private Attempt previousAttempt(Attempt retry) {
+    return attempts.stream()
+        .filter(each -> each.call.operationKey().equals(retry.call.operationKey()))
+        .filter(each -> each.call.attempt() == retry.call.attempt() - 1)
+        .findFirst()
+        .orElseThrow();
   }
 
   private LongStream retryDelaysMs() {
