@@ -64,7 +64,12 @@ final class Execution {
   }
 
   /** A fact that the code recorded in its journal. */
-  record Note(String kind, String tag, String detail) {}
+  record Note(String kind, String tag, String detail) {
+    /** Whether a statement that starts a child has made this note. */
+    boolean isOfChild() {
+      return tag.matches(".*/\\d+\\w*child\\w*");
+    }
+  }
 
   /** A run of the main workflow or of a child. */
   record Run(

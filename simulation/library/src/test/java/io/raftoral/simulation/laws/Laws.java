@@ -263,9 +263,8 @@ final class Laws {
       } else if (!isOwnFailure(run, note)) {
         // Edition 1 also throws a handler's failed step at a guarded wait for a child (decision
         // 0095).
-        boolean awaitsChild = note.tag().matches(".*/\\d+\\w*child\\w*");
         boolean mayInterrupt =
-            note.kind().equals("caught") || awaitsChild || note.detail().endsWith("throw");
+            note.kind().equals("caught") || note.isOfChild() || note.detail().endsWith("throw");
         boolean interrupted = mayInterrupt && isHandlerFailure(run, note.detail());
         require(
             false,

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -33,6 +34,9 @@ class PreviousReleaseIT {
 
   /** The number of simulator seeds in which to find the outcome of a program that has races. */
   private static final int SCHEDULES = 40;
+
+  /** The number of seeds to try before an outcome of such a program counts as lost. */
+  private static final int MAX_SCHEDULES = 1_000;
 
   /** An event during the first or second call, during a short or a long wait, or after one. */
   private record Case(Event event, int afterMs) {
@@ -85,13 +89,20 @@ class PreviousReleaseIT {
           String expected = Files.readString(outcome);
           boolean races =
               builds.program().isTimingDependent() || !builds.program().handler().isEmpty();
-          if (LongStream.rangeClosed(1, races ? SCHEDULES : 1)
-              .noneMatch(seed -> outcome(each.run(clusters.apply(seed))).equals(expected))) {
-            // A race may have fewer outcomes than it had.
-            String actual = outcome(each.run(clusters.apply(1)));
-            if (!races || !releasedOutcomes(builds, each, directory).contains(actual)) {
-              differences.add(name + "was " + expected + "\nnow " + actual + "\n");
-            }
+          LongPredicate agrees = seed -> outcome(each.run(clusters.apply(seed))).equals(expected);
+          if (LongStream.rangeClosed(1, races ? SCHEDULES : 1).anyMatch(agrees)) {
+            continue;
+          }
+          Execution execution = each.run(clusters.apply(1));
+          if (builds.edition() == 1 && hasCaughtChildWait(execution, expected)) {
+            continue;
+          }
+          String actual = outcome(execution);
+          // A race may have fewer outcomes than it had, or so many that the expected one is rare.
+          if (!races
+              || (!releasedOutcomes(builds, each, directory).contains(actual)
+                  && LongStream.rangeClosed(SCHEDULES + 1, MAX_SCHEDULES).noneMatch(agrees))) {
+            differences.add(name + "was " + expected + "\nnow " + actual + "\n");
           }
         }
       }
@@ -100,6 +111,17 @@ class PreviousReleaseIT {
     differences.forEach(System.out::println);
     assertThat(differences).isEmpty();
     assertThat(compared).isGreaterThan(programs.size());
+  }
+
+  /**
+   * Whether the code has caught a handler's failed step at a wait for a child, in a run that 0.6.0
+   * failed. Decision 0095 restores this behaviour of 0.5.0.
+   */
+  private static boolean hasCaughtChildWait(Execution execution, String releasedOutcome) {
+    return releasedOutcome.contains(Execution.MAIN + " FAILED ")
+        && execution.runs.stream()
+            .flatMap(run -> run.notes("threw").stream())
+            .anyMatch(note -> note.isOfChild() && note.detail().startsWith("message"));
   }
 
   /** Runs on the previous release. */
