@@ -113,7 +113,6 @@ final class PagesCommand extends InProcessCommand {
   private boolean stay;
 
   private final Orders orders = new Orders();
-  private final StepWorkflows steps = new StepWorkflows(256);
   private final AtomicInteger numbers = new AtomicInteger();
 
   @Override
@@ -125,6 +124,7 @@ final class PagesCommand extends InProcessCommand {
     printTitle(
         "The console of %d nodes in one JVM, with %,d runs".formatted(nodes(), runs + troubled));
     Path directory = freshDirectory();
+    StepWorkflows steps = new StepWorkflows(256);
     try (EngineCluster cluster =
         EngineCluster.start(
             nodes(),
@@ -144,7 +144,7 @@ final class PagesCommand extends InProcessCommand {
               .toList();
       measureLists(consoles.getFirst());
       if (rounds > 0) {
-        compare(cluster, consoles);
+        compare(cluster, steps.type(StepWorkflows.Kind.MIXED), consoles);
       }
       if (stay) {
         print("", "The consoles are at " + String.join(", ", consoles));
@@ -258,12 +258,13 @@ final class PagesCommand extends InProcessCommand {
   }
 
   /** Alternates between open and closed pages, so that machine drift affects both equally. */
-  private void compare(EngineCluster cluster, List<String> consoles)
+  private void compare(
+      EngineCluster cluster, WorkflowType<Integer, Integer> type, List<String> consoles)
       throws IOException, InterruptedException {
     progress("warming up");
     // Warm up the console's code too.
     List<OpenPage> first = open(consoles);
-    var _ = load(cluster, warmSeconds);
+    var _ = load(cluster, type, warmSeconds);
     first.forEach(OpenPage::close);
     Totals withoutPages = new Totals();
     Totals withPages = new Totals();
@@ -271,11 +272,11 @@ final class PagesCommand extends InProcessCommand {
     for (int i = 0; i < rounds; i++) {
       progress("round " + (i + 1) + " of " + rounds);
       // Alternate the order, because the second measurement runs on a larger state.
-      ClosedLoop.Outcome closedOutcome = i % 2 == 0 ? load(cluster, seconds) : null;
+      ClosedLoop.Outcome closedOutcome = i % 2 == 0 ? load(cluster, type, seconds) : null;
       List<OpenPage> open = open(consoles);
-      ClosedLoop.Outcome openOutcome = load(cluster, seconds);
+      ClosedLoop.Outcome openOutcome = load(cluster, type, seconds);
       open.forEach(OpenPage::close);
-      closedOutcome = closedOutcome == null ? load(cluster, seconds) : closedOutcome;
+      closedOutcome = closedOutcome == null ? load(cluster, type, seconds) : closedOutcome;
       withoutPages.add(closedOutcome);
       withPages.add(openOutcome);
       ratios[i] = openOutcome.stepsPerSecond() / closedOutcome.stepsPerSecond();
@@ -303,10 +304,10 @@ final class PagesCommand extends InProcessCommand {
             .put("ratio", withPages.perSecond() / withoutPages.perSecond()));
   }
 
-  private ClosedLoop.Outcome load(EngineCluster cluster, double measuredSeconds)
+  private ClosedLoop.Outcome load(
+      EngineCluster cluster, WorkflowType<Integer, Integer> type, double measuredSeconds)
       throws InterruptedException {
     RaftoralClient client = cluster.client();
-    WorkflowType<Integer, Integer> type = steps.type(StepWorkflows.Kind.MIXED);
     try (ExecutorService clients = Executors.newVirtualThreadPerTaskExecutor()) {
       Runnable workflow =
           () -> client.start(type, "steps-" + numbers.incrementAndGet(), STEPS).result();
