@@ -1,5 +1,7 @@
 package io.raftoral.architecture;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,7 +10,6 @@ import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
 import java.nio.charset.Charset;
 import java.time.Clock;
@@ -91,16 +92,14 @@ class MachineDefaultsTest {
   @Test
   void productionCodeSpecifiesLocaleTimeZoneAndCharset() {
     RULE.check(
-        new ClassFileImporter()
-            .withImportOption(new ImportOption.DoNotIncludeTests())
-            .withImportOption(location -> !location.contains("-tests.jar"))
-            .withImportOption(location -> !location.contains("/proto/v1/"))
-            .importPackages(
-                "io.raftoral.raft",
-                "io.raftoral.proto",
-                "io.raftoral.transport",
-                "io.raftoral.storage",
-                "io.raftoral.workflow"));
+        ProductionClasses.ALL.that(
+            resideInAnyPackage(
+                    "io.raftoral.raft..",
+                    "io.raftoral.proto..",
+                    "io.raftoral.transport..",
+                    "io.raftoral.storage..",
+                    "io.raftoral.workflow..")
+                .and(resideOutsideOfPackage("io.raftoral.proto.v1.."))));
   }
 
   /** Violates the rule by formatting with the default locale. */

@@ -14,8 +14,6 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.domain.JavaPackage;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
 import io.raftoral.raft.BootstrapPolicy;
 import io.raftoral.raft.RoleName;
 import io.raftoral.workflow.ConfigurationException;
@@ -29,23 +27,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** Checks the module layering of docs/architecture.md, and the rules that apply to all modules. */
 class ModuleDirectionTest {
 
-  private static JavaClasses production;
-
-  @BeforeAll
-  static void importClasses() {
-    production =
-        new ClassFileImporter()
-            .withImportOption(new ImportOption.DoNotIncludeTests())
-            .withImportOption(location -> !location.contains("-tests.jar"))
-            .importPackages("io.raftoral");
-  }
+  private final JavaClasses production = ProductionClasses.ALL;
 
   @Test
   void allModulesAreScanned() {

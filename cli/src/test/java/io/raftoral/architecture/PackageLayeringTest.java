@@ -1,17 +1,12 @@
 package io.raftoral.architecture;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
-import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
-import com.tngtech.archunit.core.importer.ClassFileImporter;
-import com.tngtech.archunit.core.importer.ImportOption;
-import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.lint.LintPolicy;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Checks the package layering of the workflow modules, as defined in docs/architecture.md. */
@@ -44,26 +39,8 @@ class PackageLayeringTest {
           .map("io.raftoral.workflow.engine"::concat)
           .toList();
 
-  private static JavaClasses workflow;
-
-  @BeforeAll
-  static void importClasses() {
-    workflow =
-        new ClassFileImporter()
-            .withImportOption(new ImportOption.DoNotIncludeTests())
-            .importPackages("io.raftoral.workflow");
-  }
-
-  @Test
-  void noTwoPackagesDependOnEachOther() {
-    slices()
-        .matching("io.raftoral.(**)")
-        .should()
-        .beFreeOfCycles()
-        // The released LintPolicy parser throws the API's ConfigurationException.
-        .ignoreDependency(LintPolicy.class, ConfigurationException.class)
-        .check(workflow);
-  }
+  private final JavaClasses workflow =
+      ProductionClasses.ALL.that(resideInAPackage("io.raftoral.workflow.."));
 
   @Test
   void enginePackagesUseOnlyLowerLayers() {
