@@ -34,7 +34,8 @@ final class FormatFields {
           read(Format.THIRD),
           read(Format.FOURTH),
           read(Format.FIFTH),
-          read(Format.SIXTH));
+          read(Format.SIXTH),
+          read(Format.SEVENTH));
 
   private FormatFields() {}
 

@@ -37,8 +37,11 @@ public final class Format {
   /** Release 0.7.0. Commands that need this format have version 8. */
   public static final int SEVENTH = 7;
 
+  /** Release 0.8.0. Commands that need this format have version 9. */
+  public static final int EIGHTH = 8;
+
   /** The newest format that this release supports. */
-  public static final int NEWEST = SEVENTH;
+  public static final int NEWEST = EIGHTH;
 
   private Format() {}
 }
