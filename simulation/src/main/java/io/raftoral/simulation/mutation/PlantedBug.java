@@ -582,7 +582,7 @@ public enum PlantedBug {
   EDITION_1_AWAITS_HANDLERS(
       "an edition 1 run waits for its handlers",
       Profile.WAKEUPS,
-      new CallAnswers(Names.OPERATION + "HandlerBranches", "finishHandlers", "isEdition2", 1)),
+      new CallAnswers(Names.OPERATION + "HandlerBranches", "finishHandlers", "has", 1)),
   EDITION_2_STARTS_TOO_EARLY(
       "edition 2 code gets an edition 1 run in a new cluster",
       new Returns(Names.CLUSTER + "EditionRollout", "isPending", 0)),

@@ -123,14 +123,13 @@ public final class Payloads {
   /**
    * Returns the codec of a run.
    *
-   * @param hasCorrections whether its journal started in format 6 or later. A restart may have
-   *     copied it from an older run
+   * @param isLossless whether it has {@code RunFeature.LOSSLESS_VALUES}
    */
-  public static Payloads of(int format, boolean hasCorrections) {
-    if (hasCorrections && format >= EXCEPTIONS_FORMAT) {
+  public static Payloads of(int format, boolean isLossless) {
+    if (isLossless && format >= EXCEPTIONS_FORMAT) {
       return SEVENTH;
     }
-    return format == FIRST_FORMAT ? FIRST : hasCorrections ? PRESENT : SECOND;
+    return format == FIRST_FORMAT ? FIRST : isLossless ? PRESENT : SECOND;
   }
 
   /**

@@ -377,7 +377,8 @@ final class EffectSite {
 
   private Rebuilder exceptionsOf(WorkflowContext context) {
     return context instanceof RunOfFormat run
-        ? exceptions.forRun(run.hasCorrections(), run.edition())
+        ? exceptions.forRun(
+            run.has(RunFeature.LOSSLESS_VALUES), run.has(RunFeature.REBUILT_CLOSED_FIELDS))
         : exceptions;
   }
 

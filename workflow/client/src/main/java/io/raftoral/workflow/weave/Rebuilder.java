@@ -47,9 +47,9 @@ final class Rebuilder {
   }
 
   /** Returns a rebuilder that reads fields by the rules of a run. */
-  Rebuilder forRun(boolean hasCorrections, int edition) {
+  Rebuilder forRun(boolean isLossless, boolean withClosedFields) {
     return new Rebuilder(
-        loader, Payloads.of(RunFeature.DECLARED_TYPES.since(), hasCorrections), edition >= 2);
+        loader, Payloads.of(RunFeature.DECLARED_TYPES.since(), isLossless), withClosedFields);
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.weave;
 
 import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.wire.RunFeature;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,17 +12,11 @@ public interface RunOfFormat extends WorkflowContext {
   /** One of {@link io.raftoral.workflow.wire.Format}. */
   int format();
 
-  /**
-   * The format in which the journal was started, even if a restart has copied it; 0 before format
-   * 7.
-   */
-  int journalFormat();
-
   /** Returns the edition in which the run started, which may be older than the code's. */
   int edition();
 
-  /** Whether the run's journal was started in format 6 or later. */
-  boolean hasCorrections();
+  /** Whether the run has a behaviour that depends on its format or edition. */
+  boolean has(RunFeature feature);
 
   /**
    * Called before the code receives an exception that was rebuilt from a side effect's recorded

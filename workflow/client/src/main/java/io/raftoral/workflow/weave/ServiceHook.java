@@ -13,7 +13,8 @@ public final class ServiceHook {
   public static boolean isStep(String effect, boolean atMostOnce) {
     RunOfFormat run = currentRun();
     return run != null
-        && (run.edition() == 2 || hasEditionTwoCode(run) && !run.hasSkipped(effect, atMostOnce));
+        && (run.has(RunFeature.SERVICE_STEPS)
+            || hasEditionTwoCode(run) && !run.hasSkipped(effect, atMostOnce));
   }
 
   /**
@@ -24,8 +25,7 @@ public final class ServiceHook {
     RunOfFormat run = currentRun();
     return run != null
         && isStep(effect, atMostOnce)
-        && (RunFeature.DEFAULT_ARGUMENT_STEPS.isIn(run.journalFormat())
-            || !run.hasSkipped(effect, atMostOnce));
+        && (run.has(RunFeature.DEFAULT_ARGUMENT_STEPS) || !run.hasSkipped(effect, atMostOnce));
   }
 
   private static boolean hasEditionTwoCode(RunOfFormat run) {

@@ -1,84 +1,195 @@
 package io.raftoral.workflow.wire;
 
 /**
- * Names the behaviour that depends on the {@link Format} in which a run started. That format never
- * changes, so every replay of the run behaves the same. See {@link FormatFeature} for the group's
- * format.
+ * The table of behaviours that depend on the {@link Format} and the edition in which a run started.
+ * Neither changes, so every replay of the run behaves the same. See {@link FormatFeature} for the
+ * group's format.
  *
- * <p>A restart copies entries into a run of the current format. Features that change which entries
- * the code writes therefore use the journal's format.
+ * <p>Any change that workflow code can observe during a replay needs a row: a new step or refusal,
+ * a more lenient check, or another class, cause or message of an exception. Query it with the run's
+ * {@code has} method.
  */
 public enum RunFeature {
   /** Values are encoded by their declared type, including its type arguments. */
-  DECLARED_TYPES(Format.SECOND),
+  DECLARED_TYPES(Format.SECOND, Scope.RUN),
 
   /** Failures record their origin. */
-  FAILURE_ORIGINS(Format.SECOND),
+  FAILURE_ORIGINS(Format.SECOND, Scope.RUN),
 
   /** A child is refused if its workflow ID conflicts with another run. */
-  CHILD_ID_CHECKS(Format.SECOND),
+  CHILD_ID_CHECKS(Format.SECOND, Scope.RUN),
 
   /** A side effect is not retried if it returned a result that cannot be recorded. */
-  FINAL_RESULT_FAILURES(Format.SECOND),
+  FINAL_RESULT_FAILURES(Format.SECOND, Scope.RUN),
 
   /** Undecodable messages are distinguished from payload errors of their handlers. */
-  MESSAGE_PAYLOAD_ERRORS(Format.SECOND),
+  MESSAGE_PAYLOAD_ERRORS(Format.SECOND, Scope.RUN),
 
   /** The run may compensate after its deadline or its journal limit. */
-  COMPENSATION_AT_LIMITS(Format.SECOND),
+  COMPENSATION_AT_LIMITS(Format.SECOND, Scope.RUN),
 
   /** Idempotency keys include the cluster's ID. */
-  CLUSTER_ID_IN_KEYS(Format.SECOND),
+  CLUSTER_ID_IN_KEYS(Format.SECOND, Scope.RUN),
 
   /** A side effect may choose the delay before its next attempt. */
-  REQUESTED_RETRY_DELAYS(Format.THIRD),
+  REQUESTED_RETRY_DELAYS(Format.THIRD, Scope.RUN),
 
   /** A rebuilt exception has its causes and stack frames. */
-  REBUILT_CAUSES(Format.THIRD),
+  REBUILT_CAUSES(Format.THIRD, Scope.RUN),
 
   /** Recorded results were decodable when they were written. */
-  READABLE_RESULTS(Format.FOURTH),
+  READABLE_RESULTS(Format.FOURTH, Scope.RUN),
 
   /** The run detects input properties that its code does not know. */
-  UNKNOWN_INPUT_CHECKS(Format.FOURTH),
+  UNKNOWN_INPUT_CHECKS(Format.FOURTH, Scope.RUN),
 
   /** Stored values are checked for schema changes and decoding loss. */
-  SCHEMA_CHECKS(Format.FIFTH),
+  SCHEMA_CHECKS(Format.FIFTH, Scope.RUN),
 
   /** Failures record their readable fields even if others are unreadable. */
-  PARTIAL_FAILURE_FIELDS(Format.FIFTH),
+  PARTIAL_FAILURE_FIELDS(Format.FIFTH, Scope.RUN),
 
   /** Rebuilding an exception also checks its causes and unreadable values. */
-  STRICT_REBUILDS(Format.FIFTH),
+  STRICT_REBUILDS(Format.FIFTH, Scope.RUN),
 
   /** Children may be cancelled with their parent. */
-  CANCEL_WITH_PARENT(Format.FIFTH),
+  CANCEL_WITH_PARENT(Format.FIFTH, Scope.RUN),
 
   /** The journal marks the failures of update validators. */
-  MARKED_REJECTIONS(Format.FIFTH),
+  MARKED_REJECTIONS(Format.FIFTH, Scope.RUN),
 
   /** Values may be as large as the payload store allows. */
-  LARGE_VALUES(Format.FIFTH),
+  LARGE_VALUES(Format.FIFTH, Scope.RUN),
 
   /** Completion tokens name their run. */
-  RUN_IN_TOKENS(Format.FIFTH),
+  RUN_IN_TOKENS(Format.FIFTH, Scope.RUN),
 
   /** The run is only ever in the time-ordered expiry index, which may list its keys. */
-  EXPIRY_MANIFEST(Format.FIFTH),
+  EXPIRY_MANIFEST(Format.FIFTH, Scope.RUN),
+
+  /** Decoding restores everything that the JSON contains, or fails. */
+  LOSSLESS_VALUES(Format.SIXTH, Scope.JOURNAL),
+
+  /** Asking whether all handlers have finished also checks the inbox, which is a step. */
+  INBOX_CHECKS(Format.SIXTH, Scope.JOURNAL),
+
+  /** The journal records where a handler returned. */
+  HANDLER_END_MARKS(Format.SIXTH, Scope.JOURNAL),
+
+  /**
+   * A handler's exception waits for compensations, and its failed step for a wait or a saga's end.
+   */
+  DEFERRED_HANDLER_FAILURES(Format.SIXTH, Scope.JOURNAL),
+
+  /** Messages that arrive while the run ends are still handled. */
+  END_OF_RUN_MESSAGES(Format.SIXTH, Scope.JOURNAL),
+
+  /** Conditions are evaluated again after a message was ignored as undecodable. */
+  CONDITIONS_AFTER_IGNORED_MESSAGES(Format.SIXTH, Scope.JOURNAL),
+
+  /** A signal with the name of an update passes through that update's validator. */
+  VALIDATED_SIGNALS(Format.SIXTH, Scope.JOURNAL),
+
+  /** The journal marks the step before which start messages were handled. */
+  START_POINT_MARKS(Format.SIXTH, Scope.JOURNAL),
+
+  /** The journal marks side effects that may have begun without a recorded attempt. */
+  IN_FLIGHT_MARKS(Format.SIXTH, Scope.JOURNAL),
+
+  /** The journal marks the entries of compensations. */
+  COMPENSATION_MARKS(Format.SIXTH, Scope.JOURNAL),
+
+  /** A fork in a compensation does not hide a later cancellation. */
+  CANCEL_AFTER_COMPENSATION_FORK(Format.SIXTH, Scope.JOURNAL),
+
+  /** Cancelled code starts no unshielded step, and its continuation is cancelled too. */
+  PERSISTENT_CANCELLATION(Format.SIXTH, Scope.EDITION_2),
+
+  /** A cancellation interrupts a signal that waits for space in its target's inbox. */
+  CANCELLABLE_SENDS(Format.SIXTH, Scope.EDITION_2),
+
+  /** A signal is refused if its target has ended by the time it is applied. */
+  CONFIRMED_SENDS(Format.SIXTH, Scope.EDITION_2),
+
+  /** Start messages are handled before the run's first step. */
+  EAGER_START_MESSAGES(Format.SIXTH, Scope.EDITION_2),
+
+  /** Later messages may be handled before code resumes from the message that it awaited. */
+  MESSAGES_BEFORE_RESUMING(Format.SIXTH, Scope.EDITION_2),
+
+  /** The run waits for its handlers before it ends. */
+  AWAITED_HANDLERS(Format.SIXTH, Scope.EDITION_2),
+
+  /** A signal handler's exception does not interrupt the main code. */
+  ISOLATED_HANDLER_FAILURES(Format.SIXTH, Scope.EDITION_2),
+
+  /** A handler is not part of the cleanup during which its message arrives. */
+  UNSHIELDED_HANDLERS(Format.SIXTH, Scope.EDITION_2),
+
+  /** All shielded code defers a handler's exception, not only compensations. */
+  SHIELDS_DEFER_HANDLER_FAILURES(Format.SIXTH, Scope.EDITION_2),
+
+  /** A branch cancels its open children if another branch decides the join. */
+  LOSERS_CANCEL_CHILDREN(Format.SIXTH, Scope.EDITION_2),
+
+  /** A child's ID must be unused, unless a run before any number of restarts started that child. */
+  EXCLUSIVE_CHILD_IDS(Format.SIXTH, Scope.EDITION_2),
+
+  /** Calls of services' side effects are steps. */
+  SERVICE_STEPS(Format.SIXTH, Scope.EDITION_2),
+
+  /** The run blocks if a side effect produces state that its recorded outcome lacks. */
+  UNRECORDED_STATE_BLOCKS(Format.SIXTH, Scope.EDITION_2),
+
+  /** Rebuilding an exception also restores the fields of classes that are closed to reflection. */
+  REBUILT_CLOSED_FIELDS(Format.SIXTH, Scope.EDITION_2),
+
+  /** A replayed query of a finished run fails if the code no longer ends as recorded. */
+  STRICT_FINISHED_QUERIES(Format.SIXTH, Scope.EDITION_2),
+
+  /** Values and arguments that differ from the recorded ones are reported. */
+  CHANGED_VALUE_REPORTS(Format.SIXTH, Scope.EDITION_2),
 
   /** The run records the format in which its journal was started. */
-  JOURNAL_FORMAT(Format.SEVENTH),
+  JOURNAL_FORMAT(Format.SEVENTH, Scope.RUN),
 
   /** Calls of services' side effects with Kotlin's default arguments are always steps. */
-  DEFAULT_ARGUMENT_STEPS(Format.SEVENTH),
+  DEFAULT_ARGUMENT_STEPS(Format.SEVENTH, Scope.JOURNAL),
 
   /** A bulk operation of a replicated list is one checkpoint. */
-  BULK_CHECKPOINTS(Format.SEVENTH);
+  BULK_CHECKPOINTS(Format.SEVENTH, Scope.JOURNAL),
+  ;
+
+  /** Which runs have a feature. */
+  private enum Scope {
+    /** Runs that started in the format. New rows that affect replay need another scope. */
+    RUN,
+
+    /**
+     * Runs whose journal started in the format, which must be 6 or later. A restart copies entries
+     * into a run of the current format, and they have to replay as they were written.
+     */
+    JOURNAL,
+
+    /** Like {@link #JOURNAL}, in edition 2 only. */
+    EDITION_2
+  }
 
   private final int since;
+  private final Scope scope;
 
-  RunFeature(int since) {
+  RunFeature(int since, Scope scope) {
     this.since = since;
+    this.scope = scope;
+  }
+
+  /** Whether a run has this feature. */
+  public boolean isEnabled(int runFormat, int journalFormat, int edition) {
+    return switch (scope) {
+      case RUN -> isIn(runFormat);
+      case JOURNAL -> isIn(journalFormat);
+      case EDITION_2 -> isIn(journalFormat) && edition >= 2;
+    };
   }
 
   /** Returns the first format that has this feature. */

@@ -18,16 +18,16 @@ class ClosedExceptionTest {
 
   @Test
   void edition2RebuildsItWithItsFields() {
-    assertThat(rebuilder.forRun(true, 2).rebuild(failed, true))
+    assertThat(rebuilder.forRun(true, true).rebuild(failed, true))
         .isInstanceOfSatisfying(
             IllegalConnectorArgumentsException.class,
             rebuilt -> assertThat(rebuilt.argumentNames()).containsExactly("port"));
-    assertThat(rebuilder.forRun(true, 2).canRebuild(failed, Format.SIXTH)).isTrue();
+    assertThat(rebuilder.forRun(true, true).canRebuild(failed, Format.SIXTH)).isTrue();
   }
 
   @Test
   void edition1StillThrowsTheWrapperThatOlderProgramsCatch() {
-    assertThat(rebuilder.forRun(true, 1).rebuild(failed, true)).isSameAs(failed);
-    assertThat(rebuilder.forRun(false, 1).canRebuild(failed, Format.FIFTH)).isFalse();
+    assertThat(rebuilder.forRun(true, false).rebuild(failed, true)).isSameAs(failed);
+    assertThat(rebuilder.forRun(false, false).canRebuild(failed, Format.FIFTH)).isFalse();
   }
 }

@@ -33,6 +33,7 @@ import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -580,7 +581,7 @@ final class AttemptRunner<T extends @Nullable Object> {
    */
   private Result encodeResult(String what, @Nullable T value) {
     Result result = attempt.codec.encode(what, value);
-    String loss = context.info().rules().isEdition2() ? findLoss(value, result) : null;
+    String loss = context.has(RunFeature.UNRECORDED_STATE_BLOCKS) ? findLoss(value, result) : null;
     if (loss != null) {
       attempt.reportUnrecordedState(
           RunWarning.CODE, what + " does not survive a JSON round trip: " + loss);

@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.Objects;
 import java.util.Set;
@@ -244,7 +245,7 @@ final class BranchWaits {
       boolean byCondition = isCondition && outcome == null;
       boolean overtaken = handleOvertakingMessages(branch);
       // Edition 1 code resumes directly after the message that it awaits, and may rely on that.
-      if (context.info().rules().isEdition2()
+      if (context.has(RunFeature.MESSAGES_BEFORE_RESUMING)
           || !(byCondition || outcome instanceof Outcome.Received)) {
         context.lastTurn().onResumed(branch);
       }

@@ -118,7 +118,7 @@ final class Children {
     if (context.info().origin().restartOf() != RunInfo.Origin.NO_RUN) {
       usedSinceRestart.add(id);
     }
-    if (context.info().rules().isEdition2()
+    if (context.has(RunFeature.LOSERS_CANCEL_CHILDREN)
         && outcome instanceof Outcome.ChildStarted started
         && started.start().onParentClose() == ChildPolicy.CANCEL_WITH_PARENT_OR_AT_END) {
       openOf(context.branch().path()).add(id);
@@ -227,10 +227,7 @@ final class Children {
     if (isStillCompensating(start.workflowId())) {
       return refused(start, "its previous run is cancelled, and has to end first", POSTPONED);
     }
-    String conflict =
-        !RunFeature.CHILD_ID_CHECKS.isIn(context.info().format())
-            ? null
-            : findConflict(start, input);
+    String conflict = !context.has(RunFeature.CHILD_ID_CHECKS) ? null : findConflict(start, input);
     if (conflict != null) {
       return refused(start, conflict + "; choose another id", ID_IN_USE);
     }
@@ -281,8 +278,7 @@ final class Children {
     if (!requested.isCancelledWithParent()) {
       return requested;
     }
-    if (!RunFeature.CANCEL_WITH_PARENT.isIn(context.info().format())
-        || context.branch().scope().isCleaningUp()) {
+    if (!context.has(RunFeature.CANCEL_WITH_PARENT) || context.branch().scope().isCleaningUp()) {
       return ChildPolicy.TERMINATE;
     }
     return context.branch().path().equals(BranchPath.MAIN)
@@ -324,7 +320,7 @@ final class Children {
       }
     }
     RunInfo known = reader.info(start.workflowId());
-    if (context.info().rules().isEdition2()) {
+    if (context.has(RunFeature.EXCLUSIVE_CHILD_IDS)) {
       if (known != null && isFromBeforeRestart(known)) {
         // A finished child is replaced, and an open one is adopted.
         return reader.isOpen(known.workflowId(), known.run())

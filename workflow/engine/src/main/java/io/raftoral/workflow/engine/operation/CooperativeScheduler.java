@@ -4,6 +4,7 @@ import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.wire.RunFeature;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -39,7 +40,7 @@ record CooperativeScheduler(RunContext context) implements BranchScheduler {
     if (turn != null && !turn.areOtherHandlersFinished()) {
       return false;
     }
-    if (!context.hasCorrections()
+    if (!context.has(RunFeature.INBOX_CHECKS)
         || branch.journal().isPastHandlerEnd()
         || branch.scope().isNested()) {
       return true;

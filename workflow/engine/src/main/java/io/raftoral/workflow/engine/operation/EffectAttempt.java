@@ -15,6 +15,7 @@ import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.WarningCodec;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -219,7 +220,7 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   /** Reports state that the effect has produced and that its outcome lacks. */
   void reportUnrecordedState(String kind, String problem) {
-    if (context.info().rules().isEdition2()) {
+    if (context.has(RunFeature.UNRECORDED_STATE_BLOCKS)) {
       branch
           .journal()
           .annotateNext(

@@ -21,6 +21,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.RunFeature;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
@@ -98,7 +99,7 @@ final class HandlerBranches {
    */
   private void recordReturn(Branch handler) {
     BranchJournal journal = handler.journal();
-    if (!context.hasCorrections()
+    if (!context.has(RunFeature.HANDLER_END_MARKS)
         || journal.isPastHandlerEnd()
         || !context.incarnation.hasMainReturned() && handler.requireTurn().tryNoteHandlerEnd()) {
       return;
@@ -129,9 +130,10 @@ final class HandlerBranches {
   boolean onFailure(Branch registeringBranch, String signal, Throwable thrown) {
     BranchScope scope = registeringBranch.scope();
     boolean continues = thrown instanceof ContinueAsNew;
-    boolean isRethrown = !isDraining && (continues || !context.info().rules().isEdition2());
+    boolean isRethrown =
+        !isDraining && (continues || !context.has(RunFeature.ISOLATED_HANDLER_FAILURES));
     boolean isStep =
-        context.hasCorrections()
+        context.has(RunFeature.DEFERRED_HANDLER_FAILURES)
             && context.scheduler().allowsStepsInHandlers()
             && (context.isStepFailure(thrown)
                 || thrown instanceof OutcomeUnknownException
@@ -217,7 +219,9 @@ final class HandlerBranches {
     }
     BranchTurn turn = branch.requireTurn();
     turn.yieldToOthers();
-    while (isMain && context.info().rules().isEdition2() && !turn.areChildrenAwaitingConditions()) {
+    while (isMain
+        && context.has(RunFeature.AWAITED_HANDLERS)
+        && !turn.areChildrenAwaitingConditions()) {
       try {
         context.waits().awaitHandlers(turn::areChildrenAwaitingConditions);
       } catch (ContinueAsNew | LimitExceededException interrupted) {
@@ -234,7 +238,7 @@ final class HandlerBranches {
    */
   private boolean hasRemainingMessages(Branch main) {
     Set<String> handled = main.scope().handledNames();
-    if (!context.hasCorrections() || handled.isEmpty()) {
+    if (!context.has(RunFeature.END_OF_RUN_MESSAGES) || handled.isEmpty()) {
       return false;
     }
     BranchJournal journal = main.journal();

@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.replica.BranchJournal;
 import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.InboxIndex;
 import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.wire.RunFeature;
 import java.util.HashSet;
 import java.util.Set;
 
@@ -59,7 +60,7 @@ final class LastTurn {
   /** Called before the code registers a handler, or looks for a signal. */
   void onAcceptingMessages(Branch branch) {
     boolean writesMainJournal = branch.turn() != null || branch.scope().belongsToMain();
-    if (writesMainJournal && run.info().rules().hasCorrections()) {
+    if (writesMainJournal && run.info().has(RunFeature.END_OF_RUN_MESSAGES)) {
       branch.journal().holdTurns();
       acceptsMessages = true;
     }

@@ -22,6 +22,7 @@ import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -95,7 +96,7 @@ final class MessageSender {
    * Whether this replica has just sent a signal that the applier refuses if the target has ended.
    */
   private boolean needsVerdict(MessageSent sent) {
-    return context.info().rules().isEdition2()
+    return context.has(RunFeature.CONFIRMED_SENDS)
         && sent.refusal() == null
         && !sent.isCancel()
         && context.branch().journal().hasBeenActive();
@@ -125,7 +126,7 @@ final class MessageSender {
     StateReader reader = context.services().reader();
     for (long waitedMs = 0; waitedMs < FULL_INBOX_TIMEOUT_MS; waitedMs += PAUSE_MS) {
       String cancel = branch.scope().pendingCancel();
-      if (cancel != null && !message.isCancel() && context.info().rules().isEdition2()) {
+      if (cancel != null && !message.isCancel() && context.has(RunFeature.CANCELLABLE_SENDS)) {
         return new Outcome.Cancelled(cancel);
       }
       RunInfo target = reader.info(id);
@@ -164,7 +165,7 @@ final class MessageSender {
     }
     try {
       var _ =
-          Payloads.of(target.format(), target.rules().hasCorrections())
+          Payloads.of(target.format(), target.has(RunFeature.LOSSLESS_VALUES))
               .decode("a signal", declared, message.value());
       return new MessageSent(id, message.signal(), message.value(), true, null);
     } catch (PayloadException _) {

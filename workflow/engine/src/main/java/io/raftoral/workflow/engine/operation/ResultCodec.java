@@ -115,7 +115,7 @@ final class ResultCodec<T extends @Nullable Object> {
    * recorded, and blocks the run until its class is fixed.
    */
   private boolean failsOnlyOnSetterlessProperty(Result.Value value) {
-    if (!context.info().rules().hasCorrections()) {
+    if (!context.has(RunFeature.LOSSLESS_VALUES)) {
       return false;
     }
     try {
@@ -140,7 +140,7 @@ final class ResultCodec<T extends @Nullable Object> {
       UnreadableHistory history =
           new UnreadableHistory(
               context, "the result of " + kind + " " + name, unreadable.getMessage());
-      if (RunFeature.READABLE_RESULTS.isIn(context.info().format())) {
+      if (context.has(RunFeature.READABLE_RESULTS)) {
         throw history.block();
       }
       // Releases before 0.4.0 recorded values that they could not decode, and passed this exception

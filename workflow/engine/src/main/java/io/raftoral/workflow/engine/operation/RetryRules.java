@@ -120,7 +120,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     String delayMs = failure.origin().fields().get("delayMs");
     return delayMs != null
             && failure.type().equals(RetryLaterException.class.getName())
-            && RunFeature.REQUESTED_RETRY_DELAYS.isIn(context.info().format())
+            && context.has(RunFeature.REQUESTED_RETRY_DELAYS)
         ? Long.parseLong(delayMs)
         : GatewayFailures.retryAfterMs(failure);
   }
@@ -144,7 +144,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
    * attempts only repeat the failure.
    */
   private boolean isRetryable(Result.Failure failure) {
-    if (failure.isA(RETURNED) && RunFeature.FINAL_RESULT_FAILURES.isIn(context.info().format())) {
+    if (failure.isA(RETURNED) && context.has(RunFeature.FINAL_RESULT_FAILURES)) {
       return false;
     }
     return options.retry().nonRetryable().stream().noneMatch(failure::isA)

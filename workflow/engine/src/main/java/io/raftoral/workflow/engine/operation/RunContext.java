@@ -358,7 +358,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
                 sleep(Duration.ZERO);
               }
               branch.scope().rethrowSwallowedCancel();
-              if (hasCorrections()) {
+              if (has(RunFeature.DEFERRED_HANDLER_FAILURES)) {
                 HandlerBranches.throwHandlerFailure(branch, true);
               }
               return result;
@@ -607,18 +607,8 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   }
 
   @Override
-  public boolean hasCorrections() {
-    return info.rules().hasCorrections();
-  }
-
-  @Override
-  public int journalFormat() {
-    return info.rules().journalFormat();
-  }
-
-  @Override
   public boolean hasBulkCheckpoints() {
-    return RunFeature.BULK_CHECKPOINTS.isIn(journalFormat());
+    return has(RunFeature.BULK_CHECKPOINTS);
   }
 
   @Override

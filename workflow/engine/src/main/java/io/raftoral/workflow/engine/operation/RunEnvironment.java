@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -35,7 +36,7 @@ abstract class RunEnvironment {
     this.incarnation = incarnation;
     this.info = info;
     this.services = services;
-    payloads = Payloads.of(info.format(), info.rules().hasCorrections());
+    payloads = Payloads.of(info.format(), info.has(RunFeature.LOSSLESS_VALUES));
   }
 
   public String workflowId() {
@@ -60,6 +61,10 @@ abstract class RunEnvironment {
 
   RunServices services() {
     return services;
+  }
+
+  public boolean has(RunFeature feature) {
+    return info.has(feature);
   }
 
   RunInfo info() {

@@ -105,7 +105,7 @@ final class SignalDispatcher {
     InboxEntry entry = received.entry();
     if (!received.decodeError().isEmpty()) {
       BranchTurn turn = context.branch().turn();
-      if (turn != null && context.hasCorrections()) {
+      if (turn != null && context.has(RunFeature.CONDITIONS_AFTER_IGNORED_MESSAGES)) {
         turn.onMessageIgnored();
       }
       return;
@@ -124,7 +124,8 @@ final class SignalDispatcher {
     TypedValue returned = null;
     boolean isAnswered = entry.update();
     // A signal with the name of an update must not bypass the validator.
-    boolean isValidated = entry.update() || handler.update() && context.hasCorrections();
+    boolean isValidated =
+        entry.update() || handler.update() && context.has(RunFeature.VALIDATED_SIGNALS);
     scope.runningHandler = entry.name();
     try {
       Object argument = deliver(entry, handler.argument());
@@ -153,7 +154,7 @@ final class SignalDispatcher {
                 handler.result(),
                 handlerResult);
         if (result instanceof Result.Failure encodingFailure
-            && RunFeature.MESSAGE_PAYLOAD_ERRORS.isIn(context.info().format())) {
+            && context.has(RunFeature.MESSAGE_PAYLOAD_ERRORS)) {
           // Must not be mistaken for a rejection: the handler's changes remain.
           String message = encodingFailure.message() + "; the update was carried out";
           result =
@@ -169,7 +170,7 @@ final class SignalDispatcher {
     } catch (PayloadException malformed) {
       // Client input must not fail the run. In the first format, neither does a value that the
       // handler produces.
-      if (!entry.update() && RunFeature.MESSAGE_PAYLOAD_ERRORS.isIn(context.info().format())) {
+      if (!entry.update() && context.has(RunFeature.MESSAGE_PAYLOAD_ERRORS)) {
         throw malformed;
       }
       result = context.toFailure(malformed);
@@ -224,7 +225,7 @@ final class SignalDispatcher {
             entry.name(),
             context.info().workflowId(),
             context.services().redact(malformed).getMessage());
-        if (RunFeature.MESSAGE_PAYLOAD_ERRORS.isIn(context.info().format())) {
+        if (context.has(RunFeature.MESSAGE_PAYLOAD_ERRORS)) {
           return new Outcome.Received(entry, Result.Failure.of(malformed).message());
         }
       } catch (Incarnation.ThreadDiscarded discarded) {
@@ -280,7 +281,7 @@ final class SignalDispatcher {
       scope.lastRequestId = entry.requestId();
     }
     context.branch().incarnation().chargeJsonBytes(ValueReference.sizeOf(entry.value()));
-    if (entry.update() || !RunFeature.MESSAGE_PAYLOAD_ERRORS.isIn(context.info().format())) {
+    if (entry.update() || !context.has(RunFeature.MESSAGE_PAYLOAD_ERRORS)) {
       // The journal does not say whether the writer could decode these.
       return decode(entry, type, entry.strict());
     }

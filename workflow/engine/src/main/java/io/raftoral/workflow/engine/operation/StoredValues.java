@@ -64,7 +64,7 @@ record StoredValues(RunEnvironment context) {
             new TypedValue(context.payloads(), type, value), json)) {
       return "a recorded boolean would be read as a string. Restore its type, or register a new version";
     }
-    return RunFeature.SCHEMA_CHECKS.isIn(context.format()) || changes().hasHistory()
+    return context.has(RunFeature.SCHEMA_CHECKS) || changes().hasHistory()
         ? DecodingLoss.find(
             new TypedValue(context.payloads(), type, value), json, DecodingLoss.ALL_DECLARED)
         : null;

@@ -8,6 +8,7 @@ import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.replica.ThreadFork;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -60,7 +61,7 @@ final class ThreadScheduler implements BranchScheduler {
     } catch (Incarnation.ThreadDiscarded discarded) {
       throw discarded;
     } catch (Throwable thrown) {
-      if (!context.hasCorrections()) {
+      if (!context.has(RunFeature.DEFERRED_HANDLER_FAILURES)) {
         throw thrown;
       }
       context.handlers().onFailure(context.branch(), name, thrown);

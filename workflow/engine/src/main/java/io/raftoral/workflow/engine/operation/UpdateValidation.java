@@ -39,7 +39,7 @@ final class UpdateValidation {
     }
     Outcome next = context.branch().journal().peekNext();
     if (next == null || next instanceof Outcome.LimitReached) {
-      return validatorFailure == null || !RunFeature.MARKED_REJECTIONS.isIn(context.format())
+      return validatorFailure == null || !context.has(RunFeature.MARKED_REJECTIONS)
           ? validatorFailure
           : marked(validatorFailure);
     }

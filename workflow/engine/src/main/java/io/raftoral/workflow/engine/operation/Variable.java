@@ -84,7 +84,7 @@ public final class Variable<T extends @Nullable Object>
    * their encoding.
    */
   Type encodingType() {
-    return !RunFeature.DECLARED_TYPES.isIn(context.info().format()) ? rawClass : type;
+    return !context.has(RunFeature.DECLARED_TYPES) ? rawClass : type;
   }
 
   /** Replaces the type with one that includes its type arguments. */

@@ -422,7 +422,7 @@ public final class EngineViews {
           effect.failureKind() == FailedCall.Kind.KIND_REJECTED
               && entry.tag().notes().getInheritedKey().isEmpty());
       facts.setUnmarkedSagas(
-          !info.rules().hasCorrections()
+          !info.has(RunFeature.COMPENSATION_MARKS)
               && (type == null || CodeAnalysis.of(type).mayCompensate()));
     }
     RestartFacts built = facts.build();

@@ -30,6 +30,7 @@ import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.weave.ObjectQueries;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.SealedResults;
 import java.lang.reflect.Type;
 import java.time.Instant;
@@ -333,7 +334,7 @@ final class Queries {
     }
 
     private Payloads payloads() {
-      return Payloads.of(info.format(), info.rules().hasCorrections());
+      return Payloads.of(info.format(), info.has(RunFeature.LOSSLESS_VALUES));
     }
 
     private @Nullable Object decodeInput(Type type) {

@@ -15,6 +15,7 @@ import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.RunFeature;
 import java.lang.reflect.Type;
 import java.util.HashSet;
 import java.util.Objects;
@@ -405,7 +406,7 @@ public final class BranchJournal {
                 services::sealOrRedact));
     if (host.servesQueries()
         && entry.outcome() instanceof Outcome.Ended
-        && !host.info().rules().isEdition2()
+        && !host.info().has(RunFeature.STRICT_FINISHED_QUERIES)
         && !blocker.hasDeferredProblem()) {
       branch.incarnation().guard().parkAtAppendedStep(branch, problem);
     }
@@ -630,7 +631,7 @@ public final class BranchJournal {
    * Notes that the cancellation that is about to be recorded may have interrupted a side effect.
    */
   public void noteEffectInFlight() {
-    if (host.info().rules().hasCorrections()) {
+    if (host.info().has(RunFeature.IN_FLIGHT_MARKS)) {
       annotateNext(EntryNotes.newBuilder().setEffectInFlight(true).build());
     }
   }

@@ -14,7 +14,6 @@ import io.raftoral.workflow.Shielded;
 import io.raftoral.workflow.WorkflowCancelledException;
 import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.base.InheritedVariables;
-import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
@@ -225,7 +224,7 @@ public final class BranchScope {
     sagaSteps = parent == null || kind == Kind.HANDLER ? null : parent.sagaSteps;
     // In edition 2, a handler is not part of the cleanup during which its message arrives.
     BranchScope enclosing =
-        kind == Kind.HANDLER && host.info().rules().isEdition2() ? null : parent;
+        kind == Kind.HANDLER && host.info().has(RunFeature.UNSHIELDED_HANDLERS) ? null : parent;
     forkedInShield =
         parent != null && (parent.forkedInShield || enclosing != null && enclosing.shieldDepth > 0);
     outerCancelDelivered = forkedInShield || enclosing != null && enclosing.wasCancelled();
@@ -373,7 +372,7 @@ public final class BranchScope {
    * get none.
    */
   private boolean hasCompensationCapacity() {
-    return isCompensating() && RunFeature.COMPENSATION_AT_LIMITS.isIn(host.info().format());
+    return isCompensating() && host.info().has(RunFeature.COMPENSATION_AT_LIMITS);
   }
 
   /**
@@ -451,7 +450,9 @@ public final class BranchScope {
     }
     // A shielded branch counts as cancelled although it has received nothing. Before format 6, a
     // fork in a compensation therefore hid a later cancellation.
-    boolean hidesCancel = reported.forkedByCompensation && !host.info().rules().hasCorrections();
+    boolean hidesCancel =
+        reported.forkedByCompensation
+            && !host.info().has(RunFeature.CANCEL_AFTER_COMPENSATION_FORK);
     if (reported.observedCancel != null
         || reported.wasCancelled() && (!reported.forkedInShield || hidesCancel)) {
       markCancelDelivered();
@@ -473,7 +474,9 @@ public final class BranchScope {
    * Replay needs no entry for that.
    */
   public void refuseIfCancelled(Operation operation) {
-    if (shieldDepth == 0 && observedCancel != null && host.info().rules().isEdition2()) {
+    if (shieldDepth == 0
+        && observedCancel != null
+        && host.info().has(RunFeature.PERSISTENT_CANCELLATION)) {
       if (host.code().edition() < 2) {
         branch
             .journal()
@@ -501,7 +504,7 @@ public final class BranchScope {
 
   /** In edition 2, throws the cancellation that the code has received earlier, if there is one. */
   public void throwIfStillCancelled() {
-    if (observedCancel != null && host.info().rules().isEdition2()) {
+    if (observedCancel != null && host.info().has(RunFeature.PERSISTENT_CANCELLATION)) {
       branch.incarnation().checkAlive();
       if (++refusals >= MAX_REFUSALS) {
         throw new CancelledCodeAborted(observedCancel);
@@ -519,7 +522,7 @@ public final class BranchScope {
     if (shieldDepth == 0
         && (hasRefusedStep || parent != null && !isHandler())
         && observedCancel != null
-        && host.info().rules().isEdition2()) {
+        && host.info().has(RunFeature.PERSISTENT_CANCELLATION)) {
       throw new WorkflowCancelledException(observedCancel);
     }
   }
@@ -650,7 +653,7 @@ public final class BranchScope {
   /** Has a compensation mark its entries, so that a restart can tell which steps were undone. */
   private Saga.Compensation marked(Saga.Compensation code, String saga, int index) {
     Objects.requireNonNull(code);
-    if (compensation != null || !host.info().rules().hasCorrections()) {
+    if (compensation != null || !host.info().has(RunFeature.COMPENSATION_MARKS)) {
       return code;
     }
     String registered = Objects.requireNonNullElse(Branch.current(), branch).scope().location();
@@ -792,8 +795,11 @@ public final class BranchScope {
 
   /** Whether the exceptions of handlers have to wait, because they would abandon cleanup. */
   public boolean defersHandlerFailures() {
-    ExecutionRules rules = host.info().rules();
-    return rules.hasCorrections() && (rules.isEdition2() ? shieldDepth : compensationDepth) > 0;
+    int depth =
+        host.info().has(RunFeature.SHIELDS_DEFER_HANDLER_FAILURES)
+            ? shieldDepth
+            : compensationDepth;
+    return depth > 0 && host.info().has(RunFeature.DEFERRED_HANDLER_FAILURES);
   }
 
   /** Whether an exception of a signal handler can be rethrown now. */

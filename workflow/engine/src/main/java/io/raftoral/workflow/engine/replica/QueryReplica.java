@@ -14,6 +14,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.weave.RunOfFormat;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -127,7 +128,7 @@ public final class QueryReplica {
                               && !concernsValue(end.result()));
           default -> false;
         };
-    return decidedByCode && info().rules().isEdition2() ? head.status() : null;
+    return decidedByCode && info().has(RunFeature.STRICT_FINISHED_QUERIES) ? head.status() : null;
   }
 
   /** Whether a result can be stored depends on the node's configuration, which may have changed. */

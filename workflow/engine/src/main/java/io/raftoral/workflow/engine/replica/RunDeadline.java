@@ -279,7 +279,7 @@ final class RunDeadline {
         nowMs,
         deadlineMs,
         host.requests().compensationStartMs(deadlineMs),
-        RunFeature.COMPENSATION_AT_LIMITS.isIn(info.format()),
+        info.has(RunFeature.COMPENSATION_AT_LIMITS),
         mayNeedCompensation(),
         host.isTimedOut(),
         host.blockage().isBlocked(),

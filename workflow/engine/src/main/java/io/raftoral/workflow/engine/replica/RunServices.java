@@ -112,9 +112,7 @@ public record RunServices(
   /** Returns the size limit of a run's values. It must not change when the format is raised. */
   public int maxValueBytes(RunInfo run) {
     int inline = config.limits().maxPayloadBytes();
-    return RunFeature.LARGE_VALUES.isIn(run.format())
-        ? config.envelopes().maxValueBytes(inline)
-        : inline;
+    return run.has(RunFeature.LARGE_VALUES) ? config.envelopes().maxValueBytes(inline) : inline;
   }
 
   /** Seals a value that is stored outside the journal, if the cluster's format allows it. */
@@ -179,7 +177,7 @@ public record RunServices(
   public String operationKey(RunInfo run, BranchPath branch, long position) {
     String id = clusterId.get();
     String cluster =
-        !RunFeature.CLUSTER_ID_IN_KEYS.isIn(run.format()) || id.isEmpty()
+        !run.has(RunFeature.CLUSTER_ID_IN_KEYS) || id.isEmpty()
             ? config.cluster()
             : config.cluster() + "-" + id;
     return cluster + "/" + run.workflowId() + "/" + run.run() + "/" + branch.label() + position;

@@ -12,6 +12,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.LargeValues;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.RunFeature;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -256,7 +257,7 @@ public final class Watchdog {
      * work. Needs no lock.
      */
     void warnAboutChange(String value) {
-      if (!info.rules().isEdition2()
+      if (!info.has(RunFeature.CHANGED_VALUE_REPORTS)
           || changes++ >= MAX_CHANGES_PER_REPLICA
           || loggedChanges.size() >= MAX_LOGGED_CHANGES) {
         return;

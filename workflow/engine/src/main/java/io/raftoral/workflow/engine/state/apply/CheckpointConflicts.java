@@ -10,6 +10,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +31,7 @@ final class CheckpointConflicts {
       case Outcome.Ended _ -> withoutLastTurn(run, checkpoint);
       // An edition 2 sender waits for this outcome, so nothing follows it.
       case Outcome.MessageSent sent
-          when run.info.rules().isEdition2() && isUndeliverable(writer, sent) -> {
+          when run.info.has(RunFeature.CONFIRMED_SENDS) && isUndeliverable(writer, sent) -> {
         List<ByteString> outcomes = new ArrayList<>(checkpoint.outcomes());
         Outcome.EntryTag tag = OutcomeCodec.decodeTag(outcomes.removeLast());
         outcomes.add(

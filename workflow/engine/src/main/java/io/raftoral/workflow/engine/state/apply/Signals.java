@@ -27,6 +27,7 @@ import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.WarningCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
@@ -270,7 +271,7 @@ public final class Signals {
   void transferToContinuation(OpenRun from, OpenRun to, Map<Long, byte[]> reencrypted) {
     copyRecentRequests(from.info, to.info);
     String cancelReason =
-        from.info.rules().isEdition2()
+        from.info.has(RunFeature.PERSISTENT_CANCELLATION)
             ? from.asks().cancelReason()
             : from.asks().unobservedCancelReason();
     if (cancelReason != null) {

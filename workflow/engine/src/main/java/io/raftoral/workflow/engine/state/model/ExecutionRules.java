@@ -1,5 +1,8 @@
 package io.raftoral.workflow.engine.state.model;
 
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.RunFeature;
+
 /**
  * The execution rules that are fixed when a run starts, because its journal can only be replayed
  * under the rules that wrote it. A restart that copies entries keeps them.
@@ -12,14 +15,11 @@ public record ExecutionRules(boolean cooperative, int recordedEdition, int journ
   /** The recorded edition of a journal that was started before format 6. */
   public static final int BEFORE_EDITIONS = 0;
 
-  /** Whether the run has the corrections of format 6, which apply to both editions. */
-  public boolean hasCorrections() {
-    return recordedEdition != BEFORE_EDITIONS;
-  }
-
-  /** Whether the run follows edition 2. It is then cooperative. */
-  public boolean isEdition2() {
-    return recordedEdition >= 2;
+  /** Whether a run that starts with these rules in {@code runFormat} has a feature. */
+  public boolean has(RunFeature feature, int runFormat) {
+    // Format 6 recorded an edition, but no journal format.
+    int journal = recordedEdition == BEFORE_EDITIONS ? 0 : Math.max(Format.SIXTH, journalFormat);
+    return feature.isEnabled(runFormat, journal, edition());
   }
 
   /** Returns the run's edition, which may be older than the one that the deployed code declares. */

@@ -6,6 +6,7 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.RunFeature;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -602,5 +603,10 @@ public record RunInfo(
 
   private static RefusedException refused(String message) {
     return new RefusedException(RefusedException.Code.BAD_REQUEST, message);
+  }
+
+  /** Whether the run has a behaviour that depends on its format or edition. */
+  public boolean has(RunFeature feature) {
+    return rules.has(feature, format);
   }
 }

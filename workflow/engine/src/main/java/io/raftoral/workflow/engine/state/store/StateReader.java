@@ -35,6 +35,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.QueueCodec;
 import io.raftoral.workflow.wire.Result;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.UnknownCommandException;
 import io.raftoral.workflow.wire.WarningCodec;
@@ -774,7 +775,8 @@ public sealed class StateReader permits StateWriter {
     while (run != null && !run.isRestartOfParentOf(child)) {
       long source = run.origin().restartOf();
       boolean isRestart = source != RunInfo.Origin.NO_RUN && source == run.origin().previous();
-      run = isRestart && parent.rules().isEdition2() ? info(run.slot(), source) : null;
+      run =
+          isRestart && parent.has(RunFeature.EXCLUSIVE_CHILD_IDS) ? info(run.slot(), source) : null;
     }
     return run != null;
   }

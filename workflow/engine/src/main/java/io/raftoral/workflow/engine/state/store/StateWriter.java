@@ -603,7 +603,9 @@ public final class StateWriter extends StateReader {
             meta.format(),
             owners.slot(workflowId, type, version),
             rules,
-            hasStartMessage && rules.cooperative() && !rules.isEdition2());
+            hasStartMessage
+                && rules.cooperative()
+                && !rules.has(RunFeature.EAGER_START_MESSAGES, meta.format()));
     meta = meta.withRunStarted();
     OpenRun run = cache(new OpenRun(info));
     markDirty(run);
