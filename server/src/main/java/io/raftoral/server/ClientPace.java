@@ -21,6 +21,9 @@ final class ClientPace {
   private long batchNanos;
   private long requestNanos;
 
+  /** Whether the current backlog has already made a request too late. */
+  private boolean overloaded;
+
   ClientPace(Duration timeout) {
     timeoutNanos = timeout.toNanos();
   }
@@ -40,9 +43,17 @@ final class ClientPace {
     return Math.max(1, Math.min(MAX_BATCH_NANOS, timeoutNanos / 8) / Math.max(1, requestNanos));
   }
 
-  /** Returns whether the backlog has lasted, and a request behind it would probably time out. */
-  boolean isBacklogTooLong(int queued, long oldestAgeNanos) {
-    return oldestAgeNanos > timeoutNanos / 4 && requestNanos > timeoutNanos / 8 * 7 / queued;
+  /** Notes the age of the oldest request, or 0 if the next batch takes all requests. */
+  void recordBacklog(long oldestAgeNanos) {
+    overloaded = oldestAgeNanos > 0 && (overloaded || isTooLate(oldestAgeNanos));
+  }
+
+  /**
+   * Returns whether a new request would probably time out. The estimate alone is not enough,
+   * because the queued requests may be much cheaper than the completed ones.
+   */
+  boolean isBacklogTooLong(int queued) {
+    return overloaded && requestNanos > timeoutNanos / 8 * 7 / queued;
   }
 
   /** Returns whether a request of this age would probably time out during the next batch. */

@@ -126,7 +126,7 @@ public final class ClientQueue {
     if (rejection == null
         && !queue.isEmpty()
         && backoffMs == 0
-        && pace.isBacklogTooLong(queue.size(), ageNanos(queue.element()))) {
+        && pace.isBacklogTooLong(queue.size())) {
       rejection = new NotAppliedException(Reason.OVERLOADED, BACKLOG_TOO_LONG);
     }
     if (rejection != null) {
@@ -152,6 +152,7 @@ public final class ClientQueue {
 
   private synchronized void send() {
     failExpired();
+    pace.recordBacklog(queue.size() > batchLimit ? ageNanos(queue.element()) : 0);
     // Otherwise a backlog would fill every batch with requests that time out before their results
     // arrive.
     failWhile(

@@ -72,6 +72,48 @@ class RemoteClientTimingTest implements ClientHost {
   }
 
   @ParameterizedTest
+  @CsvSource({"100,50,5", "170,50,5", "800,10,5", "40,200,50", "30,100,2"})
+  void cheapCommandsBehindExpensiveOnesAreServed(int expensive, long applyMs, long intervalMs) {
+    assertCheapCommandsAreServed(client(false), expensive, applyMs, intervalMs);
+  }
+
+  private void assertCheapCommandsAreServed(
+      ClientQueue client, int expensive, long applyMs, long intervalMs) {
+    cluster.commandTime.put("x", Duration.ofMillis(applyMs));
+    for (int i = 0; i < 3; i++) {
+      roundTripMs(client);
+    }
+    List<CompletableFuture<byte[]>> imports =
+        Stream.generate(() -> client.add(new byte[] {'x'})).limit(expensive).toList();
+    List<CompletableFuture<String>> outcomes = new ArrayList<>();
+    for (long ms = 0; ms < expensive * applyMs + 1_000; ms += intervalMs) {
+      outcomes.add(submit(client));
+      cluster.advance(intervalMs);
+    }
+    cluster.until(outcomes.getLast()::isDone);
+
+    assertThat(count(outcomes)).containsOnlyKeys("succeeded");
+    assertThat(imports).allSatisfy(result -> assertThat(result).isCompleted());
+  }
+
+  @Test
+  void lastingOverloadIsRefusedImmediatelyUntilTheBacklogIsGone() {
+    cluster.commandTime.put("x", Duration.ofMillis(50));
+    ClientQueue client = client(false);
+    roundTripMs(client);
+    List<Boolean> refusedImmediately = new ArrayList<>();
+    for (int i = 0; i < 100 * 30; i++) {
+      refusedImmediately.add(client.add(new byte[] {'x'}).isCompletedExceptionally());
+      cluster.advance(10);
+    }
+    cluster.advance(10_100);
+
+    assertThat(refusedImmediately.subList(100 * 25, 100 * 30).stream().filter(is -> is).count())
+        .isBetween(350L, 450L);
+    assertCheapCommandsAreServed(client, 100, 50, 5);
+  }
+
+  @ParameterizedTest
   @ValueSource(longs = {4_500, 8_000, 12_000})
   void slowQueryRunsOnce(long queryMs) {
     cluster.onQuery =

@@ -31,6 +31,7 @@ final class VirtualServers {
   final ServerNetwork network;
   final List<SimulatedServer> all = new ArrayList<>();
   final Map<SimulatedServer, Duration> applyTime = new HashMap<>();
+  final Map<String, Duration> commandTime = new HashMap<>();
   final Map<String, Instant> times = new HashMap<>();
   final Set<SimulatedServer> failingSnapshots = new HashSet<>();
 
@@ -109,7 +110,9 @@ final class VirtualServers {
 
     @Override
     public byte[] apply(byte[] command, CommandContext context) {
-      server.spend(applyTime.getOrDefault(server, Duration.ZERO));
+      server.spend(
+          commandTime.getOrDefault(
+              new String(command, UTF_8), applyTime.getOrDefault(server, Duration.ZERO)));
       times.put(new String(command, UTF_8), context.time());
       commands += new String(command, UTF_8) + ",";
       return commands.getBytes(UTF_8);
