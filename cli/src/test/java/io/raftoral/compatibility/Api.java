@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.JarFile;
+import java.util.stream.Stream;
 
 /** Selects the public API classes. {@link ApiStubs} adds the types that their signatures expose. */
 final class Api {
@@ -22,7 +23,12 @@ final class Api {
           "io/raftoral/simulation/junit/",
           "io/raftoral/simulation/server/",
           "io/raftoral/server/",
-          "io/raftoral/raft/");
+          "io/raftoral/raft/",
+          "io/raftoral/raft/driver/",
+          "io/raftoral/raft/log/",
+          "io/raftoral/raft/membership/",
+          "io/raftoral/raft/message/",
+          "io/raftoral/raft/trace/");
 
   private static final List<String> SPRING_PACKAGES =
       List.of("io/raftoral/spring/boot/", "io/raftoral/spring/boot/test/");
@@ -66,6 +72,14 @@ final class Api {
           "io/raftoral/workflow/lint/javac/WorkflowProcessor");
 
   private Api() {}
+
+  /** Returns the names of all checked packages. */
+  static List<String> packages() {
+    return Stream.of(PACKAGES, SPRING_PACKAGES, INTEGRATION_PACKAGES)
+        .flatMap(List::stream)
+        .map(path -> path.substring(0, path.length() - 1).replace('/', '.'))
+        .toList();
+  }
 
   /** Returns a jar of stubs of a release's core API. */
   static byte[] of(List<Path> jars) {
