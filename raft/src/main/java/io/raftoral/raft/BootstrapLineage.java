@@ -144,7 +144,7 @@ final class BootstrapLineage {
               + message.from()
               + " leads a group that is older than this node's, which was founded anew (bootstrapped"
               + " again) by mistake. Writes that this node acknowledged since then are not in that group."
-              + " Start this node with an empty directory");
+              + " Move its directory aside to keep them, and start this node with an empty directory");
     }
     if (senderIsLeader
         && bootstrapId < peerBootstrapId
@@ -155,7 +155,8 @@ final class BootstrapLineage {
               + message.from()
               + " leads a group that was founded anew (bootstrapped again) while most initial members had no data."
               + " This node's data belongs to the earlier group and cannot be merged. To keep this node's data, restore all"
-              + " nodes from a backup of it; to keep the leader's, start this node with an empty directory");
+              + " nodes from a backup of it; to keep the leader's, start this node with an empty directory."
+              + " Either way, move the replaced directories aside, because each side has writes that the other lacks");
     }
     return true;
   }

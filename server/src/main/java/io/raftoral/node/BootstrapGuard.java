@@ -149,7 +149,7 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
 
   private String waitingFor() {
     if (hasEvidence()) {
-      return "the cluster already exists, so it waits to catch up from the leader. If most members have lost their data, restore a backup";
+      return "the cluster already exists, so it waits to catch up from the leader. If most members have lost their data, take a stale backup of a survivor before you restore a backup, and keep its directory";
     }
     return switch (settings.policy()) {
       case NEVER ->

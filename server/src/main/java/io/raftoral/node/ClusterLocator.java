@@ -161,7 +161,7 @@ public final class ClusterLocator {
 
   /** Returns why this node is not a member of the sender's cluster; null if it is. */
   private @Nullable String conflict(String sender, NodeIdentity.ClusterInfo info) {
-    String rejoin = "empty its data directory and start it with join instead of peers";
+    String rejoin = "move its data directory aside and start it with join instead of peers";
     if (!info.origin().equals(identity.origin())) {
       return sender
           + " was restored from backup "
@@ -170,7 +170,7 @@ public final class ClusterLocator {
           + identity.node()
           + " was not. If the restored cluster has a leader, "
           + rejoin
-          + "; otherwise restore the same backup on it";
+          + "; if a restore of all nodes is in progress, move it aside and restore the same backup on it";
     }
     if (!info.initialMembers().equals(identity.initialMembers())) {
       return "the initial members are "
@@ -181,7 +181,13 @@ public final class ClusterLocator {
           + identity.initialMembers().keySet()
           + " on "
           + identity.node()
-          + ". List the same names in peers on all initial members, and use join on later members. Empty the data directory of the node that you correct";
+          + ". List the same names in peers on all initial members, and use join on later members."
+          + " If "
+          + sender
+          + " has your data, keep its directory and its peers: add "
+          + identity.node()
+          + " with `raftoral cluster add` (addNode, or RaftServer.addVoter), "
+          + rejoin;
     }
     if (info.roster()
         .member(identity.node())
@@ -236,7 +242,7 @@ public final class ClusterLocator {
               + " bootstrapped a second cluster while the original cluster of "
               + sender
               + " was unreachable. Writes that it"
-              + " acknowledged since then are not in the original cluster. Start it with an empty data directory,"
+              + " acknowledged since then are not in the original cluster. Move its directory aside to keep them, start it with an empty data directory,"
               + " and set the bootstrap policy to NEVER";
       try {
         environment.markSuperseded(reason);

@@ -249,7 +249,7 @@ final class CommandApplier {
     if (settings.isLegacy() && command.requestId() != null) {
       // Legacy eviction depends on the size of the result, so this server's table could diverge.
       throw new RaftServerException(
-          "an on-disk state cannot resume among request IDs in the format of release 0.4.0. If the other servers are healthy, empty this server's state and data directory",
+          "an on-disk state cannot resume among request IDs in the format of release 0.4.0. If the other servers are healthy, move this server's state and data directory aside",
           null);
     }
   }

@@ -320,7 +320,7 @@ final class ServerProcess implements ReplicaHost {
     String reason = "server " + settings.name() + " was removed from cluster " + settings.cluster();
     if (beginClose(reason, listener::removed)) {
       log.warn(
-          "The {} and closes. Its directory {} cannot be used again, and may be deleted",
+          "The {} and closes. Its directory {} cannot be used again, but keep it until the remaining servers are healthy",
           reason,
           settings.dataDir());
     }

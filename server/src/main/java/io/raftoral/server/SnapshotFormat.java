@@ -170,8 +170,8 @@ final class SnapshotFormat {
       throw new RaftServerException(
           "snapshot "
               + blob
-              + " is corrupt: its checksum does not match. If the other servers are healthy, empty this server's"
-              + " data directory and start it again",
+              + " is corrupt: its checksum does not match. If the other servers are healthy, move this server's"
+              + " data directory aside and start it again",
           null);
     }
   }

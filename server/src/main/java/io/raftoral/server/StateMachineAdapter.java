@@ -176,7 +176,7 @@ final class StateMachineAdapter implements StateMachine {
       } else if (flushed.orElse(0) != 0) {
         throw new RaftServerException(
             applicationName()
-                + " has state on disk, but the data directory has no record of it. Use the original data directory, or empty the state too",
+                + " has state on disk, but the data directory has no record of it. Use the original data directory, or move the state aside too if the other servers are healthy",
             null);
       }
     }
@@ -772,7 +772,7 @@ final class StateMachineAdapter implements StateMachine {
       } else if (!onDisk && contents.header().getLastSequence() > 0) {
         throw new RaftServerException(
             applicationName()
-                + " keeps its state in memory, but the data directory was last used with a state on disk and has no copy of it. Use that state machine again or, if the other servers are healthy, empty this server's data directory",
+                + " keeps its state in memory, but the data directory was last used with a state on disk and has no copy of it. Use that state machine again or, if the other servers are healthy, move this server's data directory aside",
             null);
       }
       applier =

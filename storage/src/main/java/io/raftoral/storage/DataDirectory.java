@@ -117,7 +117,7 @@ public final class DataDirectory implements AutoCloseable {
                   + directory
                   + " is not empty (it holds '"
                   + contentFileNames(directory).getFirst()
-                  + "'), and will not be overwritten; choose an empty or new directory, or empty it first");
+                  + "'), and will not be overwritten; choose an empty or new directory, or move this one aside first");
         }
         Files.write(marker, new byte[0]);
         Directories.sync(directory);
@@ -291,7 +291,7 @@ public final class DataDirectory implements AutoCloseable {
     if (Files.exists(directory) && !Files.isDirectory(directory)) {
       throw new StorageException(
           StorageException.Kind.IO,
-          "data directory " + directory + " is a file; choose another path or remove it");
+          "data directory " + directory + " is a file; choose another path");
     }
     boolean fresh = !Files.exists(directory);
     Files.createDirectories(directory);
@@ -320,7 +320,7 @@ public final class DataDirectory implements AutoCloseable {
               + directory
               + " was partly moved to "
               + RetiredData.incomplete(directory)
-              + "; move those files back and delete that directory, or use an empty data directory");
+              + "; move those files back, and then remove that subdirectory with rmdir");
     }
     Path superseded = directory.resolve(SUPERSEDED);
     if (Files.exists(superseded)) {
@@ -347,7 +347,8 @@ public final class DataDirectory implements AutoCloseable {
               + " holds a node's data but its file "
               + IDENTITY
               + " is missing, so the node that owns it"
-              + " is unknown; restore the file from a backup or choose an empty directory");
+              + " is unknown; restore the file from a backup if you have one. "
+              + StorageException.REJOIN_ADVICE);
     }
     List<String> unrelatedFiles = contentFileNames(directory);
     if (!unrelatedFiles.isEmpty()) {
@@ -395,10 +396,10 @@ public final class DataDirectory implements AutoCloseable {
               + directory
               + " holds a node's state, but its Raft log is missing (there is no "
               + log
-              + "), including its votes and acknowledged entries; restore directory '"
+              + "), including its votes and acknowledged entries; put back directory '"
               + LOG
-              + "' and the files next to it, or"
-              + " let the node rejoin its cluster with an empty data directory");
+              + "' and the files next to it if they were moved, but never an older copy. "
+              + StorageException.REJOIN_ADVICE);
     }
   }
 
@@ -433,7 +434,10 @@ public final class DataDirectory implements AutoCloseable {
               + requested.nodeId()
               + " and members "
               + requested.initialMembers()
-              + ". Start it with the initial members, or use an empty directory for another cluster");
+              + ". Keep this directory, which may be the only copy of the data, and start the node with the initial members."
+              + " Editing peers does not change a cluster's members: first stop any new nodes that have the edited list,"
+              + " because they can bootstrap a second cluster. Then add each with `raftoral cluster add` (addNode, or"
+              + " RaftServer.addVoter), and start it with join and a new directory");
     }
   }
 

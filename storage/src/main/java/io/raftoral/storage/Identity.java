@@ -198,7 +198,7 @@ public record Identity(
             + file
             + " is damaged: "
             + what
-            + "; restore the file from a backup, or remove the whole data"
-            + " directory and let the node rejoin its cluster as a new member");
+            + "; restore the file from a backup if you have one. "
+            + StorageException.REJOIN_ADVICE);
   }
 }

@@ -11,6 +11,12 @@ import java.util.Locale;
 public final class StorageException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
+  /** What to do about damaged data, which may still be the best copy that exists. */
+  public static final String REJOIN_ADVICE =
+      "To replace the data, move the directory aside and keep it. If the other nodes have a leader,"
+          + " let the node rejoin its cluster with an empty data directory; otherwise restore a backup"
+          + " of the most up-to-date node on all nodes";
+
   private final Kind kind;
 
   /** Machine-readable failure categories. */
@@ -41,7 +47,7 @@ public final class StorageException extends RuntimeException {
         case LOCKED -> "stop the process that uses it";
         case READ_ONLY -> "check the owner, the permissions and how the file system is mounted";
         case DAMAGED ->
-            "a file is missing or its contents have changed: keep the directory for examination, check the disk, and let the node rejoin its cluster with an empty data directory";
+            "a file is missing or its contents have changed: check the disk. " + REJOIN_ADVICE;
         case NEWER_FORMAT -> "run the newer release that wrote it";
         default -> "check the disk and the system's log, then start the node again";
       };
@@ -91,7 +97,8 @@ public final class StorageException extends RuntimeException {
         store
             + " is damaged: "
             + what
-            + ". Restore the original file, or let the node rejoin its cluster with an empty data directory");
+            + ". Put the original file back if it was moved. "
+            + REJOIN_ADVICE);
   }
 
   /** Returns the failure category. */

@@ -399,7 +399,8 @@ public final class Handshake {
               + self.node()
               + " "
               + describeOrigin(self.origin())
-              + ": restore the same backup on all nodes before the first one starts");
+              + ". If the cluster that you want has a leader, move the other node's directory aside, and start"
+              + " it with join and an empty directory. Restore all nodes alike only to discard every write since the backup");
     }
   }
 

@@ -117,7 +117,8 @@ public final class InspectCommand implements Callable<Integer> {
           StorageException.Kind.DAMAGED,
           "the snapshot in "
               + directory
-              + " is missing or older than the start of the log. If the other servers are healthy, empty the directory");
+              + " is missing or older than the start of the log. "
+              + StorageException.REJOIN_ADVICE);
     }
     return new DataInspection(
         inspector.identity(),

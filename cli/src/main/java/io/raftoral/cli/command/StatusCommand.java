@@ -112,7 +112,7 @@ final class StatusCommand implements Callable<Integer> {
                     + String.join(" and of ", groups)
                     + " differ at index "
                     + index
-                    + ": take a backup, and start the node that differs from the others with an empty data directory.");
+                    + ": take a backup, and start the node that differs from the others with an empty data directory. Keep its old directory.");
           }
         });
     return differences;

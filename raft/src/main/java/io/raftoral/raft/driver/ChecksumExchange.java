@@ -194,7 +194,7 @@ final class ChecksumExchange {
       throw new DriverException(
           describeConflict(node, response.sender())
               + " That node leads a quorum, which lacks writes that this node has. To save them, start this node isolated from the others and take a backup."
-              + " To rejoin the cluster, start "
+              + " To rejoin the cluster, move its directory aside and start "
               + driver.host.nodeName(driver.node)
               + " with an empty data directory");
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftLog {
   private static final String LOST_ENTRIES_ADVICE =
-      ". Its storage has lost acknowledged entries, or was replaced by an older copy: start this node with an empty directory while the other nodes are healthy, so that it catches up from them";
+      ". Its storage has lost acknowledged entries, or was replaced by an older copy: move its directory aside, and start this node with an empty directory while the other nodes are healthy, so that it catches up from them";
 
   /** The term reported for an entry that has been compacted or does not exist yet. */
   public static final long UNKNOWN_TERM = -1;

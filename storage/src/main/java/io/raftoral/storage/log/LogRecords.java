@@ -448,8 +448,7 @@ public final class LogRecords {
             + storeName
             + " is damaged: "
             + what
-            + ". The node must not vote or serve requests from it. Keep the directory"
-            + " for examination, remove this node from the cluster, and let it join again with an empty data directory;"
-            + " check the disk");
+            + ". The node must not vote or serve requests from it; check the disk. "
+            + StorageException.REJOIN_ADVICE);
   }
 }

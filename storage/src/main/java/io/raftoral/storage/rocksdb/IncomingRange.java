@@ -106,10 +106,7 @@ final class IncomingRange {
   private static StorageException damaged(Path file, String what) {
     return new StorageException(
         Kind.DAMAGED,
-        file
-            + " is damaged: "
-            + what
-            + "; check the disk, and let the node rejoin its cluster with an empty data directory");
+        file + " is damaged: " + what + "; check the disk. " + StorageException.REJOIN_ADVICE);
   }
 
   byte[] from() {

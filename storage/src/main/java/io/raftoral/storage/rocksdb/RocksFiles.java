@@ -160,6 +160,7 @@ final class RocksFiles {
         store
             + " is damaged: "
             + what
-            + ". Restore the files, or let the node rejoin its cluster with an empty data directory");
+            + ". Put the files back if they were moved. "
+            + StorageException.REJOIN_ADVICE);
   }
 }

@@ -226,7 +226,8 @@ final class SegmentIndex implements StoredLogs {
             + index
             + " of group "
             + group.number
-            + " is not where its write-ahead log had it. Let the node rejoin its cluster with an empty data directory");
+            + " is not where its write-ahead log had it. "
+            + StorageException.REJOIN_ADVICE);
   }
 
   private void requireOpen() {

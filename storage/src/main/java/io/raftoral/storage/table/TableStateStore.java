@@ -55,8 +55,8 @@ public class TableStateStore implements StateStore {
       throw new StorageException(
           StorageException.Kind.DAMAGED,
           store
-              + " is damaged: the record of its format version is missing; let the node rejoin its cluster with an"
-              + " empty data directory");
+              + " is damaged: the record of its format version is missing. "
+              + StorageException.REJOIN_ADVICE);
     }
     byte[] version = verifyAndUnwrap(store, FORMAT, stored);
     if (version.length != 1 || version[0] != VERSION) {
@@ -78,7 +78,8 @@ public class TableStateStore implements StateStore {
           store
               + " is damaged: the record "
               + HexFormat.of().formatHex(key)
-              + " does not match its checksum; keep the directory for examination, check disk and memory, and let the node rejoin its cluster with an empty data directory");
+              + " does not match its checksum; check disk and memory. "
+              + StorageException.REJOIN_ADVICE);
     }
     return Arrays.copyOf(stored, stored.length - RawBatch.CHECKSUM_BYTES);
   }

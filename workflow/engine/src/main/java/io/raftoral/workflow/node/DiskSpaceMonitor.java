@@ -144,7 +144,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
     return "its data directory "
         + directory.path()
         + " was removed or replaced while the node was running, so its data will be lost when it stops:"
-        + " restart it if the other nodes are healthy; otherwise take a backup first";
+        + " take a backup now, and restart it only if the other nodes are healthy and do not report this too";
   }
 
   private String retentionWarning() {

@@ -185,7 +185,7 @@ record MembershipRequests(
             + String.join(", ", remainingMembers)
             + ": connect to one of them, and stop this node; its data directory "
             + settings.dataDir()
-            + " cannot be used again. To reuse its name, add it and start it with join and an empty directory";
+            + " cannot be used again. To reuse its name, add it and start it with join and a new directory";
     log.warn("This {}", message);
     server.stop(message);
     listener.removed(settings.name());

@@ -164,7 +164,7 @@ final class NodeComponents {
         throw new ConfigurationException(
             "node "
                 + settings.name()
-                + " cannot be a standby, because it is a voter. Add a standby with `raftoral cluster add --learner`, and start it with join and an empty directory");
+                + " cannot be a standby, because it is a voter. Add a standby with `raftoral cluster add --learner`, and start it with join and a new directory");
       }
       members =
           new Members(

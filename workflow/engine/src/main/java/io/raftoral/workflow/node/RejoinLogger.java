@@ -58,7 +58,7 @@ final class RejoinLogger {
       if (!leader) {
         log.warn(
             "Node {} has no data and finds no leader. Start the nodes that have data. If they are running, a majority has lost its data:"
-                + " take a stale backup of the most up-to-date node, and restore it on all nodes. If none has data, start the"
+                + " take a stale backup of the most up-to-date node, move the directories aside, and restore it on all nodes. If none has data, start the"
                 + " initial members that the bootstrap policy requires",
             name);
       } else if (status.lastIndex() == 0) {

@@ -39,7 +39,7 @@ record MemberJob(ManagedCluster cluster, Consumer<String> progress) {
           RefusedException.Code.UNAVAILABLE,
           "changing nodes.count needs a quorum. Repair the cluster with nodes.count="
               + deployed.size()
-              + " first; if it has never started, uninstall it and delete its volumes. Cause: "
+              + " first; if it has never started, install it again with new volumes, and keep the old ones until you know that they hold no data. Cause: "
               + e.getMessage());
     }
     List<String> surplus =

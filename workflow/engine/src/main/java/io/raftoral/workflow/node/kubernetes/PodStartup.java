@@ -77,7 +77,7 @@ public record PodStartup(ManagedCluster cluster, String node, Path dataDir) {
       return cluster.pods();
     }
     log.info(
-        "Node {} has no data, and joins cluster {}. If most nodes have lost their data, restore a backup",
+        "Node {} has no data, and joins cluster {}. If most nodes have lost their data, take a stale backup of a survivor before you restore a backup, and keep its volume",
         node,
         cluster.name());
     return Map.of();

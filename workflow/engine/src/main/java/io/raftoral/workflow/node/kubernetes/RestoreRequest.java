@@ -104,7 +104,9 @@ record RestoreRequest(
     boolean hold = lines.size() == 4 && lines.get(3).equals("hold");
     if (lines.size() != 3 && !hold) {
       throw new ConfigurationException(
-          "the restore request " + directory + " is damaged; delete it");
+          "the restore request "
+              + directory
+              + " is damaged; clear restore.from, or the backup would be restored again, and then delete the request");
     }
     return new RestoreRequest(
         directory,
