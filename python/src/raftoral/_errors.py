@@ -9,10 +9,10 @@ class TaskError(Exception):
     The workflow sees the class name as the failure type, so subclass it to distinguish failures.
     """
 
-    def __init__(self, message: str, retryable: bool = True, retry_after_seconds: float = 0) -> None:
+    def __init__(self, message: str, retryable: bool = True, retry_after_seconds: float | None = 0) -> None:
         super().__init__(message)
         self.retryable = retryable
-        self.retry_after_seconds = retry_after_seconds
+        self.retry_after_seconds = retry_after_seconds or 0
 
 
 class Cancelled(BaseException):
