@@ -229,6 +229,21 @@
             </executions>
           </plugin>
           <plugin>
+            <!-- Attaches a software bill of materials to each artifact. -->
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.1</version>
+            <configuration>
+              <outputFormat>json</outputFormat>
+              <includeProvidedScope>false</includeProvidedScope>
+              <!-- The Central plugin replaces the deploy plugin, so every module looks as if it were not deployed. -->
+              <skipNotDeployed>false</skipNotDeployed>
+            </configuration>
+            <executions>
+              <execution><goals><goal>makeBom</goal></goals></execution>
+            </executions>
+          </plugin>
+          <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-gpg-plugin</artifactId>
             <version>3.2.8</version>

@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call:
 
 permissions:
   contents: read
@@ -26,5 +27,21 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 20
+      - uses: actions/cache@v4
+        with:
+          # In this container, Java's home directory differs from $HOME.
+          path: |
+            /root/.m2/repository
+            ~/.m2/wrapper
+            ~/.npm
+          key: downloads-${{ hashFiles('**/pom.xml', '**/package-lock.json') }}
+          restore-keys: downloads-
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
+      - if: ${{ !cancelled() }}
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports
+          path: |
+            **/target/surefire-reports
+            **/target/failsafe-reports

@@ -49,12 +49,23 @@ jobs:
         uses: azure/setup-helm@v4
       - if: matrix.suite == 'processes'
         uses: mamba-org/setup-micromamba@v2
+      - uses: actions/cache/restore@v4
+        with:
+          # In this container, Java's home directory differs from $HOME.
+          path: |
+            /root/.m2/repository
+            ~/.m2/wrapper
+            ~/.npm
+          key: downloads-${{ hashFiles('**/pom.xml', '**/package-lock.json') }}
+          restore-keys: downloads-
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/nightly "$SUITE"
         env:
           SUITE: ${{ matrix.suite }}
-      - if: failure()
+      - if: ${{ !cancelled() }}
         uses: actions/upload-artifact@v4
         with:
           name: reports-${{ matrix.suite }}
-          path: "**/target/surefire-reports"
+          path: |
+            **/target/surefire-reports
+            **/target/failsafe-reports

@@ -24,6 +24,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
+          cache: maven
       - uses: actions/setup-node@v4
         with:
           node-version: 20
