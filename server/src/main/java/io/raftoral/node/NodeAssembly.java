@@ -148,6 +148,7 @@ public final class NodeAssembly {
             defaults.snapshotEntries(), options.logBytes(), defaults.keepEntries());
     BootstrapGuard bootstrap = new BootstrapGuard(self, members, options.bootstrap());
     transport.observeHandshakes(bootstrap);
+    transport.storeDuplicateMarkIn(storage.directory().duplicateMarkPath());
     return new Replication(
         transport, host, driver, driver.open(GROUP, config, machine, bootstrap), bootstrap);
   }

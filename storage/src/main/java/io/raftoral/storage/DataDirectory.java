@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * DIR/state/     the applied state (RocksDB)
  * DIR/filling    exists while a backup is being restored into the directory
  * DIR/superseded why the node must not start: its cluster was bootstrapped by mistake
+ * DIR/duplicate  exists while a peer refuses the node as a second process of a member
  * DIR/retired/   data that the node no longer uses; see {@link RetiredData}
  * DIR/*.created  left by each store once it exists, so that its absence is noticed
  * </pre>
@@ -254,6 +255,11 @@ public final class DataDirectory implements AutoCloseable {
               + " start into it, in epoch milliseconds",
           damaged);
     }
+  }
+
+  /** Where the transport records that the node was refused as a duplicate. */
+  public Path duplicateMarkPath() {
+    return directory.resolve("duplicate");
   }
 
   /** Where the Raft log lives. */

@@ -220,6 +220,10 @@ abstract class Connection extends ByteToMessageDecoder {
     }
   }
 
+  final long lastReceivedNs() {
+    return lastReceivedNs;
+  }
+
   /** Whether the connection is open and has received a frame recently. */
   final boolean isResponsive() {
     return channel.isActive()

@@ -166,6 +166,12 @@ public final class Handshake {
         if (!hello.getCluster().isEmpty()) {
           checkCluster(hello.getCluster(), self.cluster());
         }
+        if (hello.getNodeId() != 0) {
+          // An unknown node is let in, because that is how a removed member learns of its removal.
+          checkMember(hello.getNodeId(), hello.getNodeName(), self, peers);
+          checkName(hello.getOrigin());
+          checkOrigin(hello.getNodeName(), hello.getOrigin(), self);
+        }
       }
       case ROLE_PEER -> {
         checkCluster(hello.getCluster(), self.cluster());

@@ -37,6 +37,7 @@ final class InboundConnection extends Connection {
 
   private @Nullable MessageFrames messages;
   private @Nullable ClientSession client;
+  private Hello clientHello = Hello.getDefaultInstance();
 
   InboundConnection(NodeContext node, Channel channel) {
     super(channel, true, node.config.limits().admission(), node.stats);
@@ -110,6 +111,7 @@ final class InboundConnection extends Connection {
     } else if (messages != null) {
       messages.read(type, body);
     } else if (client != null) {
+      node.duplicates.checkNotRefused(clientHello);
       client.frame(type, body);
     }
   }
@@ -128,7 +130,8 @@ final class InboundConnection extends Connection {
         channel.remoteAddress() instanceof InetSocketAddress from
             ? from.getAddress().getHostAddress()
             : "";
-    Handshake.receiveHello(hello, sourceHost, node.config, node.peers, node.observer);
+    Handshake.receiveHello(hello, sourceHost, node.config, node.peers, node.observerOf(hello));
+    node.checkProcess(this, hello);
     TransportLimits limits = node.config.limits();
     if (hello.getRole() == Role.ROLE_PEER) {
       node.admitPeer(this, hello);
@@ -139,6 +142,7 @@ final class InboundConnection extends Connection {
       welcome(limits.link().maxFrameBytes(), null);
       return;
     }
+    clientHello = hello;
     int maxFrameBytes = limits.requests().maxBodyBytes() + Frames.MAX_CONTROL_BYTES;
     if (node.admitControl(this, hello)) {
       client = new ClientSession(node, this, true);

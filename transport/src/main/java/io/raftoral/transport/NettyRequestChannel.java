@@ -29,6 +29,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,7 +52,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
   /** A sink for client-side statistics, which are never read. */
   private static final TransportStats UNUSED_STATS = new TransportStats(() -> 0);
 
-  private final Hello hello;
+  private final Supplier<Hello> hello;
   private final Runnable releaseLoop;
   private final TransportLimits.Requests requestLimits;
 
@@ -98,7 +99,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
         channels,
         releaseLoop,
         server,
-        Handshake.clientHello(cluster, name),
+        () -> Handshake.clientHello(cluster, name),
         security,
         limits);
   }
@@ -109,7 +110,7 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
       ChannelGroup channels,
       Runnable releaseLoop,
       PeerAddressResolver server,
-      Hello hello,
+      Supplier<Hello> hello,
       Security security,
       TransportLimits limits) {
     super(
@@ -267,18 +268,18 @@ public final class NettyRequestChannel extends DialedLink implements RequestChan
         security instanceof Security.Tls tls ? tls.context().identity() : null;
     Handshake.checkServerCertificate(
         identity,
-        hello.getCluster().isEmpty() && own != null ? own.cluster() : hello.getCluster(),
+        hello().getCluster().isEmpty() && own != null ? own.cluster() : hello().getCluster(),
         "");
   }
 
   @Override
   Hello hello() {
-    return hello;
+    return hello.get();
   }
 
   @Override
   void checkWelcome(Welcome welcome) throws ProtocolException {
-    Handshake.checkClientWelcome(welcome, hello.getCluster());
+    Handshake.checkClientWelcome(welcome, hello().getCluster());
   }
 
   @Override

@@ -16,6 +16,7 @@ import java.net.BindException;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.channels.UnresolvedAddressException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.Collections;
@@ -55,6 +56,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
   private final TransportStats stats = new TransportStats(this::queuedBytes);
   private volatile LongSupplier wallClock = System::currentTimeMillis;
   private volatile HandshakeObserver observer = HandshakeObserver.NONE;
+  private volatile @Nullable Path duplicateMarkFile;
 
   /** The runtime state. Set on start, and retained after close. */
   private volatile @Nullable NodeContext running;
@@ -88,6 +90,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
       NodeContext node =
           new NodeContext(config, stats, loop, clientLoop, receiver, requests, wallClock);
       node.observer = observer;
+      node.mark = new DuplicateMark(duplicateMarkFile);
       InetSocketAddress bound = listen(node);
       localAddress = bound;
       node.listenPort = bound.getPort();
@@ -295,6 +298,11 @@ public final class NettyTransport implements Transport, AutoCloseable {
     observer = newObserver;
   }
 
+  /** Sets the file that records this node's refusal as a duplicate. Call before {@link #start}. */
+  public void storeDuplicateMarkIn(Path file) {
+    duplicateMarkFile = file;
+  }
+
   private RequestChannel channel(NodeContext.Lane lane) {
     RequestChannel channel = running().requestChannel(lane);
     if (channel == null) {
@@ -382,7 +390,7 @@ public final class NettyTransport implements Transport, AutoCloseable {
   /** Describes the processes that recently claimed a running member's identity, with remedies. */
   public List<String> impostors() {
     NodeContext node = running;
-    return node == null ? List.of() : node.impostors();
+    return node == null ? List.of() : node.duplicates.recent();
   }
 
   /** Sets the wall clock that is reported to peers for comparison. Call before starting. */

@@ -43,12 +43,6 @@ final class NodeContext {
   private static final int REFUSALS_PER_SECOND = 10;
 
   /**
-   * A duplicate process retries every second, so it is presumed stopped after this long without an
-   * attempt.
-   */
-  private static final long IMPOSTOR_NS = TimeUnit.SECONDS.toNanos(5);
-
-  /**
    * A member needs one control connection; those of its earlier processes may linger until they
    * time out.
    */
@@ -59,9 +53,6 @@ final class NodeContext {
    * requests.
    */
   record Lane(long node, boolean control) {}
-
-  /** A process that claimed to be a node that runs elsewhere. */
-  private record Impostor(String text, long seenNs) {}
 
   final TransportConfig config;
   final TransportStats stats;
@@ -123,8 +114,10 @@ final class NodeContext {
   private final Map<Long, InboundConnection> inboundPeers = new ConcurrentHashMap<>();
   private final Set<InboundConnection> controlConnections = new HashSet<>();
 
-  /** Keyed by the claimed node ID. */
-  private final Map<Long, Impostor> impostors = new ConcurrentHashMap<>();
+  final DuplicateProcesses duplicates = new DuplicateProcesses();
+
+  /** Set before the node listens. */
+  volatile DuplicateMark mark = new DuplicateMark(null);
 
   private long refusalSecond;
   private int refusalsLogged;
@@ -166,13 +159,17 @@ final class NodeContext {
           Hello hello =
               Handshake.clientHello(config.cluster(), config.node()).toBuilder()
                   .setControl(lane.control())
+                  .setNodeId(config.nodeId())
+                  .setIncarnation(config.incarnation())
+                  .setOrigin(config.origin())
+                  .setListenPort(listenPort)
                   .build();
           return new NettyRequestChannel(
               lane.control() ? loop : clientLoop,
               channels,
               () -> {},
               resolver,
-              hello,
+              () -> hello.toBuilder().setDuplicate(isMarked()).build(),
               config.security(),
               config.limits());
         });
@@ -195,7 +192,7 @@ final class NodeContext {
             channels,
             () -> {},
             new PeerAddressResolver(address.host(), address.port()),
-            hello,
+            () -> hello,
             config.security(),
             config.limits());
     return channel.request(body, timeout).whenComplete((response, failure) -> channel.close());
@@ -231,52 +228,46 @@ final class NodeContext {
     }
   }
 
-  /** Describes, for operators, the processes that recently claimed a running member's identity. */
-  List<String> impostors() {
-    long nowNs = System.nanoTime();
-    return impostors.values().stream()
-        .filter(each -> nowNs - each.seenNs() < IMPOSTOR_NS)
-        .map(Impostor::text)
-        .toList();
+  /** Whether this node has a {@link DuplicateMark}. */
+  boolean isMarked() {
+    return mark.isSet(peers.keySet());
+  }
+
+  /** Refuses a connection of either role that comes from a duplicate of another member. */
+  void checkProcess(InboundConnection connection, Hello hello) throws ProtocolException {
+    PeerLink link = links.get(hello.getNodeId());
+    if (link != null) {
+      duplicates.check(
+          hello,
+          connection.origin(hello),
+          inboundPeers.get(hello.getNodeId()),
+          link.reaches(hello.getIncarnation()),
+          // Two marked nodes would each wait for the other to admit it first.
+          hello.getDuplicate() && !isMarked());
+    }
+  }
+
+  /**
+   * Returns the observer that may act on {@code hello}. While a copy of the cluster is dialing, a
+   * node with data must not adopt the copy's members, or conclude from them that its own cluster is
+   * the mistake.
+   */
+  HandshakeObserver observerOf(Hello hello) {
+    InboundConnection member = inboundPeers.get(hello.getNodeId());
+    boolean conflict =
+        hello.getDuplicate()
+            || (member != null && member.incarnation() != hello.getIncarnation())
+            || !duplicates.recent().isEmpty();
+    return conflict && !observer.isEmpty() ? HandshakeObserver.NONE : observer;
   }
 
   /**
    * Admits a peer, replacing its previous connection, and records its source address for dialing
    * back.
-   *
-   * <p>If another process of the same node is connected and responsive, the new one is rejected.
-   * Otherwise a process started by mistake on a copied directory would displace the real node.
-   * After a machine failure, the replacement must therefore wait until the old connection is
-   * unresponsive.
    */
-  void admitPeer(InboundConnection connection, Hello hello) throws ProtocolException {
+  void admitPeer(InboundConnection connection, Hello hello) {
     long id = hello.getNodeId();
     InboundConnection previous = inboundPeers.get(id);
-    if (previous != null && previous.incarnation() > hello.getIncarnation()) {
-      throw new ProtocolException(
-          CloseCode.CLOSE_CODE_DUPLICATE_NODE,
-          "a newer process of "
-              + hello.getNodeName()
-              + " is connected: is the same node running twice?");
-    }
-    if (previous != null
-        && previous.incarnation() != hello.getIncarnation()
-        && previous.isResponsive()) {
-      String who = hello.getNodeName();
-      Impostor impostor =
-          new Impostor(
-              who
-                  + " runs at "
-                  + previous.origin()
-                  + ", and a second process at "
-                  + connection.origin(hello)
-                  + " also claims to be "
-                  + who
-                  + ": stop the second process; its data directory was probably copied",
-              System.nanoTime());
-      impostors.put(id, impostor);
-      throw new ProtocolException(CloseCode.CLOSE_CODE_DUPLICATE_NODE, impostor.text());
-    }
     handshakeEnded(connection);
     inboundPeers.put(id, connection);
     stats.inboundPeers.set(inboundPeers.size());

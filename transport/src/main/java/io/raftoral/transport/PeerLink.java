@@ -55,6 +55,7 @@ final class PeerLink extends DialedLink {
           CloseCode.CLOSE_CODE_WRONG_NODE,
           CloseCode.CLOSE_CODE_SELF,
           CloseCode.CLOSE_CODE_DUPLICATE_NODE,
+          CloseCode.CLOSE_CODE_PROVEN_DUPLICATE,
           CloseCode.CLOSE_CODE_FORGED,
           CloseCode.CLOSE_CODE_CERTIFICATE);
 
@@ -134,6 +135,11 @@ final class PeerLink extends DialedLink {
         : sample.wallClockMs
             + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - sample.atNanos)
             - node.wallClock.getAsLong();
+  }
+
+  /** Whether this link is connected to the given process of the peer. */
+  boolean reaches(long process) {
+    return ready && incarnation == process;
   }
 
   boolean isGone() {
@@ -318,6 +324,7 @@ final class PeerLink extends DialedLink {
     return Handshake.peerHello(node.config, node.listenPort, node.peers, id, address.name())
         .toBuilder()
         .setHasLog(!node.observer.isEmpty())
+        .setDuplicate(node.isMarked())
         .build();
   }
 
@@ -340,6 +347,7 @@ final class PeerLink extends DialedLink {
       resolver.recordConnected(target);
     }
     incarnation = welcome.getIncarnation();
+    node.mark.admittedBy(id);
     lastLoggedFailure = "";
     node.stats.outboundLinks.incrementAndGet();
     String correction = resolver.correction();
@@ -414,6 +422,9 @@ final class PeerLink extends DialedLink {
     CloseCode code = end.code();
     if (code != null && !end.byRemote()) {
       var ignored = node.stats.refused(code, end.tls());
+    }
+    if (code == CloseCode.CLOSE_CODE_PROVEN_DUPLICATE) {
+      node.mark.refusedBy(id);
     }
     if (code == CloseCode.CLOSE_CODE_UNKNOWN_NODE && end.byRemote()) {
       // This node was removed, or the peer does not know it yet. In the latter case the peer dials

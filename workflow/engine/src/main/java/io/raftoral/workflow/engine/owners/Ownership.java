@@ -380,7 +380,8 @@ public final class Ownership {
         yield grantor.handleRenewal(renewal);
       }
       case Request.ToWitness toWitness -> witnesses.serve(toWitness);
-      case Request.Probe _ -> CompletableFuture.completedFuture(slowNodes.respondToProbe());
+      case Request.Probe probe ->
+          CompletableFuture.completedFuture(slowNodes.respondToProbe(probe.holder().node()));
       case Request.ReplayRuns _ ->
           throw new IllegalArgumentException("the replay check serves this request");
       case Request.Bundle bundle -> relayReceiver.receive(bundle);

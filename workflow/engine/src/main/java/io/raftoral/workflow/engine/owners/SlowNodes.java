@@ -237,7 +237,12 @@ public final class SlowNodes {
     return Holder.decode(report.getHolder());
   }
 
-  Answer respondToProbe() {
+  Answer respondToProbe(long sender) {
+    if (!policy.isMember(sender)) {
+      // With a report, the sender would take itself for cut off, and relay its clients' requests
+      // here.
+      return new Answer.Refused(Answer.Refusal.UNAVAILABLE, "node " + sender + " is not a member");
+    }
     HealthReport report = ownReport;
     return report == null
         ? new Answer.Refused(Answer.Refusal.UNAVAILABLE, "this node has no measurements yet")
