@@ -337,6 +337,7 @@ final class AttemptRunner<T extends @Nullable Object> {
    * verification.
    */
   private Outcome timeOutBeforeStart() {
+    boolean mayHaveRun = options.delivery() == Delivery.AT_LEAST_ONCE && !branch.journal().followsOwnOutcome(attempt.position);
     return toOutcome(
         logTimeout(
             new TimeoutException(
@@ -348,7 +349,7 @@ final class AttemptRunner<T extends @Nullable Object> {
                             : " could start here; it may have run before a failover")
                     : "the timeout expired while the task waited for a worker. Since release 0.5.0 a total"
                         + " timeout includes that wait: to allow for it, raise withTotalTimeout, and limit each"
-                        + " attempt with withTimeout")));
+                        + " attempt with withTimeout"), mayHaveRun));
   }
 
   /**
@@ -455,7 +456,7 @@ final class AttemptRunner<T extends @Nullable Object> {
     Throwable thrown = execution.thrown();
     if (thrown != null) {
       return rules.classifyFailure(
-          execution.timedOut() ? logTimeout(thrown) : logFailure(thrown),
+          execution.timedOut() ? logTimeout(thrown, true) : logFailure(thrown),
           execution.timedOut() || execution.cancelled(),
           RetryRules.isInterruptOrTimeout(thrown));
     }
@@ -486,16 +487,20 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
   }
 
-  /** Like {@link #logFailure}. Under a total timeout, the last other error becomes the cause. */
-  private Result.Failure logTimeout(Throwable thrown) {
+  /** Like {@link #logFailure}. Under a total timeout, the last other error becomes the cause. It is only suppressed if an attempt may have run since, because code may conclude from a cause such as a refused connection that nothing has happened. */
+  private Result.Failure logTimeout(Throwable thrown, boolean mayHaveRun) {
     Result.Failure timeout = logFailure(thrown);
     Result.Failure previous = attempt.previousFailure;
     if (previous == null || attempt.deadlineMs == EffectCall.NO_LIMIT) {
       return timeout;
     }
-    Result.Failure cause =
-        previous.type().equals(timeout.type()) ? previous.origin().cause() : previous;
-    Result.Origin origin = new Result.Origin(timeout.origin().lines(), cause, List.of());
+    boolean timedOutBefore = previous.type().equals(timeout.type());
+    Result.Failure cause = timedOutBefore ? previous.origin().cause() : previous;
+    List<Result.Failure> suppressed = timedOutBefore ? previous.origin().suppressed() : List.of();
+    Result.Origin origin =
+        mayHaveRun && cause != null
+            ? new Result.Origin(timeout.origin().lines(), null, List.of(cause))
+            : new Result.Origin(timeout.origin().lines(), cause, suppressed);
     return new Result.Failure(timeout.type(), timeout.message(), timeout.supertypes(), origin)
         .keptIn(context.info().format());
   }
@@ -540,7 +545,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   private Outcome recordTimeout(Throwable timeoutException) {
     recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
     report(EffectStats.Attempt::failed);
-    return toOutcome(logTimeout(timeoutException));
+    return toOutcome(logTimeout(timeoutException, true));
   }
 
   private String description() {
