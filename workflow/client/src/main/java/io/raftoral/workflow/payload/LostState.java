@@ -48,6 +48,9 @@ import tools.jackson.databind.introspect.BeanPropertyDefinition;
  * Compares a value, field by field, with what is read back from its JSON. Values that consist of
  * JDK types, and of unannotated records that store their components unchanged, are not read back:
  * {@link RoundTripCheck} covers them.
+ *
+ * <p>Workflow code sees these findings, and replay repeats them. A change to what is found, or to
+ * its wording, needs a {@code RunFeature}.
  */
 final class LostState {
   /** Hidden fields may lead into any object graph, so the recursion is bounded. */
@@ -56,6 +59,9 @@ final class LostState {
   private static final String CHANGED =
       " changes when it is read back from JSON; give it a setter or @JsonCreator parameter that restores it, remove any @JsonInclude or access setting that alters it, open its package if it is in a module, or mark it transient or @JsonIgnore if it may be lost"
           + UnwrittenFields.LIBRARY_ADVICE;
+
+  static final String COMPARATOR_ADVICE =
+      "add the elements to a new collection with the comparator, in the record's compact constructor or the bean's setter, or use a List. A bean may instead initialize a final field with the comparator";
 
   /** The declared types that promise an insertion order, which JSON replaces by a sorted one. */
   private static final Set<Class<?>> ORDERED =
@@ -334,9 +340,7 @@ final class LostState {
       if (comparator(value) != null && comparator(copy) == null) {
         return problem
             .get()
-            .replace(
-                CHANGED,
-                " loses its comparator in JSON; add the elements to a new collection with the comparator, in the record's compact constructor or the bean's setter, or use a List. A bean may instead initialize a final field with the comparator");
+            .replace(CHANGED, " loses its comparator in JSON; " + COMPARATOR_ADVICE);
       }
       if (value instanceof PriorityQueue
           && copy instanceof Queue
@@ -438,7 +442,12 @@ final class LostState {
       return readBack(type, value, Payloads.bytes(text(value)));
     }
     if (value instanceof Message message) {
-      return value.equals(copy) ? null : ProtobufMessages.findLoss(message);
+      if (value.equals(copy)) {
+        return null;
+      }
+      return payloads.hasFirstChecks()
+          ? FirstLossMessages.ofProtobuf(type)
+          : ProtobufMessages.findLoss(message);
     }
     // A class with a custom serializer decides which of its fields matter.
     if (!Mappers.writesProperties(type) && value.equals(copy)) {
@@ -489,7 +498,9 @@ final class LostState {
       if (found != null) {
         String name = UnwrittenFields.name(field);
         boolean isOwnChange = found.equals(name + CHANGED) || field.getValue(value) instanceof Date;
-        if (isOwnChange && DeclaredChanges.explain(field, value, copy)) {
+        if (isOwnChange
+            && !payloads.hasFirstChecks()
+            && DeclaredChanges.explain(field, value, copy)) {
           continue;
         }
         if (found.equals(name + CHANGED)
@@ -498,7 +509,9 @@ final class LostState {
           return found
               + "; if the record's constructor or accessor changes it, move that code to another method";
         }
-        if (found.equals(name + CHANGED) && DeclaredChanges.isMasked(field, value)) {
+        if (found.equals(name + CHANGED)
+            && !payloads.hasFirstChecks()
+            && DeclaredChanges.isMasked(field, value)) {
           return name
               + " changes when it is read back from JSON, because its getter alters it; "
               + DeclaredChanges.MASK_ADVICE

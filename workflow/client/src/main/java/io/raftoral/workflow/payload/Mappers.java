@@ -56,7 +56,7 @@ final class Mappers {
 
   private Mappers() {}
 
-  private static JsonMapper lossless(ImpliedAnnotations implied, JacksonModule... additions) {
+  static JsonMapper lossless(ImpliedAnnotations implied, JacksonModule... additions) {
     return currentFormatBuilder(implied)
         .addModules(additions)
         .addModules(

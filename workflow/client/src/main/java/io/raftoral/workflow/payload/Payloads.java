@@ -74,6 +74,14 @@ public final class Payloads {
   private static final Payloads SEVENTH = new Payloads(Mappers.SEVENTH, OnLoss.WARN);
   private static final Payloads REQUESTS = new Payloads(Mappers.REQUESTS, OnLoss.WARN);
 
+  /** The codecs of release 0.6.0, which few nodes ever need. */
+  private static final class FirstChecks {
+    static final Payloads RUNS = new Payloads(Mappers.PRESENT, OnLoss.WARN, false, true);
+    static final Payloads REQUESTS =
+        new Payloads(
+            Mappers.lossless(new ImpliedAnnotations(false, true)), OnLoss.WARN, false, true);
+  }
+
   /** What encoding does with a value that would not be read back as it is. */
   private enum OnLoss {
     IGNORE,
@@ -82,6 +90,7 @@ public final class Payloads {
   }
 
   private final OnLoss onLoss;
+  private final boolean hasFirstChecks;
   private final Payloads rejecting;
   private final Payloads trusted;
 
@@ -97,13 +106,20 @@ public final class Payloads {
   private final Map<Type, Optional<String>> unreadable = new ConcurrentHashMap<>();
 
   private Payloads(JsonMapper mapper, OnLoss onLoss) {
-    this(mapper, onLoss, false);
+    this(mapper, onLoss, false, false);
   }
 
-  private Payloads(JsonMapper mapper, OnLoss onLoss, boolean isTrusted) {
-    trusted = isTrusted || onLoss == OnLoss.IGNORE ? this : new Payloads(mapper, onLoss, true);
+  private Payloads(JsonMapper mapper, OnLoss onLoss, boolean isTrusted, boolean hasFirstChecks) {
+    this.hasFirstChecks = hasFirstChecks;
+    trusted =
+        isTrusted || onLoss == OnLoss.IGNORE
+            ? this
+            : new Payloads(mapper, onLoss, true, hasFirstChecks);
     this.onLoss = onLoss;
-    rejecting = onLoss == OnLoss.WARN ? new Payloads(mapper, OnLoss.REJECT, isTrusted) : this;
+    rejecting =
+        onLoss == OnLoss.WARN
+            ? new Payloads(mapper, OnLoss.REJECT, isTrusted, hasFirstChecks)
+            : this;
     this.mapper = mapper;
     writer =
         mapper
@@ -148,6 +164,15 @@ public final class Payloads {
     return trusted;
   }
 
+  /** Returns the codec that encodes and refuses values as this one did in release 0.6.0. */
+  public Payloads withFirstChecks() {
+    return mapper.equals(Mappers.REQUESTS) ? FirstChecks.REQUESTS : FirstChecks.RUNS;
+  }
+
+  boolean hasFirstChecks() {
+    return hasFirstChecks;
+  }
+
   /** Returns the codec for clients, which is compatible with runs of every format. */
   public static Payloads ofRequests() {
     return REQUESTS;
@@ -186,7 +211,10 @@ public final class Payloads {
     }
     String loss = findLoss(type, value, json);
     if (loss != null) {
-      String message = what + " does not survive a JSON round trip: " + loss;
+      String message =
+          what
+              + " does not survive a JSON round trip: "
+              + (hasFirstChecks ? FirstLossMessages.reword(loss) : loss);
       if (onLoss == OnLoss.REJECT) {
         throw new PayloadException(message);
       }
@@ -215,7 +243,10 @@ public final class Payloads {
 
   /** Whether this is an exception class that this codec stores by its name and fields. */
   boolean rebuilds(Class<?> type) {
-    return ExceptionValues.handles(type) && isLossless() && !mapper.equals(Mappers.PRESENT);
+    return ExceptionValues.handles(type)
+        && isLossless()
+        && !hasFirstChecks
+        && !mapper.equals(Mappers.PRESENT);
   }
 
   /** Whether this codec reads the properties that have no setter or creator parameter. */

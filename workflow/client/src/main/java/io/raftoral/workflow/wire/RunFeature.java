@@ -156,6 +156,14 @@ public enum RunFeature {
   /** Calls of services' side effects with Kotlin's default arguments are always steps. */
   DEFAULT_ARGUMENT_STEPS(Format.SEVENTH, Scope.JOURNAL),
 
+  /** Exceptions in values have kept their classes in all entries, including copied ones. */
+  EXCEPTION_VALUES(Format.SEVENTH, Scope.JOURNAL),
+
+  /**
+   * No value was refused by the checks of release 0.6.0, which are stricter and use other words.
+   */
+  LENIENT_VALUE_CHECKS(Format.SEVENTH, Scope.JOURNAL),
+
   /** A bulk operation of a replicated list is one checkpoint. */
   BULK_CHECKPOINTS(Format.SEVENTH, Scope.JOURNAL),
   ;

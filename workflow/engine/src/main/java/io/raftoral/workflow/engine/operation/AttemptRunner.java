@@ -337,7 +337,9 @@ final class AttemptRunner<T extends @Nullable Object> {
    * verification.
    */
   private Outcome timeOutBeforeStart() {
-    boolean mayHaveRun = options.delivery() == Delivery.AT_LEAST_ONCE && !branch.journal().followsOwnOutcome(attempt.position);
+    boolean mayHaveRun =
+        options.delivery() == Delivery.AT_LEAST_ONCE
+            && !branch.journal().followsOwnOutcome(attempt.position);
     return toOutcome(
         logTimeout(
             new TimeoutException(
@@ -349,7 +351,8 @@ final class AttemptRunner<T extends @Nullable Object> {
                             : " could start here; it may have run before a failover")
                     : "the timeout expired while the task waited for a worker. Since release 0.5.0 a total"
                         + " timeout includes that wait: to allow for it, raise withTotalTimeout, and limit each"
-                        + " attempt with withTimeout"), mayHaveRun));
+                        + " attempt with withTimeout"),
+            mayHaveRun));
   }
 
   /**
@@ -487,7 +490,11 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
   }
 
-  /** Like {@link #logFailure}. Under a total timeout, the last other error becomes the cause. It is only suppressed if an attempt may have run since, because code may conclude from a cause such as a refused connection that nothing has happened. */
+  /**
+   * Like {@link #logFailure}. Under a total timeout, the last other error becomes the cause. It is
+   * only suppressed if an attempt may have run since, because code may conclude from a cause such
+   * as a refused connection that nothing has happened.
+   */
   private Result.Failure logTimeout(Throwable thrown, boolean mayHaveRun) {
     Result.Failure timeout = logFailure(thrown);
     Result.Failure previous = attempt.previousFailure;

@@ -68,7 +68,7 @@ final class MessageSender {
     RunEnvironment.checkName("signal", signal);
     String what = "the value of signal " + signal + " for " + id;
     // Encoded as a client would, because the target may have another format than the sender.
-    Payloads payloads = Payloads.ofRequests().inEdition(context.info().rules().edition());
+    Payloads payloads = context.checked(Payloads.ofRequests());
     byte[] json = payloads.encodeStable(what, type, value);
     if (context.checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw RunEnvironment.toException(what, tooLarge);

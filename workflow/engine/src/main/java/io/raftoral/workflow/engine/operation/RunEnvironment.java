@@ -78,7 +78,13 @@ abstract class RunEnvironment {
 
   /** Returns the codec for values from workflow code, which in edition 2 must not lose state. */
   Payloads checkedPayloads() {
-    return payloads.inEdition(info.rules().edition());
+    return checked(payloads);
+  }
+
+  /** Returns a codec with this run's checks. */
+  Payloads checked(Payloads codec) {
+    return (incarnation.host().usesFirstValueChecks() ? codec.withFirstChecks() : codec)
+        .inEdition(info.rules().edition());
   }
 
   /** Returns the branch of the calling thread. */

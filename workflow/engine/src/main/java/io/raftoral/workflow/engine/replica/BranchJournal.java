@@ -379,6 +379,7 @@ public final class BranchJournal {
   /** Keeps a step that was added to a handler from being executed for past messages. */
   void checkHandlerIsOpen(Operation operation) {
     if (isPastHandlerEnd()) {
+      host.replayIfChecksMayDiffer(branch.incarnation(), position(), true);
       throw blocker.block(operation.divergenceAfterHandlerEnd(position(), services::sealOrRedact));
     }
   }
@@ -397,6 +398,7 @@ public final class BranchJournal {
   }
 
   private Incarnation.ThreadDiscarded blockOnDivergence(Operation operation, JournalEntry entry) {
+    host.replayIfChecksMayDiffer(branch.incarnation(), position(), true);
     RunProblem problem =
         blocker.rootCause(
             operation.divergence(
@@ -503,6 +505,10 @@ public final class BranchJournal {
     } else if (operation.tolerates(entry.outcome())) {
       if (operation instanceof Operation.SetTimer) {
         host.blockage().warnAboutChange("the duration of a timer");
+      } else if (entry.author().incarnation() == 0
+          && !host.info().has(RunFeature.EXCEPTION_VALUES)) {
+        // A restart has copied the entry from a run that may have had another encoding.
+        return;
       }
       onToleratedDifference(
           () ->
@@ -539,6 +545,7 @@ public final class BranchJournal {
   }
 
   private void reportNonBlocking(RunProblem divergence) {
+    host.replayIfChecksMayDiffer(branch.incarnation(), position(), false);
     try (ShortLock _ = host.hold()) {
       branch.incarnation().checkAlive();
       host.blockage().reportNonBlockingDivergence(divergence);

@@ -16,8 +16,10 @@ import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Holder;
+import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
@@ -125,6 +127,9 @@ public final class RunHost implements GuardedRun {
 
   /** How often a message has overtaken the run's end since its code last continued. */
   @GuardedByRun private int overtakenEnds;
+
+  /** Null unless the replay of a format 6 journal has had a mismatch. Written under the lock. */
+  private volatile @Nullable ValueCheckChoice valueChecks;
 
   public RunHost(
       RunServices services,
@@ -250,8 +255,7 @@ public final class RunHost implements GuardedRun {
     try (ShortLock _ = lock.hold()) {
       if (code.missingCodeMessage() == null
           && services.crashGuard().allowsVersionProbe(info.run())) {
-        current = new Incarnation(this, services, services.incarnationCounter().incrementAndGet());
-        current.start();
+        startIncarnation();
       }
     }
   }
@@ -912,8 +916,44 @@ public final class RunHost implements GuardedRun {
     if (closed || blockage.isBlocked() || cold || !services.crashGuard().tryAdmit(this)) {
       residency.release();
     } else if (residency.reserve()) {
-      current = new Incarnation(this, services, services.incarnationCounter().incrementAndGet());
-      current.start();
+      startIncarnation();
+    }
+  }
+
+  private void startIncarnation() {
+    current = new Incarnation(this, services, services.incarnationCounter().incrementAndGet());
+    current.start();
+  }
+
+  /** Whether the code's values are checked as in release 0.6.0. */
+  public boolean usesFirstValueChecks() {
+    ValueCheckChoice choice = valueChecks;
+    return choice != null && choice.usesFirstChecks();
+  }
+
+  /**
+   * Discards the calling thread and replays the run again, if a {@link ValueCheckChoice} may
+   * explain a mismatch with the journal. Takes the lock.
+   */
+  void replayIfChecksMayDiffer(Incarnation caller, long position, boolean blocks) {
+    if (!info.has(RunFeature.LOSSLESS_VALUES) || info.has(RunFeature.LENIENT_VALUE_CHECKS)) {
+      return;
+    }
+    try (ShortLock _ = lock.hold()) {
+      caller.checkAlive();
+      ValueCheckChoice choice = Objects.requireNonNullElseGet(valueChecks, ValueCheckChoice::new);
+      valueChecks = choice;
+      if (caller.hasBeenActive() || !choice.onMismatch(position, blocks)) {
+        return;
+      }
+      String reason = "the journal may have been written with other value checks";
+      caller.discard(reason);
+      if (isProbe) {
+        startIncarnation();
+      } else {
+        spawn();
+      }
+      throw new Incarnation.ThreadDiscarded(reason);
     }
   }
 
@@ -992,6 +1032,7 @@ public final class RunHost implements GuardedRun {
         return false;
       }
       blockage.clear();
+      valueChecks = null;
       skipped = !retry;
       replayStartNanos = services.runtime().nanoTime();
       spawn();
