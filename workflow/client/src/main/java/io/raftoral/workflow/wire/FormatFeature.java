@@ -186,7 +186,13 @@ public enum FormatFeature {
   INTERRUPTED_CHILD_WAITS(Format.SEVENTH),
 
   /** Schedules may have a run timeout, and store the skipped times that they warn about. */
-  SCHEDULE_SUPERVISION(Format.SEVENTH);
+  SCHEDULE_SUPERVISION(Format.SEVENTH),
+
+  /** A command leaves work beyond its budget to later steps. */
+  DEFERRED_WORK(Format.EIGHTH),
+
+  /** A workflow that keeps passing its children on is warned about their number. */
+  INHERITED_CHILD_COUNTS(Format.EIGHTH);
 
   private final int since;
 

@@ -66,6 +66,7 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.state.store.WaitingStepTable;
@@ -148,6 +149,7 @@ public final class WorkflowEngine implements StateMachine {
       Scheduler scheduler,
       DueAlarm<String> queueAlarm,
       DueAlarm<Holder> holderAlarm,
+      DueAlarm<Long> stepAlarm,
       FormatUpgrader formatUpgrader,
       Exports exports,
       ReplayGate gate) {}
@@ -382,6 +384,11 @@ public final class WorkflowEngine implements StateMachine {
                 () -> !hold.coversAll() && requests.acceptsStarts()),
             new DueAlarm<>(runtime, proposer, clock, Command.QueueDue::new),
             new DueAlarm<>(runtime, proposer, clock, Command.RevokePermits::new),
+            new DueAlarm<>(
+                runtime,
+                proposer,
+                clock,
+                (nowMs, steps) -> new Command.ContinueWork(nowMs, steps.getFirst())),
             new FormatUpgrader(
                 runtime,
                 proposer,
@@ -858,12 +865,19 @@ public final class WorkflowEngine implements StateMachine {
    *     see {@link OpenBatch}
    */
   public void apply(List<Committed> batch, boolean writesAtOnce) {
-    if (stopped || batch.isEmpty()) {
-      return;
+    for (int done = 0; done < batch.size() && !stopped; ) {
+      done += applyPrefix(batch.subList(done, batch.size()), writesAtOnce);
     }
+  }
+
+  /** Applies entries until they have caused large work, and returns their number. */
+  private int applyPrefix(List<Committed> entries, boolean writesAtOnce) {
     durability.throwIfFailed();
+    long indexBefore = applier.applied().index();
+    long stepBefore = applier.nextStep();
+    List<Applied> events = openBatch.apply(entries, bytes(entries), writesAtOnce);
+    List<Committed> batch = entries.subList(0, (int) (applier.applied().index() - indexBefore));
     long bytes = bytes(batch);
-    List<Applied> events = openBatch.apply(batch, bytes, writesAtOnce);
     if (applier.hasChangedGroup()) {
       components().runs.setClusterId(applier.meta().clusterId());
     }
@@ -903,6 +917,15 @@ public final class WorkflowEngine implements StateMachine {
     }
     activateIfReady();
     openBatch.writeIfLarge();
+    if (applier.nextStep() != stepBefore) {
+      resetStepAlarm();
+    }
+    return batch.size();
+  }
+
+  private void resetStepAlarm() {
+    long step = applier.nextStep();
+    components().stepAlarm.restored(step == DeferredWork.NO_STEP ? Map.of() : Map.of(step, 0L));
   }
 
   private static long bytes(List<Committed> batch) {
@@ -1039,6 +1062,7 @@ public final class WorkflowEngine implements StateMachine {
       bound.activate(term);
       components().scheduler.activate();
       components().queueAlarm.activate();
+      resetStepAlarm();
       restoreHolderAlarms();
       components().formatUpgrader.onActivated();
       components().exports.update(applier.exporters());
@@ -1069,6 +1093,7 @@ public final class WorkflowEngine implements StateMachine {
     components().runs.ownershipChanged();
     components().ownership.onRestored(applier.applied().index(), applier.applied().term());
     components().scheduler.activate();
+    resetStepAlarm();
     restoreQueueAlarms();
     reader.queues(clock.nowMs()).forEach(queue -> latencies.queueSeen(queue.name()));
     waitingSteps().keySet().forEach(step -> latencies.stepWaits(step.getType(), step.getEffect()));

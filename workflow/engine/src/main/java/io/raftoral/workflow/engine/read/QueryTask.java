@@ -9,6 +9,7 @@ import io.raftoral.workflow.engine.replica.Settlement;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -159,6 +160,9 @@ public final class QueryTask implements AutoCloseable {
       // state of the earlier run.
       point = new Point(run, positionBeforeEnd(earlierHead));
       return Step.READY;
+    }
+    if (DeferredWork.awaitsInbox(reader, newest)) {
+      return waitFor(Step.WAIT, "its pending signals are still being copied from the previous run");
     }
     // Read before the head: a queued run looks like a sleeping one.
     boolean queued = reader.isQueued(newest);

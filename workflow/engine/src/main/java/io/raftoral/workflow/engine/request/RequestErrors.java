@@ -110,6 +110,12 @@ public final class RequestErrors {
       case TOO_MANY_SCHEDULES ->
           new LimitExceededException(
               "schedule \"" + id + "\" was not created: the limit on schedules is reached");
+      case BUSY ->
+          new RefusedException(
+              RefusedException.Code.OVERLOADED,
+              "the request for \""
+                  + id
+                  + "\" was rejected: a large change to its children, signals or backfill is still in progress; try again shortly");
       case FULL ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,

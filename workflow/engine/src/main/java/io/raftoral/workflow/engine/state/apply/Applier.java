@@ -29,6 +29,7 @@ import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
+import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.IdFilter;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateImage;
@@ -87,7 +88,8 @@ public final class Applier {
     queues =
         new QueueState(
             writer,
-            (run, reason) -> signals.endAndCloseChildren(run, RunStatus.TERMINATED, reason));
+            (run, reason) -> signals.endAndCloseChildren(run, RunStatus.TERMINATED, reason),
+            signals.cascade::catchUp);
     executions = new ExecutionState(writer, queues.permits().executions());
     schedules = new ScheduleState(writer, signals, queues);
     starts = new Starts(writer, signals, queues);
@@ -95,10 +97,17 @@ public final class Applier {
     load();
   }
 
+  /** Creates an applier with another budget for a step of deferred work. For tests. */
+  Applier(KeyLayout keys, StateStore store, long stepBytes) {
+    this(keys, store);
+    writer.deferred.setStepBytes(stepBytes);
+  }
+
   private void load() {
     writer.load();
     queues.load();
     executions.load();
+    schedules.load();
     deployments.load();
     roster = writer.roster();
     checksum =
@@ -144,6 +153,11 @@ public final class Applier {
   /** Returns the number of runs waiting in queues. They also count as open and sleeping. */
   public long waitingRuns() {
     return queues.waitingRuns();
+  }
+
+  /** Returns the step of deferred work that is due, or {@link DeferredWork#NO_STEP}. */
+  public long nextStep() {
+    return writer.deferred.nextStep();
   }
 
   /** Returns the index, term and membership of the last applied entry. */
@@ -208,18 +222,31 @@ public final class Applier {
    *     node must stop
    */
   public List<Applied> apply(List<Committed> entries) {
+    long before = applied().index();
     List<Applied> events = applyToBatch(entries);
     write();
+    while (applied().index() - before < entries.size()) {
+      events.addAll(
+          applyToBatch(entries.subList((int) (applied().index() - before), entries.size())));
+      write();
+    }
     return events;
   }
 
-  /** Applies entries to the pending batch without {@linkplain #write writing} it. */
+  /**
+   * Applies entries to the pending batch without {@linkplain #write writing} it. Stops early after
+   * large work, so that small entries cannot pile up its changes and events; see {@link #applied}.
+   */
   List<Applied> applyToBatch(List<Committed> entries) {
     List<Applied> events = new ArrayList<>();
     writer.events = events;
     groupChanged = false;
     SnapshotMetadata applied = applied();
+    long spentBefore = writer.deferred.spentBytes();
     for (Committed entry : entries) {
+      if (writer.deferred.spentBytes() - spentBefore >= DeferredWork.STEP_BYTES) {
+        break;
+      }
       if (entry.index() != applied.index() + 1) {
         throw new IllegalStateException(
             "cannot apply entry "
@@ -270,7 +297,13 @@ public final class Applier {
     int firstEvent = writer.events.size();
     writer.meta = writer.meta.withClockAdvanced(command.timeMs());
     Restores.skipLostRunNumbers(writer);
+    writer.deferred.renewBudget();
+    if (writer.deferred.isPending()) {
+      CommandTargets.of(command, writer).forEach(signals.cascade::catchUp);
+      queues.releaseEndedRuns();
+    }
     switch (command) {
+      case Command.ContinueWork work -> continueWork(work.step());
       case Command.Start start -> starts.start(start);
       case Command.StartWithOptions startWithOptions -> starts.startWithOptions(startWithOptions);
       case Command.Restart restart -> starts.restart(restart);
@@ -333,6 +366,20 @@ public final class Applier {
     }
     processEndedRuns();
     executions.deleteEnded(firstEvent);
+    writer.deferred.endCommand();
+  }
+
+  /** Each kind of work has its own budget, so that none starves the others or the queues. */
+  private void continueWork(long step) {
+    if (step == nextStep()) {
+      signals.transfers.step();
+      writer.deferred.renewBudget();
+      signals.cascade.step();
+      writer.deferred.renewBudget();
+      schedules.step();
+      writer.deferred.renewBudget();
+      writer.deferred.endStep();
+    }
   }
 
   /**
@@ -642,7 +689,7 @@ public final class Applier {
   private void putToSleep(Command.Sleep r) {
     OpenRun run = writer.openRun(r.slot(), r.run());
     if (run != null
-        && !writer.isQueued(run)
+        && writer.mayStart(run)
         && r.epoch().equals(epoch(run))
         && r.revision() == run.revision()
         && queues.permits().tryPark(run, r.holder(), r.permitRequests())) {
@@ -666,7 +713,7 @@ public final class Applier {
 
   private Applied.@Nullable RejectionReason checkFenceAndChain(
       @Nullable OpenRun run, BranchPath branch, Author author, long base, long position) {
-    if (run == null || writer.isQueued(run)) {
+    if (run == null || !writer.mayStart(run)) {
       return Applied.RejectionReason.NOT_OPEN;
     }
     if (!fence(author, epoch(run))) {

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class OpenBatch {
   /**
-   * The total size of commands at which the batch is written, which takes 1 to 2 ms. One batch of
-   * log entries is never split.
+   * The total size of commands at which the batch is written, which takes 1 to 2 ms. One log entry
+   * is never split.
    */
   static final long MAX_BYTES = 384 << 10;
 
@@ -78,7 +78,7 @@ public final class OpenBatch {
   // The following methods run on the apply thread.
 
   /**
-   * {@linkplain Applier#apply Applies} entries.
+   * {@linkplain Applier#applyToBatch Applies} entries, but possibly only the first ones.
    *
    * @param sizeBytes the total size of their commands
    * @param forceWrite whether to force a write before returning

@@ -13,6 +13,7 @@ import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
@@ -117,17 +118,30 @@ public final class Restores {
     }
     RunInfo info = writer.info(ids.getFirst());
     OpenRun run = info == null ? null : writer.openRun(info);
+    if (run != null && writer.deferred.awaitsInbox(run.info)) {
+      return RequestStatus.BUSY;
+    }
     if (run != null) {
       Set<String> requestIds = Set.copyOf(ids.subList(1, ids.size()));
       Signals signals = new Signals(writer);
       writer.recordChange(run);
-      List<InboxEntry> named =
-          writer.inbox(run.info).stream()
-              .filter(entry -> requestIds.contains(entry.requestId()))
-              .sorted(Comparator.comparingInt(entry -> ids.lastIndexOf(entry.requestId())))
-              .toList();
+      boolean requeues = request.kind() == Request.ChangeRecovery.Kind.REQUEUE_MESSAGES;
+      List<InboxEntry> named = new ArrayList<>();
+      var _ =
+          writer.findSignal(
+              run.info,
+              1,
+              Long.MAX_VALUE,
+              entry -> {
+                if (requestIds.contains(entry.requestId())) {
+                  writer.deferred.charge(requeues ? entry.value().length : 0);
+                  named.add(requeues ? entry : entry.withValue(new byte[0]));
+                }
+                return false;
+              });
+      named.sort(Comparator.comparingInt(entry -> ids.lastIndexOf(entry.requestId())));
       named.forEach(entry -> signals.markReceived(run, entry.sequence()));
-      if (request.kind() == Request.ChangeRecovery.Kind.REQUEUE_MESSAGES) {
+      if (requeues) {
         signals.redeliver(run, named);
       }
     }

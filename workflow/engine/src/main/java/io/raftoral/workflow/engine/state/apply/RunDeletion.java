@@ -28,6 +28,9 @@ final class RunDeletion {
     if (writer.openRun(info) != null) {
       return Applied.RequestStatus.STILL_OPEN;
     }
+    if (writer.deferred.needsRun(info.run())) {
+      return Applied.RequestStatus.BUSY;
+    }
     if (writer.exporters.isPending(writer.head(info).endedMs(), info.run())) {
       return Applied.RequestStatus.NOT_EXPORTED;
     }

@@ -1,8 +1,10 @@
 package io.raftoral.workflow.engine.state.apply;
 
+import io.raftoral.proto.v1.WorkflowProto.PendingBackfill;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.RunHead;
@@ -16,6 +18,7 @@ import io.raftoral.workflow.wire.ScheduleSkips;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,10 +42,17 @@ final class ScheduleState {
   private final Signals signals;
   private final QueueState queues;
 
+  /** The number of schedules, or -1 until it is needed: counting them reads all their inputs. */
+  private long count = -1;
+
   ScheduleState(StateWriter writer, Signals signals, QueueState queues) {
     this.writer = writer;
     this.signals = signals;
     this.queues = queues;
+  }
+
+  void load() {
+    count = -1;
   }
 
   private void put(@Nullable Schedule before, Schedule after) {
@@ -79,6 +89,9 @@ final class ScheduleState {
       writer.batch.delete(writer.keys.scheduleDue(schedule.progress().nextMs(), schedule.id()));
     }
     writer.delete(writer.keys.schedule(schedule.id()));
+    if (count > 0) {
+      count--;
+    }
     writer.events.add(new Applied.ScheduleChanged(schedule.id(), null, "", 0));
   }
 
@@ -94,6 +107,8 @@ final class ScheduleState {
     } else if (FormatFeature.SCHEDULE_QUEUE_CHECKS.isIn(writer.meta.format())
         && !missingQueue(definition).isEmpty()) {
       status = Applied.RequestStatus.QUEUE_GONE;
+    } else if (c.replace() && isBackfilling(definition.id())) {
+      status = Applied.RequestStatus.BUSY;
     } else if (existing != null && c.replace()) {
       put(existing, redefine(existing, definition));
       status = Applied.RequestStatus.ACCEPTED;
@@ -102,6 +117,7 @@ final class ScheduleState {
     } else if (count() >= MAX_SCHEDULES) {
       status = Applied.RequestStatus.TOO_MANY_SCHEDULES;
     } else {
+      count++;
       put(null, definition.with(withLastDueTime(definition.progress(), c.timeMs())));
       status = Applied.RequestStatus.ACCEPTED;
     }
@@ -144,9 +160,11 @@ final class ScheduleState {
   }
 
   private long count() {
-    long[] count = {0};
-    writer.forEach(writer.keys.schedules(), (key, value) -> count[0]++);
-    return count[0];
+    if (count < 0) {
+      count = 0;
+      writer.forEach(writer.keys.schedules(), (_, _) -> count++);
+    }
+    return count;
   }
 
   void change(Command.ChangeSchedule c) {
@@ -159,6 +177,11 @@ final class ScheduleState {
               c.id(),
               c.requestId(),
               isDelete ? Applied.RequestStatus.KNOWN : Applied.RequestStatus.NO_SCHEDULE));
+      return;
+    }
+    if (isBackfilling(c.id()) && c.action() != Command.ScheduleAction.PAUSE) {
+      writer.events.add(
+          new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.BUSY));
       return;
     }
     Schedule.Progress progress = schedule.progress();
@@ -183,20 +206,48 @@ final class ScheduleState {
         }
       }
       case DELETE -> remove(schedule);
-      case BACKFILL -> {
-        Schedule updated = schedule.with(progress.versioned(c.version()));
-        for (long timeMs : c.timesMs()) {
-          updated = backfill(updated, timeMs);
-        }
-        ScheduleSkips skips = updated.progress().skips();
-        boolean isCaughtUp =
-            c.timesMs().contains(skips.lastMissedMs())
-                && updated.progress().skipped() == progress.skipped();
-        put(schedule, isCaughtUp ? withSkips(updated, skips.withoutMissed()) : updated);
-      }
+      case BACKFILL -> backfillAll(schedule.with(progress.versioned(c.version())), c.timesMs());
     }
     writer.events.add(
         new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.ACCEPTED));
+  }
+
+  /** Every run copies the schedule's input, so the times beyond the budget are deferred. */
+  private void backfillAll(Schedule schedule, List<Long> timesMs) {
+    Schedule updated = schedule;
+    int done = 0;
+    while (done < timesMs.size() && writer.deferred.hasBudget()) {
+      updated = backfill(updated, timesMs.get(done++));
+    }
+    if (done < timesMs.size()) {
+      writer.deferred.put(
+          writer.keys.backfill(schedule.id()),
+          PendingBackfill.newBuilder()
+              .setSchedule(schedule.id())
+              .addAllTimesMs(timesMs.subList(done, timesMs.size()))
+              .build()
+              .toByteArray());
+    }
+    ScheduleSkips skips = updated.progress().skips();
+    boolean isCaughtUp =
+        timesMs.subList(0, done).contains(skips.lastMissedMs())
+            && updated.progress().skipped() == schedule.progress().skipped();
+    put(schedule, isCaughtUp ? withSkips(updated, skips.withoutMissed()) : updated);
+  }
+
+  private boolean isBackfilling(String id) {
+    return writer.deferred.get(writer.keys.backfill(id)) != null;
+  }
+
+  /** Continues a deferred backfill. */
+  void step() {
+    byte[] stored = writer.deferred.first(writer.keys.backfills());
+    if (stored != null) {
+      PendingBackfill pending = RecordCodec.parse(PendingBackfill.parser(), stored);
+      writer.delete(writer.keys.backfill(pending.getSchedule()));
+      backfillAll(
+          Objects.requireNonNull(writer.schedule(pending.getSchedule())), pending.getTimesMsList());
+    }
   }
 
   /** Whether the change is already in effect, as when a client retries after a lost response. */
@@ -329,6 +380,7 @@ final class ScheduleState {
   /** Starts the run for a due time, unless it already exists. */
   private Schedule startRun(Schedule schedule, long atMs) {
     String id = RunInfo.scheduledWorkflowId(schedule.id(), Instant.ofEpochMilli(atMs));
+    writer.deferred.charge(schedule.input().length);
     if (writer.info(id) != null) {
       return schedule;
     }

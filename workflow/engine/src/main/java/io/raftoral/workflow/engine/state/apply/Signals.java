@@ -24,21 +24,17 @@ import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.OpenRun;
 import io.raftoral.workflow.engine.state.store.StateWriter;
-import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.WarningCodec;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,16 +75,13 @@ public final class Signals {
 
   private final StateWriter writer;
 
-  /**
-   * Steps that pass an end or a cancellation on to descendants, depth first. Recursion would
-   * overflow the stack on a long chain of children. Empty between commands.
-   */
-  private final Deque<Runnable> cascade = new ArrayDeque<>();
-
-  private boolean cascading;
+  final ChildCascade cascade;
+  final InboxTransfers transfers;
 
   Signals(StateWriter writer) {
     this.writer = writer;
+    cascade = new ChildCascade(writer, this);
+    transfers = new InboxTransfers(writer, this);
   }
 
   /** Whether a request was already applied to a run or to its predecessor. */
@@ -217,13 +210,16 @@ public final class Signals {
   }
 
   /** Appends a signal to the run's inbox under the next sequence number. */
-  private void deliver(OpenRun run, InboxEntry entry) {
+  void deliver(OpenRun run, InboxEntry entry) {
     run.asks(run.asks().withSignalAdded());
-    writer.put(
-        writer.keys.inbox(run.info.slot(), run.info.run(), run.asks().signals()),
-        RecordCodec.encodeInbox(entry));
+    store(run.info, run.asks().signals(), entry);
+  }
+
+  /** Stores a signal that the run's head already counts. */
+  void store(RunInfo run, long sequence, InboxEntry entry) {
+    writer.put(writer.keys.inbox(run.slot(), run.run(), sequence), RecordCodec.encodeInbox(entry));
     recordRequest(
-        run.info,
+        run,
         entry.requestId(),
         null,
         RequestFingerprint.of(entry.update(), entry.name(), entry.value()));
@@ -277,15 +273,7 @@ public final class Signals {
     if (cancelReason != null) {
       requestCancel(to, cancelReason);
     }
-    for (InboxEntry entry : writer.inbox(from.info)) {
-      if (CompletionToken.isResponse(entry.name())
-          && FormatFeature.COMPLETION_CLEANUP.isIn(writer.meta.format())) {
-        // Completions end with their run, so nothing would ever receive this response.
-        continue;
-      }
-      byte[] value = reencrypted.getOrDefault(entry.sequence(), entry.value());
-      deliver(to, entry.withValue(value));
-    }
+    transfers.begin(from, to, reencrypted);
     if (to.asks().pending() > 0) {
       writer.events.add(new Applied.RequestsChanged(to.info, to.asks()));
     }
@@ -382,7 +370,7 @@ public final class Signals {
                 FormatFeature.RUN_WARNINGS.isIn(writer.meta.format()) ? writer.clockMs() : 0));
     writer.events.add(new Applied.RequestsChanged(run.info, run.asks()));
     if (first && FormatFeature.CANCEL_PROPAGATION.isIn(writer.meta.format())) {
-      forEachOpenChild(run, child -> passOnCancellation(run, child));
+      cascade.visitChildren(run);
     }
   }
 
@@ -456,85 +444,6 @@ public final class Signals {
 
   /** Applies the parent-close policy of each open child of a run that has ended. */
   void closeChildren(OpenRun parent) {
-    forEachOpenChild(parent, child -> closeChild(parent, child));
-  }
-
-  private void closeChild(OpenRun parent, OpenRun child) {
-    String reason = "its parent " + parent.info.workflowId() + " ended";
-    switch (child.info.origin().onParentClose()) {
-      case TERMINATE -> endAndCloseChildren(child, RunStatus.TERMINATED, reason);
-      case REQUEST_CANCEL -> requestCancel(child, reason);
-      case ABANDON -> {}
-      case CANCEL_WITH_PARENT_OR_AT_END -> {
-        if (parent.isTerminated()) {
-          endAndCloseChildren(child, RunStatus.TERMINATED, reason);
-        } else if (parent.asks().cancelReason() == null) {
-          requestCancel(child, reason);
-        }
-      }
-      case CANCEL_WITH_PARENT -> {
-        boolean mayBeCompensating =
-            parent.asks().cancelReason() != null || child.asks().cancelReason() != null;
-        if (!mayBeCompensating && parent.hasFailedOrTimedOut()) {
-          requestCancel(child, reason);
-        } else if (parent.isTerminated() || !mayBeCompensating) {
-          if (!parent.isTerminated()
-              && !writer.isQueued(child)
-              && FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(writer.meta.format())) {
-            // Only the child's threads know whether it is in a saga.
-            writer.warnings.add(
-                parent.info,
-                RunWarning.CODE,
-                "the end of this run terminated its open child \""
-                    + child.info.workflowId()
-                    + "\" without running any compensations; await the child's result, or start it with a"
-                    + " ParentClosePolicy: REQUEST_CANCEL lets it compensate, and ABANDON lets it finish");
-          }
-          endAndCloseChildren(child, RunStatus.TERMINATED, reason);
-        }
-      }
-    }
-  }
-
-  /**
-   * Visits the open children, oldest first. Called from such a visit, it defers the children until
-   * that visit returns.
-   */
-  private void forEachOpenChild(OpenRun parent, Consumer<OpenRun> action) {
-    RunInfo.Origin origin = parent.info.origin();
-    if (!parent.mayHaveChildren()
-        && origin.restartOf() == RunInfo.Origin.NO_RUN
-        && origin.family() == RunInfo.Origin.NO_RUN) {
-      return;
-    }
-    // A restarted run is also responsible for the children of its source run.
-    for (RunInfo run = parent.info; run != null; run = restartSource(run)) {
-      TreeMap<Long, Integer> children = new TreeMap<>();
-      writer.forEach(
-          writer.keys.children(run.slot(), run.family()),
-          (key, value) -> children.put(KeyLayout.childRun(key), KeyLayout.childSlot(key)));
-      children
-          .descendingMap()
-          .forEach((child, slot) -> cascade.push(() -> visitIfOpen(slot, child, action)));
-    }
-    if (!cascading) {
-      cascading = true;
-      while (!cascade.isEmpty()) {
-        cascade.pop().run();
-      }
-      cascading = false;
-    }
-  }
-
-  private void visitIfOpen(int slot, long run, Consumer<OpenRun> action) {
-    OpenRun open = writer.openRun(slot, run);
-    if (open != null) {
-      action.accept(open);
-    }
-  }
-
-  private @Nullable RunInfo restartSource(RunInfo run) {
-    long source = run.origin().restartOf();
-    return source == RunInfo.Origin.NO_RUN ? null : writer.info(run.slot(), source);
+    cascade.visitChildren(parent);
   }
 }

@@ -220,6 +220,7 @@ final class Starts {
         queues.enqueue(childRun, queued);
       }
       parent.recordChildStart();
+      writer.warnings.countInheritedChild(parent.info);
       // The parent's cancellation may have overtaken this start.
       signals.passOnCancellation(parent, childRun);
     }
@@ -246,8 +247,10 @@ final class Starts {
             origin,
             writer.rulesFor(info.type(), version),
             run.asks().pending() > 0);
-    writer.events.add(new Applied.Started(next.info, true, writer.entryTerm));
+    int firstEvent = writer.events.size();
     signals.transferToContinuation(run, next, ended.reencrypted().signals());
+    writer.events.add(
+        firstEvent, new Applied.Started(next.info, true, writer.entryTerm, next.isAsleep()));
   }
 
   /**
@@ -265,6 +268,9 @@ final class Starts {
       status = signals.classifyDuplicate(source, r.requestId(), RequestFingerprint.of(kindOf(r)));
     } else if (source.run() != r.sourceRun()) {
       status = Applied.RequestStatus.REPLACED;
+    } else if (writer.deferred.awaitsInbox(source)
+        || signals.cascade.isVisitingChildrenOf(source)) {
+      status = Applied.RequestStatus.BUSY;
     } else if (r.signalCount()
         != (open == null ? Command.Restart.SOURCE_ENDED : open.asks().signals())) {
       // The command carries the new run's signals. A signal that arrived after it was prepared

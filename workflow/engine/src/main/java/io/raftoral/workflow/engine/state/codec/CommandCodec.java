@@ -150,6 +150,7 @@ public final class CommandCodec {
       case Command.AdvanceExport a -> builder.setAdvanceExport(ExportCodec.encodeAdvance(a));
       case Command.ChangeRecovery c -> builder.setChangeRecovery(WireCodec.encode(c.request()));
       case Command.ChangeExporter c -> builder.setChangeExporter(WireCodec.encode(c.request()));
+      case Command.ContinueWork c -> builder.setContinueWork(c.step());
       case Command.MigrateFinished m ->
           builder.setMigrateFinished(
               WorkflowProto.MigrateFinished.newBuilder().setMaxRuns(m.maxRuns()));
@@ -306,6 +307,7 @@ public final class CommandCodec {
       case Command.ExpireFinished _, Command.MigrateFinished _ -> 6;
       case Command.AdvanceExport _, Command.ChangeExporter _ -> 6;
       case Command.ChangeRecovery c -> c.request().kind().editsInbox() ? 8 : 7;
+      case Command.ContinueWork _ -> 9;
       case Command.Delete _ -> 5;
       case Command.AssignSlots a when a.marked() != null -> 5;
       case Command.AssignSlots _,
@@ -489,6 +491,7 @@ public final class CommandCodec {
           new Command.ChangeRecovery(timeMs, WireCodec.decode(command.getChangeRecovery()));
       case CHANGE_EXPORTER ->
           new Command.ChangeExporter(timeMs, WireCodec.decode(command.getChangeExporter()));
+      case CONTINUE_WORK -> new Command.ContinueWork(timeMs, command.getContinueWork());
       case MIGRATE_FINISHED ->
           new Command.MigrateFinished(timeMs, command.getMigrateFinished().getMaxRuns());
       case DELETE_RUN -> {

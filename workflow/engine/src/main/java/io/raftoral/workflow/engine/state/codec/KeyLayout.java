@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.state.codec;
 import com.google.protobuf.Message;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.engine.state.model.BranchPath;
+import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 slot:2 'R' run:8 8 depth:1 (fork:4 child:4)*        ProgressRecord, of the branch's effect
  * group:8 slot:2 'R' run:8 9 node's name                      Divergence, of the node's replica
  * group:8 slot:2 'R' run:8 10                                 RunWarnings
+ * group:8 slot:2 'R' run:8 11                                 count:8 of the children that its continuations have added
  * group:8 slot:2 'T' deadline:8 run:8 depth:1 (…)* pos:8       empty: index of timers; format 1 only
  * group:8 slot:2 'Z' wake:8 run:8                              empty: index of sleeping runs
  * group:8 0xFFFF 'A'                                           Owners: the owner table
@@ -48,6 +50,10 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'P'                                           Roster
  * group:8 0xFFFF 'Q' queue's name                              Queue
  * group:8 0xFFFF 'S' length:1 queue's name                     the queue's contents: see {@link QueueKeys}
+ * group:8 0xFFFF 'U' 0                                         number:8 of the next step of deferred work
+ * group:8 0xFFFF 'U' 1 family:8                                ChildVisits
+ * group:8 0xFFFF 'U' 2 source run:8                            InboxTransfer
+ * group:8 0xFFFF 'U' 3 schedule's id                           PendingBackfill
  * group:8 0xFFFF 'V' run:8 depth:1 (fork:4 child:4)*           WaitingStep: a step that waits for an operator
  * group:8 0xFFFF 'X'                                           Exporters: their watermarks
  * group:8 0xFFFF 'W' execution id                              ExecutionRecord: a task that is running on a worker
@@ -86,6 +92,7 @@ public final class KeyLayout {
   private static final byte OPEN = 'O';
   private static final byte RUN = 'R';
   private static final byte TIMER = 'T';
+  private static final byte DEFERRED = 'U';
   private static final byte WAITING_STEP = 'V';
   private static final byte EXPORTERS = 'X';
   private static final byte EXECUTION = 'W';
@@ -103,6 +110,13 @@ public final class KeyLayout {
   private static final byte PROGRESS = 8;
   private static final byte DIVERGENCE = 9;
   private static final byte WARNINGS = 10;
+  private static final byte INHERITED_CHILDREN = 11;
+
+  // The kinds of record of deferred work.
+  private static final byte NEXT_STEP = 0;
+  private static final byte CHILD_VISITS = 1;
+  private static final byte INBOX_TRANSFER = 2;
+  private static final byte BACKFILL = 3;
 
   /** The keys in {@code [from, to)}. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -220,6 +234,43 @@ public final class KeyLayout {
 
   public Range waitingSteps() {
     return all(GROUP_SLOT, WAITING_STEP);
+  }
+
+  public byte[] nextStep() {
+    return deferredKey(NEXT_STEP, 0).array();
+  }
+
+  public Range deferredWork() {
+    return new Range(childVisits(0), backfills().to());
+  }
+
+  public byte[] childVisits(long family) {
+    return deferredKey(CHILD_VISITS, Long.BYTES).putLong(family).array();
+  }
+
+  public Range childVisitsFrom(long family) {
+    return new Range(childVisits(family), childVisits(-1));
+  }
+
+  public byte[] inboxTransfer(long sourceRun) {
+    return deferredKey(INBOX_TRANSFER, Long.BYTES).putLong(sourceRun).array();
+  }
+
+  public Range inboxTransfers() {
+    return new Range(inboxTransfer(0), inboxTransfer(-1));
+  }
+
+  public byte[] backfill(String scheduleId) {
+    byte[] bytes = bytes(scheduleId);
+    return deferredKey(BACKFILL, bytes.length).put(bytes).array();
+  }
+
+  public Range backfills() {
+    return new Range(backfill(""), all(GROUP_SLOT, DEFERRED).to());
+  }
+
+  private ByteBuffer deferredKey(byte part, int extraBytes) {
+    return slotKey(GROUP_SLOT, DEFERRED, 1 + extraBytes).put(part);
   }
 
   public byte[] exporters() {
@@ -509,7 +560,19 @@ public final class KeyLayout {
     return all(slot, run, REQUEST);
   }
 
+  public byte[] inheritedChildren(int slot, long run) {
+    return runKey(slot, run, INHERITED_CHILDREN, 0).array();
+  }
+
+  public Range childrenFrom(int slot, long run, Command.RunRef first) {
+    return new Range(child(slot, run, first), children(slot, run).to());
+  }
+
   public byte[] child(int slot, long run, RunInfo child) {
+    return child(slot, run, new Command.RunRef(child.run(), child.slot()));
+  }
+
+  private byte[] child(int slot, long run, Command.RunRef child) {
     return runKey(slot, run, CHILD, Short.BYTES + Long.BYTES)
         .putShort((short) child.slot())
         .putLong(child.run())

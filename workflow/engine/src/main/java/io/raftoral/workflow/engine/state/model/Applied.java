@@ -22,7 +22,8 @@ public sealed interface Applied {
   /**
    * A start created a run or found an existing one.
    *
-   * @param queued whether the new run waits in a queue; it then needs no threads until it is woken
+   * @param queued whether the new run waits in a queue or for its inbox; it then needs no threads
+   *     until it is woken
    */
   record Started(RunInfo info, boolean created, long term, boolean queued) implements Applied {
     public Started(RunInfo info, boolean created, long term) {
@@ -245,6 +246,8 @@ public sealed interface Applied {
     NOT_HELD,
     /** Single workflows cannot be resumed while all are held. */
     ALL_HELD,
+    /** The request has to wait for deferred work of an earlier command. */
+    BUSY,
     /** The run's inbox is full. */
     FULL,
     NO_QUEUE,

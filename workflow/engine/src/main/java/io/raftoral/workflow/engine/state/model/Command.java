@@ -360,6 +360,13 @@ public sealed interface Command {
   /** The number and slot of a run, which together locate its records in the store. */
   record RunRef(long run, int slot) {}
 
+  /**
+   * Continues the work that earlier commands have deferred. Needs format 8.
+   *
+   * @param step the command has no effect unless this is the number of the next step
+   */
+  record ContinueWork(long timeMs, long step) implements Command {}
+
   /** Wakes a sleeping run, so that it gets threads again. */
   record Wake(long timeMs, long run, int slot) implements Command {}
 

@@ -84,9 +84,13 @@ public record RunHead(
         new Requests(0, 0, null, false, false, 0, 0, StepState.getDefaultInstance());
 
     public Requests withSignalAdded() {
+      return withSignalsAdded(1);
+    }
+
+    public Requests withSignalsAdded(long count) {
       return new Requests(
-          signals + 1,
-          pending + 1,
+          signals + count,
+          pending + count,
           cancelReason,
           cancelObserved,
           timedOut,

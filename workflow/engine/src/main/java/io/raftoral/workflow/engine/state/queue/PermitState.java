@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.wire.Holder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -246,6 +247,12 @@ public final class PermitState {
     if (holderState != null && release(holderState, number)) {
       holders.reduceRequestCount(holderState, 1);
     }
+  }
+
+  /** Returns the run of a waiting side effect. */
+  Command.RunRef runOf(byte[] ref) {
+    HolderState holderState = Objects.requireNonNull(holders.find(EffectPermit.holder(ref)));
+    return Objects.requireNonNull(holderState.permits.find(QueueKeys.trailingNumber(ref))).run;
   }
 
   /** Handles the dispatch of a waiting side effect. */

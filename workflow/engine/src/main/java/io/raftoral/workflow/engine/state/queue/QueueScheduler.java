@@ -220,15 +220,33 @@ final class QueueScheduler {
         keyQueue.inlineTickets.addLast(keyQueue.firstTicket + i);
       }
     } else if (keyQueue.inlineTickets.isEmpty()) {
-      writer.scan(
-          queue.keys.keyQueue(
-              key.name, keyQueue.priority, keyQueue.firstTicket, queue.endOfTickets()),
-          (storeKey, value) -> {
-            keyQueue.inlineTickets.addLast(QueueKeys.trailingNumber(storeKey));
-            return keyQueue.inlineTickets.size() < ConcurrencyKeyState.MAX_INLINE_TICKETS;
-          });
+      refill(queue, key, keyQueue, keyQueue.firstTicket);
+    }
+    if (keyQueue.inlineTickets.isEmpty()) {
+      // Releases up to 0.7.0 could dispatch out of order, and store a first ticket beyond waiters.
+      refill(queue, key, keyQueue, 0);
     }
     return keyQueue.inlineTickets.getFirst();
+  }
+
+  private void refill(
+      LiveQueue queue, ConcurrencyKeyState key, ConcurrencyKeyState.KeyQueue keyQueue, long from) {
+    writer.scan(
+        queue.keys.keyQueue(key.name, keyQueue.priority, from, queue.endOfTickets()),
+        (storeKey, value) -> {
+          keyQueue.inlineTickets.addLast(QueueKeys.trailingNumber(storeKey));
+          return keyQueue.inlineTickets.size() < ConcurrencyKeyState.MAX_INLINE_TICKETS;
+        });
+  }
+
+  /** Returns the reference of the waiter that {@link #dispatchNext} would choose. */
+  byte[] peek(LiveQueue queue, int priority) {
+    ConcurrencyKeyState key = keys.get(queue, firstPosition(queue, priority).getValue());
+    long ticket = firstTicket(queue, key, Objects.requireNonNull(key.keyQueue(priority)));
+    // The inline tickets are stored, and may have been refilled.
+    keys.markChanged(queue, key);
+    byte[] ref = queue.unflushedTickets.get(ticket);
+    return ref != null ? ref : Objects.requireNonNull(writer.get(queue.keys.ticket(ticket)));
   }
 
   /** Grants a permit to the first waiter of the per-key queue that is next at this priority. */

@@ -22,6 +22,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,10 @@ public final class QueueState {
 
   private final StateWriter writer;
   private final BiConsumer<OpenRun, String> terminateRun;
+
+  /** Applies a deferred termination or cancellation to a run; true if any run has changed. */
+  private final Predicate<Command.RunRef> catchUp;
+
   private final ConcurrencyKeyTable keys;
   private final QueueScheduler scheduler;
   private final PermitState permits;
@@ -66,7 +71,11 @@ public final class QueueState {
   /** How many more waiters the current command may dispatch or purge. */
   private int remainingBudget;
 
-  public QueueState(StateWriter writer, BiConsumer<OpenRun, String> terminateRun) {
+  public QueueState(
+      StateWriter writer,
+      BiConsumer<OpenRun, String> terminateRun,
+      Predicate<Command.RunRef> catchUp) {
+    this.catchUp = catchUp;
     this.writer = writer;
     this.terminateRun = terminateRun;
     keys = new ConcurrencyKeyTable(writer);
@@ -408,7 +417,7 @@ public final class QueueState {
    */
   private long dispatch(LiveQueue queue) {
     while (queue.purgedBefore > 0) {
-      if (remainingBudget == 0) {
+      if (!hasBudget()) {
         return writer.clockMs();
       }
       purgeNext(queue);
@@ -420,8 +429,13 @@ public final class QueueState {
         return LiveQueue.NEVER;
       }
       long nextMs = queue.nextAllowedStartMs();
-      if (remainingBudget == 0 || nextMs > writer.clockMs()) {
+      if (!hasBudget() || nextMs > writer.clockMs()) {
         return Math.max(nextMs, writer.clockMs());
+      }
+      if (writer.deferred.isPending() && catchUp.test(runOf(scheduler.peek(queue, priority)))) {
+        releaseEndedRuns();
+        remainingBudget--;
+        continue;
       }
       QueueScheduler.Dispatched next = scheduler.dispatchNext(queue, priority);
       if (QueueKeys.isRun(next.ref())) {
@@ -432,6 +446,17 @@ public final class QueueState {
       remainingBudget--;
     }
     return LiveQueue.NEVER;
+  }
+
+  private boolean hasBudget() {
+    return remainingBudget > 0 && writer.deferred.hasBudget();
+  }
+
+  private Command.RunRef runOf(byte[] waiter) {
+    ByteBuffer in = ByteBuffer.wrap(waiter);
+    return QueueKeys.isRun(waiter)
+        ? new Command.RunRef(in.getLong(), in.getShort())
+        : permits.runOf(waiter);
   }
 
   private void purgeNext(LiveQueue queue) {
@@ -450,7 +475,9 @@ public final class QueueState {
     }
     queue.setFirstTicket(first[0]);
     if (QueueKeys.isRun(ref[0])) {
-      terminateRun.accept(requireOpenRun(ref[0]), "queue " + queue.name + " was purged");
+      OpenRun run = requireOpenRun(ref[0]);
+      writer.deferred.chargeRead(run.info.inputBytes());
+      terminateRun.accept(run, "queue " + queue.name + " was purged");
       releaseEndedRuns();
     } else {
       permits.rejectPurged(ref[0]);

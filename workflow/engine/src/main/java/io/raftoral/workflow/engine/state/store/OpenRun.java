@@ -143,14 +143,6 @@ public final class OpenRun implements StepCodec.RunCounters {
     mayHaveChildren = checkpoints > 0;
   }
 
-  public boolean hasFailedOrTimedOut() {
-    return status == RunStatus.FAILED || status == RunStatus.TIMED_OUT;
-  }
-
-  public boolean isTerminated() {
-    return status == RunStatus.TERMINATED;
-  }
-
   public boolean isEnded() {
     return status.ended();
   }

@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -70,6 +71,7 @@ public final class StateWriter extends StateReader {
 
   public final ExporterTable exporters;
   public final WarningTable warnings = new WarningTable(this);
+  public final DeferredWork deferred = new DeferredWork(this);
 
   private final IdFilter ids;
 
@@ -176,6 +178,7 @@ public final class StateWriter extends StateReader {
     cachedBytes = 0;
     expiry.load();
     exporters.load();
+    deferred.load();
   }
 
   @Override
@@ -198,10 +201,7 @@ public final class StateWriter extends StateReader {
     return range != null && Arrays.compareUnsigned(key, range.getValue()) < 0;
   }
 
-  /**
-   * Visits the stored keys first and then the batch's puts, so keys may be out of order. The
-   * visitor must not write.
-   */
+  /** Visits a range in key order, including the batch's changes. The visitor must not write. */
   @Override
   public void scan(KeyLayout.Range range, StateStore.Visitor visitor) {
     if (KeyLayout.isPaged(range.from())) {
@@ -209,45 +209,24 @@ public final class StateWriter extends StateReader {
       pages.scan(range, visitor);
       return;
     }
-    boolean[] more = {true};
+    Iterator<Map.Entry<byte[], Write>> writes = written.inRange(range).entrySet().iterator();
+    MergingVisitor merged = new MergingVisitor(writes, visitor);
     super.scan(
         range,
         (key, value) ->
-            more[0] = written.get(key) != null || isDeleted(key) || visitor.visit(key, value));
-    for (Map.Entry<byte[], Write> put : written.inRange(range).entrySet()) {
-      byte[] value = put.getValue().value();
-      if (more[0] && value != null) {
-        more[0] = visitor.visit(put.getKey(), value);
-      }
-    }
+            merged.visit(key, written.get(key) != null || isDeleted(key) ? null : value));
+    merged.visitWritesBefore(range.to());
   }
 
-  /**
-   * Returns the first {@code limit} records of an unpaged range in key order, however they are
-   * split between the store and the batch.
-   */
+  /** Returns the first {@code limit} records of a range. The limit must be positive. */
   NavigableMap<byte[], byte[]> firstInRange(KeyLayout.Range range, int limit) {
     NavigableMap<byte[], byte[]> first = new TreeMap<>(Arrays::compareUnsigned);
-    super.scan(
+    scan(
         range,
         (key, value) -> {
-          if (written.get(key) == null && !isDeleted(key)) {
-            first.put(key, value);
-          }
+          first.put(key, value);
           return first.size() < limit;
         });
-    written
-        .inRange(range)
-        .forEach(
-            (key, last) -> {
-              byte[] value = last.value();
-              if (value != null) {
-                first.put(key, value);
-              }
-            });
-    while (first.size() > limit) {
-      first.pollLastEntry();
-    }
     return first;
   }
 
@@ -666,10 +645,10 @@ public final class StateWriter extends StateReader {
     markDirty(run);
   }
 
-  /** Records a change that the run must react to, and wakes it unless it is waiting in a queue. */
+  /** Records a change that the run must react to, and wakes it if it may start. */
   public void recordChangeAndWake(OpenRun run) {
     recordChange(run);
-    if (run.isAsleep() && !isQueued(run)) {
+    if (run.isAsleep() && mayStart(run)) {
       wake(run);
     }
   }
@@ -680,6 +659,11 @@ public final class StateWriter extends StateReader {
     events.add(new Applied.Woken(run.info, run.head(), false));
   }
 
+  /** False while a run waits in a queue, or for the signals of its predecessor. */
+  public boolean mayStart(OpenRun run) {
+    return !isQueued(run) && !deferred.awaitsInbox(run.info);
+  }
+
   /** Whether a run is waiting in a queue. It is then asleep, and only being dispatched wakes it. */
   public boolean isQueued(OpenRun run) {
     return run.isAsleep() && isQueued(run.info);
@@ -687,11 +671,12 @@ public final class StateWriter extends StateReader {
 
   /** Wakes a queued run that has been granted its permit, and sets its deadline. */
   public void wakeDispatched(OpenRun run, long deadlineMs) {
+    deferred.chargeRead(run.info.inputBytes());
     if (deadlineMs != run.info.origin().deadlineMs()) {
       run.info = run.info.withDeadlineMs(deadlineMs);
-      put(
-          keys.info(run.info.slot(), run.info.run()),
-          RecordCodec.encodeInfo(withInput(run.info).withDeadlineMs(deadlineMs)));
+      byte[] record = RecordCodec.encodeInfo(withInput(run.info).withDeadlineMs(deadlineMs));
+      deferred.charge(record.length);
+      put(keys.info(run.info.slot(), run.info.run()), record);
     }
     recordChange(run);
     wake(run);
@@ -737,7 +722,7 @@ public final class StateWriter extends StateReader {
       meta = meta.plusRuns(0, 0, -1);
     }
     if (run.asks().pending() > 0 && status != RunStatus.CONTINUED_AS_NEW) {
-      warnings.addPendingMessages(info);
+      warnings.addPendingMessages(info, run.asks().pending());
     }
     abandonParkedWaiters(run);
     WaitingStepTable.onRunEnded(this, run);
@@ -800,7 +785,8 @@ public final class StateWriter extends StateReader {
       if (head == null
           || !head.status().ended()
           || head.endedMs() >= command.endedBeforeMs()
-          || exporters.isPending(head.endedMs(), ref.run())) {
+          || exporters.isPending(head.endedMs(), ref.run())
+          || deferred.needsRun(ref.run())) {
         continue;
       }
       RunInfo info =
@@ -862,7 +848,7 @@ public final class StateWriter extends StateReader {
   }
 
   /** Returns the open run that started or inherited a child, or null if there is none. */
-  private @Nullable OpenRun openParent(RunInfo.Origin child) {
+  public @Nullable OpenRun openParent(RunInfo.Origin child) {
     if (child.parent() == RunInfo.Origin.NO_RUN) {
       return null;
     }

@@ -59,8 +59,13 @@ public final class UnflushedRecords<V> implements StateWriter.RecordBuffer {
    * page.
    */
   public @Nullable V take(long number) {
+    return get(number) == null ? null : buffered.set((int) (number - firstNumber), null);
+  }
+
+  /** Like {@link #take}, but keeps the record. */
+  public @Nullable V get(long number) {
     return number >= firstNumber && number - firstNumber < buffered.size()
-        ? buffered.set((int) (number - firstNumber), null)
+        ? buffered.get((int) (number - firstNumber))
         : null;
   }
 

@@ -7,6 +7,7 @@ import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.WarningCodec;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,8 @@ import java.util.TreeMap;
 public final class WarningTable {
   /** Further warnings of a kind are counted under {@link #OTHERS}. */
   private static final int MAX_PER_KIND = 10;
+
+  private static final int CHILDREN_PER_WARNING = 10_000;
 
   private static final String OTHERS = "further warnings of this kind";
 
@@ -56,16 +59,42 @@ public final class WarningTable {
     writer.events.add(new Applied.Warned(run, warning, earlier == null, writer.clockMs()));
   }
 
-  /** Reports the messages that are still in the inbox of a run that ends. */
-  void addPendingMessages(RunInfo run) {
+  /** Counts a child of a run that has inherited children, and warns as they accumulate. */
+  public void countInheritedChild(RunInfo parent) {
+    RunInfo.Origin origin = parent.origin();
+    if (origin.family() == RunInfo.Origin.NO_RUN
+        || origin.previous() == origin.restartOf()
+        || !FormatFeature.INHERITED_CHILD_COUNTS.isIn(writer.meta.format())) {
+      return;
+    }
+    byte[] key = writer.keys.inheritedChildren(parent.slot(), parent.family());
+    byte[] stored = writer.get(key);
+    long count = stored == null ? 1 : ByteBuffer.wrap(stored).getLong() + 1;
+    writer.put(key, ByteBuffer.allocate(Long.BYTES).putLong(count).array());
+    if (count % CHILDREN_PER_WARNING == 0) {
+      add(
+          parent,
+          RunWarning.CODE,
+          "continueAsNew with withChildren() has accumulated at least "
+              + count
+              + " children, which retention cannot delete because they can still be awaited;"
+              + " continue without withChildren() whenever no child is open");
+    }
+  }
+
+  /**
+   * Reports the inbox of a run that ends. Messages beyond the command's budget are only counted.
+   */
+  void addPendingMessages(RunInfo run, long pending) {
     Map<String, Long> counts = new TreeMap<>();
-    writer.forEach(
+    writer.scan(
         writer.keys.inbox(run.slot(), run.run()),
-        (_, value) ->
-            counts.merge(
-                CompletionToken.withoutId(RecordCodec.decodeInbox(0, value).name()),
-                1L,
-                Long::sum));
+        (_, value) -> {
+          counts.merge(
+              CompletionToken.withoutId(RecordCodec.decodeInbox(0, value).name()), 1L, Long::sum);
+          writer.deferred.chargeRead(value.length);
+          return writer.deferred.hasBudget();
+        });
     counts.forEach(
         (name, count) ->
             add(
@@ -76,5 +105,9 @@ public final class WarningTable {
                         + name
                         + "; send it to a new run if it still matters",
                     count)));
+    long unread = pending - counts.values().stream().mapToLong(Long::longValue).sum();
+    if (unread > 0 && writer.deferred.isLimited()) {
+      add(run, new RunWarning(RunWarning.UNHANDLED_MESSAGE, OTHERS, unread));
+    }
   }
 }

@@ -1,0 +1,290 @@
+package io.raftoral.workflow.engine.state.apply;
+
+import io.raftoral.proto.v1.WorkflowProto.ChildVisit;
+import io.raftoral.proto.v1.WorkflowProto.ChildVisits;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.DeferredWork;
+import io.raftoral.workflow.engine.state.store.OpenRun;
+import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.FormatFeature;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Passes a run's end or cancellation on to its descendants, depth first and oldest child first.
+ *
+ * <p>A {@link ChildVisit} that exceeds the command's budget is stored, and later steps continue it.
+ * Meanwhile, a run {@linkplain #catchUp catches up} with the stored visits before any command or
+ * queue acts on it. A stored visit may therefore reach a child twice, which changes nothing.
+ */
+final class ChildCascade {
+  /** A run that is further below a stored visit does not catch up with it. Part of the format. */
+  private static final int MAX_ANCESTORS = 10_000;
+
+  private final StateWriter writer;
+  private final Signals signals;
+
+  private record Frame(ChildVisit visit, Iterator<byte[]> childKeys) {}
+
+  /** Recursion would overflow the stack on a long chain of children. Empty between commands. */
+  private final Deque<Frame> stack = new ArrayDeque<>();
+
+  ChildCascade(StateWriter writer, Signals signals) {
+    this.writer = writer;
+    this.signals = signals;
+  }
+
+  /**
+   * Visits the open children of a run that has just ended or been cancelled. Called from such a
+   * visit, it postpones the children until that visit returns.
+   */
+  void visitChildren(OpenRun parent) {
+    RunInfo.Origin origin = parent.info.origin();
+    if (!parent.mayHaveChildren()
+        && origin.restartOf() == RunInfo.Origin.NO_RUN
+        && origin.family() == RunInfo.Origin.NO_RUN) {
+      return;
+    }
+    boolean isNested = !stack.isEmpty();
+    for (long family : families(parent.info)) {
+      begin(parent, family);
+    }
+    while (!isNested && !stack.isEmpty()) {
+      Frame frame = stack.getFirst();
+      if (!frame.childKeys.hasNext()) {
+        stack.pop();
+      } else if (writer.deferred.hasBudget()) {
+        visit(frame.visit, frame.childKeys.next());
+      } else {
+        defer(stack.pop().visit);
+      }
+    }
+  }
+
+  /** A restarted run is also responsible for the children of its source run. */
+  private List<Long> families(RunInfo parent) {
+    List<Long> families = new ArrayList<>();
+    for (RunInfo run = parent; run != null; run = restartSource(run)) {
+      families.add(run.family());
+    }
+    // In older formats, a repeated visit counts in the child's revision.
+    return writer.deferred.isLimited() ? families.stream().distinct().toList() : families;
+  }
+
+  private @Nullable RunInfo restartSource(RunInfo run) {
+    long source = run.origin().restartOf();
+    return source == RunInfo.Origin.NO_RUN ? null : writer.info(run.slot(), source);
+  }
+
+  private void begin(OpenRun parent, long family) {
+    List<byte[]> children = childKeys(writer.keys.children(parent.info.slot(), family));
+    if (children.isEmpty()) {
+      return;
+    }
+    ChildVisit.Builder visit =
+        ChildVisit.newBuilder()
+            .setSlot(parent.info.slot())
+            .setFamily(family)
+            .setParentRun(parent.info.run())
+            .setParentId(parent.info.workflowId())
+            .setParentStatus(RecordCodec.status(parent.head().status()))
+            .setBeforeRun(writer.meta.nextRun());
+    String reason = parent.asks().cancelReason();
+    if (reason != null) {
+      visit.setCancelReason(reason);
+    }
+    if (canAfford(children) && stored(family).isEmpty()) {
+      writer.deferred.charge(cost(children));
+      children.sort(Comparator.comparingLong(KeyLayout::childRun));
+      stack.push(new Frame(visit.build(), children.iterator()));
+    } else {
+      writer.deferred.chargeRead(cost(children));
+      defer(visit.build());
+    }
+  }
+
+  /** Reads the child index up to the first child that exceeds the budget. */
+  private List<byte[]> childKeys(KeyLayout.Range range) {
+    List<byte[]> keys = new ArrayList<>();
+    writer.scan(range, (key, _) -> keys.add(key) && canAfford(keys));
+    return keys;
+  }
+
+  private boolean canAfford(List<byte[]> children) {
+    return writer.deferred.canAfford(cost(children));
+  }
+
+  private static long cost(List<byte[]> children) {
+    return (long) children.size() * DeferredWork.RUN_BYTES;
+  }
+
+  private List<ChildVisit> stored(long family) {
+    return decode(writer.deferred.get(writer.keys.childVisits(family)));
+  }
+
+  private static List<ChildVisit> decode(byte @Nullable [] stored) {
+    return stored == null
+        ? new ArrayList<>()
+        : new ArrayList<>(RecordCodec.parse(ChildVisits.parser(), stored).getVisitsList());
+  }
+
+  private void store(long family, List<ChildVisit> visits) {
+    byte[] key = writer.keys.childVisits(family);
+    if (visits.isEmpty()) {
+      writer.delete(key);
+    } else {
+      writer.deferred.put(key, ChildVisits.newBuilder().addAllVisits(visits).build().toByteArray());
+    }
+  }
+
+  private void defer(ChildVisit visit) {
+    List<ChildVisit> visits = stored(visit.getFamily());
+    visits.add(visit);
+    store(visit.getFamily(), visits);
+  }
+
+  /** Whether a run's end or cancellation has yet to reach some of its children. */
+  boolean isVisitingChildrenOf(RunInfo run) {
+    return writer.deferred.isPending()
+        && families(run).stream().anyMatch(family -> !stored(family).isEmpty());
+  }
+
+  /** Continues stored visits until the budget is spent. */
+  void step() {
+    for (long family = 0; writer.deferred.hasBudget(); ) {
+      List<ChildVisit> visits = decode(writer.deferred.first(writer.keys.childVisitsFrom(family)));
+      if (visits.isEmpty()) {
+        return;
+      }
+      ChildVisit visit = visits.removeFirst();
+      family = visit.getFamily();
+      byte[] next = resume(visit);
+      if (next != null) {
+        Command.RunRef child =
+            new Command.RunRef(KeyLayout.childRun(next), KeyLayout.childSlot(next));
+        visits.addFirst(visit.toBuilder().setNextChild(RecordCodec.ref(child)).build());
+      }
+      store(family, visits);
+      writer.deferred.charge(DeferredWork.RUN_BYTES);
+    }
+  }
+
+  /** Returns the key of the first child that is left, or null if the visit is complete. */
+  private byte @Nullable [] resume(ChildVisit visit) {
+    Command.RunRef from = RecordCodec.ref(visit.getNextChild());
+    for (byte[] key :
+        childKeys(writer.keys.childrenFrom(visit.getSlot(), visit.getFamily(), from))) {
+      if (!writer.deferred.canAfford(DeferredWork.RUN_BYTES)) {
+        return key;
+      }
+      writer.deferred.charge(DeferredWork.RUN_BYTES);
+      visit(visit, key);
+    }
+    return null;
+  }
+
+  /** Applies stored visits to a run's ancestors and then to it. Returns whether any run changed. */
+  boolean catchUp(Command.RunRef ref) {
+    int events = writer.events.size();
+    Deque<OpenRun> path = new ArrayDeque<>();
+    for (OpenRun run = writer.openRun(ref.slot(), ref.run());
+        run != null && path.size() < MAX_ANCESTORS;
+        run = writer.openParent(run.info.origin())) {
+      path.push(run);
+    }
+    for (OpenRun run : path) {
+      stored(run.info.origin().parent()).forEach(visit -> visit(visit, run));
+    }
+    return writer.events.size() > events;
+  }
+
+  private void visit(ChildVisit visit, byte[] childKey) {
+    OpenRun child = writer.openRun(KeyLayout.childSlot(childKey), KeyLayout.childRun(childKey));
+    if (child != null) {
+      visit(visit, child);
+    }
+  }
+
+  private void visit(ChildVisit visit, OpenRun child) {
+    if (child.isEnded() || child.info.run() >= visit.getBeforeRun()) {
+      return;
+    }
+    writer.deferred.chargeRead(child.info.inputBytes());
+    writer.deferred.charge(visit.getCancelReason().length());
+    RunStatus parentStatus = RecordCodec.status(visit.getParentStatus());
+    if (parentStatus.ended()) {
+      close(visit, parentStatus, child);
+    } else if (child.info.origin().onParentClose().isCancelledWithParent()) {
+      OpenRun parent = writer.openRun(visit.getSlot(), visit.getParentRun());
+      if (parent != null && parent.asks().childrenCancelledMs() == 0) {
+        if (writer.deferred.isPending()) {
+          // Otherwise this command has cancelled the parent, and so recorded a change.
+          writer.recordChangeAndWake(parent);
+        }
+        parent.asks(parent.asks().withChildrenCancelled(writer.clockMs()));
+      }
+      cancel(child, visit.getCancelReason());
+    }
+  }
+
+  private void cancel(OpenRun child, String reason) {
+    if (child.asks().cancelReason() == null || !writer.deferred.isPending()) {
+      signals.requestCancel(child, reason);
+    }
+  }
+
+  /** Applies a child's parent-close policy. */
+  private void close(ChildVisit visit, RunStatus parentStatus, OpenRun child) {
+    String reason = "its parent " + visit.getParentId() + " ended";
+    boolean terminated = parentStatus == RunStatus.TERMINATED;
+    switch (child.info.origin().onParentClose()) {
+      case TERMINATE -> signals.endAndCloseChildren(child, RunStatus.TERMINATED, reason);
+      case REQUEST_CANCEL -> cancel(child, reason);
+      case ABANDON -> {}
+      case CANCEL_WITH_PARENT_OR_AT_END -> {
+        if (terminated) {
+          signals.endAndCloseChildren(child, RunStatus.TERMINATED, reason);
+        } else if (!visit.hasCancelReason()) {
+          cancel(child, reason);
+        }
+      }
+      case CANCEL_WITH_PARENT -> {
+        boolean mayBeCompensating = visit.hasCancelReason() || child.asks().cancelReason() != null;
+        boolean failed = parentStatus == RunStatus.FAILED || parentStatus == RunStatus.TIMED_OUT;
+        if (!mayBeCompensating && failed) {
+          cancel(child, reason);
+        } else if (terminated || !mayBeCompensating) {
+          if (!terminated && !writer.isQueued(child)) {
+            warnOfSkippedCompensations(visit, child);
+          }
+          signals.endAndCloseChildren(child, RunStatus.TERMINATED, reason);
+        }
+      }
+    }
+  }
+
+  /** Only the child's threads know whether it is in a saga. */
+  private void warnOfSkippedCompensations(ChildVisit visit, OpenRun child) {
+    RunInfo parent = writer.info(visit.getSlot(), visit.getParentRun());
+    if (parent != null && FormatFeature.SKIPPED_COMPENSATION_WARNINGS.isIn(writer.meta.format())) {
+      writer.deferred.chargeRead(parent.inputBytes());
+      writer.warnings.add(
+          parent.withoutLargeInput(),
+          RunWarning.CODE,
+          "the end of this run terminated its open child \""
+              + child.info.workflowId()
+              + "\" without running any compensations; await the child's result, or start it with a"
+              + " ParentClosePolicy: REQUEST_CANCEL lets it compensate, and ABANDON lets it finish");
+    }
+  }
+}
