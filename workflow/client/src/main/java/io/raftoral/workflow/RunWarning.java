@@ -42,6 +42,12 @@ public record RunWarning(String kind, String message, long count) {
   /** A compensation failed, or was cut off. */
   public static final String COMPENSATION_INCOMPLETE = "compensation-incomplete";
 
+  /**
+   * The run is still cleaning up an hour after its timeout. This warning is removed when the run
+   * ends.
+   */
+  public static final String CLEANUP_OVERDUE = "cleanup-overdue";
+
   /** Another problem of the workflow's code. */
   public static final String CODE = "code";
 }

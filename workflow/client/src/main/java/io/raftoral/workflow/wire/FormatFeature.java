@@ -192,7 +192,10 @@ public enum FormatFeature {
   DEFERRED_WORK(Format.EIGHTH),
 
   /** A workflow that keeps passing its children on is warned about their number. */
-  INHERITED_CHILD_COUNTS(Format.EIGHTH);
+  INHERITED_CHILD_COUNTS(Format.EIGHTH),
+
+  /** A run has a warning while it is still cleaning up an hour after its timeout. */
+  OVERDUE_CLEANUP_WARNINGS(Format.EIGHTH);
 
   private final int since;
 

@@ -397,6 +397,8 @@ public final class Signals {
     } else if (!run.asks().timedOut()) {
       run.asks(run.asks().withTimedOut());
       requestCancel(run, Outcome.Ended.TIMEOUT_REASON);
+    } else if (FormatFeature.OVERDUE_CLEANUP_WARNINGS.isIn(writer.meta.format())) {
+      e.warnings().forEach(warning -> writer.warnings.add(run.info, warning));
     }
   }
 

@@ -281,7 +281,7 @@ public final class CommandCodec {
   private static int requiredApplierVersion(Command command) {
     return switch (command) {
       case Command.DecideStep _ -> 8;
-      case Command.Expire e when !e.warnings().isEmpty() -> 8;
+      case Command.Expire e when !e.warnings().isEmpty() -> e.compensate() ? 9 : 8;
       case Command.Restart r when r.keys().getSerializedSize() > 0 -> 8;
       case Command.StartWithOptions options when options.update() -> 6;
       case Command.RecordExecution _, Command.EndExecution _ -> 6;

@@ -203,7 +203,8 @@ public sealed interface Command {
    *
    * @param epoch the {@link Author#epoch} under which this was decided; under another owner the run
    *     may have started work that needs compensation. {@link Epoch#NONE} in older formats
-   * @param warnings what the end of the run cuts off
+   * @param warnings what the end of the run cuts off, or from format 8 on, that its cleanup is
+   *     overdue
    */
   record Expire(
       long timeMs,

@@ -5,6 +5,7 @@ import io.raftoral.proto.v1.WorkflowProto.RecoveryState;
 import io.raftoral.storage.StateStore;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
@@ -723,6 +724,9 @@ public final class StateWriter extends StateReader {
     }
     if (run.asks().pending() > 0 && status != RunStatus.CONTINUED_AS_NEW) {
       warnings.addPendingMessages(info, run.asks().pending());
+    }
+    if (run.asks().timedOut()) {
+      warnings.remove(info, RunWarning.CLEANUP_OVERDUE);
     }
     abandonParkedWaiters(run);
     WaitingStepTable.onRunEnded(this, run);

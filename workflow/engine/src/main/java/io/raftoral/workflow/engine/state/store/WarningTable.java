@@ -110,4 +110,17 @@ public final class WarningTable {
       add(run, new RunWarning(RunWarning.UNHANDLED_MESSAGE, OTHERS, unread));
     }
   }
+
+  void remove(RunInfo run, String kind) {
+    List<RunWarning> all = new ArrayList<>(writer.warnings(run));
+    if (!all.removeIf(each -> each.kind().equals(kind))) {
+      return;
+    }
+    byte[] key = writer.keys.warnings(run.slot(), run.run());
+    if (all.isEmpty()) {
+      writer.delete(key);
+    } else {
+      writer.put(key, WarningCodec.encode(all).toByteArray());
+    }
+  }
 }
