@@ -22,7 +22,9 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   private static final int PLATFORM_THREADS =
       Math.max(8, 4 * Runtime.getRuntime().availableProcessors());
 
-  private final String name;
+  private static final ThreadLocal<@Nullable TrackedThread> CURRENT = new ThreadLocal<>();
+
+private final String name;
   private final LongSupplier wallClock;
   private final TimerThread timers;
   private final ExecutorService background;
@@ -118,8 +120,15 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   @Override
   public void park() {
     // With the flag set, LockSupport.park returns at once, and a loop around it would spin.
-    boolean interrupted = Thread.interrupted();
-    if (!interrupted) {
+    if (Thread.interrupted()) {
+      return;
+    }
+    TrackedThread current = CURRENT.get();
+    if (current == null) {
+      LockSupport.park(this);
+      return;
+    }
+    while (!current.woken.getAndSet(false) && !current.thread.isInterrupted()) {
       LockSupport.park(this);
     }
   }
@@ -164,7 +173,11 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   private final class TrackedThread implements EngineThread, Runnable {
     private final Thread thread;
     private final Runnable body;
-    private volatile boolean discarded;
+    
+/** The pending wakeup. The permit of {@link LockSupport} cannot hold it: any lock or codec that the thread waits for before it parks would consume that. */
+private final AtomicBoolean woken = new AtomicBoolean();
+
+private volatile boolean discarded;
     private volatile boolean ended;
 
     TrackedThread(Thread.Builder builder, String threadName, Runnable body) {
@@ -187,7 +200,8 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
     @Override
     public void run() {
-      try {
+      CURRENT.set(this);
+try {
         body.run();
       } finally {
         ended = true;
@@ -215,7 +229,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
     @Override
     public void wake() {
-      submit(() -> LockSupport.unpark(thread));
+      submit(() -> { woken.set(true); LockSupport.unpark(thread); });
     }
 
     @Override
