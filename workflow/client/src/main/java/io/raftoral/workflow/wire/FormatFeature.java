@@ -195,7 +195,13 @@ public enum FormatFeature {
   INHERITED_CHILD_COUNTS(Format.EIGHTH),
 
   /** A run has a warning while it is still cleaning up an hour after its timeout. */
-  OVERDUE_CLEANUP_WARNINGS(Format.EIGHTH);
+  OVERDUE_CLEANUP_WARNINGS(Format.EIGHTH),
+
+  /** The owner gives a marker the answer that another branch of the run has received. */
+  RUN_WIDE_MARKERS(Format.EIGHTH),
+
+  /** A handler that blocks its run first records the at-most-once effect that it interrupted. */
+  BLOCKING_HANDLERS(Format.EIGHTH);
 
   private final int since;
 

@@ -166,6 +166,14 @@ public enum RunFeature {
 
   /** A bulk operation of a replicated list is one checkpoint. */
   BULK_CHECKPOINTS(Format.SEVENTH, Scope.JOURNAL),
+
+  /** A saga compensates if its branch is cancelled between its last event and its resumption. */
+  LATE_LOSERS_COMPENSATE(Format.EIGHTH, Scope.JOURNAL),
+
+  /**
+   * An inherited key waits for its step if a marker has inserted others. Copied entries use none.
+   */
+  KEYS_FOLLOW_INSERTED_STEPS(Format.EIGHTH, Scope.RUN),
   ;
 
   /** Which runs have a feature. */

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * accepts none of the messages that preceded the query.
  *
  * <p>Neither later messages nor later outcomes are awaited, so a busy run settles too. The caller
- * polls, so workflow threads only have to publish their yield points. {@link YieldRounds} collects them. Not thread-safe.
+ * polls, so workflow threads only have to publish their yield points. {@link YieldRounds} collects
+ * them. Not thread-safe.
  */
 public final class Settlement {
   /** The result of a poll while the run has not settled. */
@@ -23,8 +24,6 @@ public final class Settlement {
 
   /** The result of a poll if the run's code has not started, and cannot start now. */
   public static final long NOT_STARTED = -1;
-
-  
 
   private final RunHost host;
   private final StateReader reader;
@@ -47,8 +46,6 @@ public final class Settlement {
    * @param handler the message position of the handler that excludes all other code, or 0
    */
   record Pause(YieldPoint point, Set<Branch> cancelling, long handler) {}
-
-  
 
   /**
    * Creates the settlement for a query that has passed its read barrier.
@@ -110,7 +107,7 @@ public final class Settlement {
    */
   private boolean keepAwaitingHandler() {
     long exclusiveHandler = rounds().exclusiveHandler();
-if (!awaitsHandler
+    if (!awaitsHandler
         || exclusiveHandler == 0
         || (awaitedHandler != 0 && awaitedHandler != exclusiveHandler)) {
       return false;
@@ -144,25 +141,23 @@ if (!awaitsHandler
     return host.residency().idleWait() != null ? applied : UNSETTLED;
   }
 
-
-
-
-
-
-
-
-
-
-
-private boolean haveAllYielded(Incarnation current) {
-  Branch main = Objects.requireNonNull(current.branch(BranchPath.MAIN));
-  if (rounds == null || !rounds.appliesTo(main)) {
-    rounds = YieldRounds.of(main, lastMessage > 0 || requests.cancelReason() != null, () -> !drainedNames.isEmpty() || uncheckedNames().isEmpty());
+  private boolean haveAllYielded(Incarnation current) {
+    Branch main = Objects.requireNonNull(current.branch(BranchPath.MAIN));
+    if (rounds == null || !rounds.appliesTo(main)) {
+      rounds =
+          YieldRounds.of(
+              main,
+              lastMessage > 0 || requests.cancelReason() != null,
+              () -> !drainedNames.isEmpty() || uncheckedNames().isEmpty());
+    }
+    return rounds.haveAllYielded();
   }
-  return rounds.haveAllYielded();
-}
 
-private long committedPosition() { return rounds().committedPosition().orElse(UNSETTLED); }
+  private long committedPosition() {
+    return rounds().committedPosition().orElse(UNSETTLED);
+  }
 
-private YieldRounds rounds() { return Objects.requireNonNull(rounds); }
+  private YieldRounds rounds() {
+    return Objects.requireNonNull(rounds);
+  }
 }

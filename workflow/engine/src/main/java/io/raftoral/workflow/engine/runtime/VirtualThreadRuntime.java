@@ -24,7 +24,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
 
   private static final ThreadLocal<@Nullable TrackedThread> CURRENT = new ThreadLocal<>();
 
-private final String name;
+  private final String name;
   private final LongSupplier wallClock;
   private final TimerThread timers;
   private final ExecutorService background;
@@ -173,11 +173,14 @@ private final String name;
   private final class TrackedThread implements EngineThread, Runnable {
     private final Thread thread;
     private final Runnable body;
-    
-/** The pending wakeup. The permit of {@link LockSupport} cannot hold it: any lock or codec that the thread waits for before it parks would consume that. */
-private final AtomicBoolean woken = new AtomicBoolean();
 
-private volatile boolean discarded;
+    /**
+     * The pending wakeup. The permit of {@link LockSupport} cannot hold it: any lock or codec that
+     * the thread waits for before it parks would consume that.
+     */
+    private final AtomicBoolean woken = new AtomicBoolean();
+
+    private volatile boolean discarded;
     private volatile boolean ended;
 
     TrackedThread(Thread.Builder builder, String threadName, Runnable body) {
@@ -201,7 +204,7 @@ private volatile boolean discarded;
     @Override
     public void run() {
       CURRENT.set(this);
-try {
+      try {
         body.run();
       } finally {
         ended = true;
@@ -229,7 +232,11 @@ try {
 
     @Override
     public void wake() {
-      submit(() -> { woken.set(true); LockSupport.unpark(thread); });
+      submit(
+          () -> {
+            woken.set(true);
+            LockSupport.unpark(thread);
+          });
     }
 
     @Override

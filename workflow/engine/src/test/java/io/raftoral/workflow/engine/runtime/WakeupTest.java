@@ -15,13 +15,14 @@ class WakeupTest {
     CompletableFuture<Boolean> reply = new CompletableFuture<>();
     CompletableFuture<Boolean> resumed = new CompletableFuture<>();
     try (VirtualThreadRuntime runtime = new VirtualThreadRuntime("test")) {
-      Runnable waiter = () -> {
-        reply.join();
-        // As in a contended ShortLock.
-        LockSupport.parkNanos(1);
-        runtime.park();
-        resumed.complete(true);
-      };
+      Runnable waiter =
+          () -> {
+            reply.join();
+            // As in a contended ShortLock.
+            LockSupport.parkNanos(1);
+            runtime.park();
+            resumed.complete(true);
+          };
       (platform ? runtime.spawnPlatform("w", waiter) : runtime.spawn("w", waiter)).wake();
       reply.complete(true);
 
