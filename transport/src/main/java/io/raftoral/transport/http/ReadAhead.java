@@ -1,7 +1,9 @@
 package io.raftoral.transport.http;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.util.ReferenceCountUtil;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReadAhead extends ChannelDuplexHandler {
   private boolean readingAhead;
-  private @Nullable Object bufferedData;
+  private @Nullable ByteBuf bufferedData;
 
   /** Starts a read before the next request is needed. */
   static void begin(ChannelHandlerContext anyContext) {
@@ -39,9 +41,14 @@ final class ReadAhead extends ChannelDuplexHandler {
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
-    if (readingAhead) {
+    if (bufferedData != null) {
+      // With TLS, one read from the socket delivers a buffer for each record.
+      bufferedData =
+          ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(
+              ctx.alloc(), bufferedData, (ByteBuf) message);
+    } else if (readingAhead) {
       readingAhead = false;
-      bufferedData = message;
+      bufferedData = (ByteBuf) message;
     } else {
       ctx.fireChannelRead(message);
     }

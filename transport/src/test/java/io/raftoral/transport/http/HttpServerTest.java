@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.transport.LeakWatch;
 import io.raftoral.transport.TransportException;
+import io.raftoral.transport.testing.TestAuthority;
+import io.raftoral.transport.tls.TlsContext;
+import io.raftoral.transport.tls.TlsSockets;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -12,29 +15,58 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Random;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
+import javax.net.SocketFactory;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocketFactory;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the HTTP server's limits, pipelining and streaming with raw sockets. */
 @Timeout(120)
 @ExtendWith(LeakWatch.class)
+@ParameterizedClass(name = "TLS: {0}")
+@ValueSource(booleans = {false, true})
 class HttpServerTest {
   private static final Duration SHORT = Duration.ofMillis(300);
   private static final Duration NEVER = Duration.ofHours(1);
 
-  private HttpServer server =
-      startServer(
-          HttpServer.Limits.DEFAULTS,
-          request -> text(request.method() + " " + request.path() + " " + request.body().length));
+  private static TlsContext serverTls;
+  private static SSLSocketFactory tlsSockets;
 
-  private static HttpServer startServer(HttpServer.Limits limits, HttpServer.Handler handler) {
-    return new HttpServer("test-http", "127.0.0.1", 0, null, handler, limits);
+  private final boolean tls;
+  private HttpServer server;
+
+  HttpServerTest(boolean tls) {
+    this.tls = tls;
+    server =
+        startServer(
+            HttpServer.Limits.DEFAULTS,
+            request -> text(request.method() + " " + request.path() + " " + request.body().length));
+  }
+
+  @BeforeAll
+  static void issueCertificates(@TempDir Path directory) throws Exception {
+    TestAuthority authority = new TestAuthority(directory);
+    serverTls = TlsContext.ofHost(authority.issueServer("server"));
+    tlsSockets = TlsSockets.ofHost(authority.issueFor("client", "client.example.com"));
+  }
+
+  private HttpServer startServer(HttpServer.Limits limits, HttpServer.Handler handler) {
+    return new HttpServer(
+        "test-http", "127.0.0.1", 0, tls ? serverTls::httpsEngine : null, handler, limits);
   }
 
   private static HttpServer.Limits limits(Duration idleTimeout, Duration writeTimeout) {
@@ -63,7 +95,9 @@ class HttpServerTest {
     final Socket socket;
 
     Client() throws IOException {
-      socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
+      socket =
+          (tls ? tlsSockets : SocketFactory.getDefault())
+              .createSocket(InetAddress.getLoopbackAddress(), server.port());
       socket.setSoTimeout(60_000);
       socket.setTcpNoDelay(true);
     }
@@ -89,6 +123,18 @@ class HttpServerTest {
         read.append((char) next);
       }
       return read.toString();
+    }
+
+    /** Checks that the server closes without a response, which may be during the handshake. */
+    void assertClosedAfter(String text) throws IOException {
+      try {
+        send(text);
+        assertThat(readUntil("never")).isEqualTo("(end)");
+      } catch (SSLException | SocketException closed) {
+        if (!tls) {
+          throw closed;
+        }
+      }
     }
 
     @Override
@@ -143,20 +189,23 @@ class HttpServerTest {
   void anIncompleteRequestTimesOut() throws IOException {
     restartServer(limits(SHORT, NEVER), request -> text("fine"));
     try (Client client = new Client()) {
-      client.send("GET / HTTP/1.1\r\nHost:");
-      assertThat(client.readUntil("never")).isEqualTo("(end)");
+      client.assertClosedAfter("GET / HTTP/1.1\r\nHost:");
     }
   }
 
   @Test
-  void respondsWith503BeyondTheConnectionLimit() throws IOException {
+  void refusesClientsBeyondTheConnectionLimit() throws IOException {
     restartServer(
         new HttpServer.Limits(1, 1_000, 2_000, 10_000, NEVER, NEVER), request -> text("fine"));
     try (Client first = new Client()) {
       first.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
       first.readUntil("fine");
       try (Client second = new Client()) {
-        assertThat(second.readUntil("\r\n")).startsWith("HTTP/1.1 503");
+        if (tls) {
+          second.assertClosedAfter("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+        } else {
+          assertThat(second.readUntil("\r\n")).startsWith("HTTP/1.1 503");
+        }
       }
     }
   }
@@ -368,5 +417,37 @@ class HttpServerTest {
                     "test-http", "127.0.0.1", server.port(), null, request -> text("fine")))
         .isInstanceOf(TransportException.class)
         .hasMessageContaining("127.0.0.1:" + server.port());
+  }
+
+  @Test
+  void aPostThatFollowsAGetArrivesIntactHoweverItIsSplit() throws IOException {
+    Semaphore sent = new Semaphore(0);
+    restartServer(
+        HttpServer.Limits.DEFAULTS,
+        request -> {
+          if (request.method().equals("GET")) {
+            sent.acquireUninterruptibly();
+            return text("first;");
+          }
+          return text(new String(request.body(), StandardCharsets.UTF_8) + ";");
+        });
+    Random random = new Random(1);
+    try (Client client = new Client()) {
+      for (int i = 0; i < 100; i++) {
+        String body = random.ints(20).boxed().toList().toString();
+        String post =
+            "POST / HTTP/1.1\r\nHost: x\r\nContent-Length: " + body.length() + "\r\n\r\n" + body;
+        client.send("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
+        for (int from = 0, to; from < post.length(); from = to) {
+          to = Math.min(post.length(), from + 1 + random.nextInt(60));
+          client.send(post.substring(from, to));
+        }
+        sent.release();
+        assertThat(client.readUntil(";")).endsWith("first;");
+        assertThat(client.readUntil(";")).endsWith(body + ";");
+      }
+    } finally {
+      sent.release();
+    }
   }
 }
