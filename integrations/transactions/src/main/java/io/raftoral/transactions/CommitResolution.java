@@ -64,9 +64,10 @@ final class CommitResolution {
   private static boolean isFree(TransactionScope scope, String key) throws SQLException {
     try {
       return scope.<Boolean, RuntimeException>inTransaction(
-          connection -> {
-            throw new ProbeResult(StepTable.claim(connection, key));
-          });
+          StatementCanceller.<Boolean, RuntimeException>around(
+              connection -> {
+                throw new ProbeResult(StepTable.claim(connection, key));
+              }));
     } catch (ProbeResult probe) {
       return probe.keyWasFree;
     }

@@ -68,7 +68,7 @@ public final class RestoreReconciler {
       String result) {}
 
   /** A row that is still in the outbox, without its values. */
-  private record Waiting(String workflowId, boolean needsNewRun) {}
+  private record Waiting(String workflowId, String requestId, boolean needsNewRun) {}
 
   private final RaftoralClient client;
   private final ClusterIdentity cluster;
@@ -319,7 +319,7 @@ public final class RestoreReconciler {
         if (resendIfLost(sent) && start.options().signal() != null) {
           orders
               .computeIfAbsent(start.workflowId(), first -> new OutboxSignalOrder())
-              .add(start.id(), sent.sentMs() > stateTime.toEpochMilli());
+              .add(start.requestId(), sent.sentMs() > stateTime.toEpochMilli());
         }
       }
     } while (!page.isEmpty());
@@ -332,7 +332,7 @@ public final class RestoreReconciler {
                 start.workflowId(),
                 "start " + id + " in raftoral_starts will have no effect: " + repeatAfter(open));
           } else if (orders.containsKey(start.workflowId())) {
-            orders.get(start.workflowId()).add(id, true);
+            orders.get(start.workflowId()).add(start.requestId(), true);
           }
         });
     orders.forEach(this::restoreOrder);
@@ -345,7 +345,7 @@ public final class RestoreReconciler {
             connection, new StartOutbox(cluster).dispatchable(connection, cluster))) {
       StartTable.Row row = StartTable.find(connection, id);
       if (row != null) {
-        waiting.put(id, new Waiting(row.workflowId(), row.needsNewRun()));
+        waiting.put(id, new Waiting(row.workflowId(), row.requestId(), row.needsNewRun()));
       }
     }
     return waiting;

@@ -48,6 +48,9 @@ public final class StartDispatcher implements AutoCloseable {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
   private static final long COUNT_EVERY_NANOS = 5_000_000_000L;
 
+  /** Older counts mean that the dispatcher is stuck, for example in a database call. */
+  private static final Duration MAX_SAMPLE_AGE = Duration.ofMinutes(2);
+
   /**
    * How long to wait for the cluster's name. It is longer than a node waits for the status of an
    * unresponsive member.
@@ -66,12 +69,27 @@ public final class StartDispatcher implements AutoCloseable {
   private final ExecutorService senders = Executors.newVirtualThreadPerTaskExecutor();
 
   private volatile boolean closed;
-  private volatile StartCounts counts = new StartCounts(0, 0, Duration.ZERO);
+  private volatile Sample sample =
+      new Sample(new StartCounts(0, 0, Duration.ZERO), System.nanoTime(), false);
 
   // Confined to the dispatcher's thread.
   private boolean warnedOfMigration;
   private long lastSentMs;
   private List<ClusterIdentity> reportedOverdueClusters = List.of();
+
+  /** The last successful count, and whether a later one has failed. */
+  record Sample(StartCounts counts, long takenNanos, boolean refreshFailed) {
+    boolean isCurrent(long nowNanos) {
+      return !refreshFailed && nowNanos - takenNanos < MAX_SAMPLE_AGE.toNanos();
+    }
+
+    StartCounts at(long nowNanos) {
+      return isCurrent(nowNanos)
+          ? counts
+          : new StartCounts(
+              counts.waiting(), counts.failed(), counts.oldest().plusNanos(nowNanos - takenNanos));
+    }
+  }
 
   /** The outcome of sending a start. {@code problem} is null if the cluster accepted it. */
   private record SendResult(
@@ -92,10 +110,15 @@ public final class StartDispatcher implements AutoCloseable {
 
   /**
    * Returns the numbers of waiting and failed starts for the whole cluster. The counts may be
-   * several seconds old.
+   * several seconds old. While the table cannot be counted, they keep their last values, and {@code
+   * oldest} grows: it is how long a start may have waited.
    */
   public StartCounts counts() {
-    return counts;
+    return sample.at(System.nanoTime());
+  }
+
+  boolean hasCurrentCounts() {
+    return sample.isCurrent(System.nanoTime());
   }
 
   private void run() {
@@ -107,7 +130,7 @@ public final class StartDispatcher implements AutoCloseable {
       try {
         boolean mayHaveMore = scope.inTransaction(this::dispatch);
         if (System.nanoTime() - countedNanos >= COUNT_EVERY_NANOS) {
-          counts = scope.inTransaction(this::inspect);
+          refreshCounts();
           countedNanos = System.nanoTime();
         }
         failing = false;
@@ -121,6 +144,9 @@ public final class StartDispatcher implements AutoCloseable {
               failed);
         }
         failing = true;
+        if (!closed) {
+          refreshCounts();
+        }
         pauseMs = LONGEST_PAUSE_MS;
       }
       try {
@@ -131,6 +157,18 @@ public final class StartDispatcher implements AutoCloseable {
       } catch (InterruptedException stopped) {
         return;
       }
+    }
+  }
+
+  private void refreshCounts() {
+    try {
+      sample = new Sample(scope.inTransaction(this::inspect), System.nanoTime(), false);
+    } catch (SQLException | RuntimeException failed) {
+      Sample last = sample;
+      if (!last.refreshFailed() && !closed) {
+        Transactions.LOG.warn("the starts in raftoral_starts cannot be counted; retrying", failed);
+      }
+      sample = new Sample(last.counts(), last.takenNanos(), true);
     }
   }
 
@@ -166,6 +204,8 @@ public final class StartDispatcher implements AutoCloseable {
     List<StartTable.Row> rows =
         StartTable.due(connection, outbox.dispatchable(connection, lookup.cluster()), BATCH_SIZE);
     List<SendResult> started = new ArrayList<>();
+    // A workflow's rows become due together, or the younger ones would be retried first.
+    Map<String, Long> retryTimesMs = new HashMap<>();
     for (SendResult result : sendAll(rows)) {
       if (result.problem() == null) {
         started.add(result);
@@ -176,7 +216,11 @@ public final class StartDispatcher implements AutoCloseable {
             result.problem());
         StartTable.fail(connection, result.row(), result.problem());
       } else {
-        StartTable.postpone(connection, result.row(), result.problem(), retryDelay(result.row()));
+        long dueMs =
+            retryTimesMs.computeIfAbsent(
+                result.row().workflowId(),
+                first -> System.currentTimeMillis() + retryDelay(result.row()).toMillis());
+        StartTable.postpone(connection, result.row(), result.problem(), dueMs);
       }
     }
     if (!started.isEmpty()) {

@@ -23,10 +23,16 @@ public final class StartMetrics implements MeterBinder {
 
   @Override
   public void bindTo(MeterRegistry registry) {
-    Gauge.builder("raftoral.transactions.starts.waiting", starts, each -> each.counts().waiting())
+    Gauge.builder(
+            "raftoral.transactions.starts.waiting",
+            starts,
+            each -> each.hasCurrentCounts() ? (double) each.counts().waiting() : Double.NaN)
         .description("Transactional workflow starts not yet accepted by the cluster")
         .register(registry);
-    Gauge.builder("raftoral.transactions.starts.failed", starts, each -> each.counts().failed())
+    Gauge.builder(
+            "raftoral.transactions.starts.failed",
+            starts,
+            each -> each.hasCurrentCounts() ? (double) each.counts().failed() : Double.NaN)
         .description("Transactional workflow starts that the cluster rejected permanently")
         .register(registry);
     TimeGauge.builder(

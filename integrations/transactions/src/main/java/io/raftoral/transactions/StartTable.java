@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import io.raftoral.transactions.jdbc.Dialects;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.StartOptions;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /** The outbox table of workflow starts. Times are in milliseconds, on the nodes' clocks. */
@@ -28,6 +30,11 @@ final class StartTable {
 
   /** The due time of permanently failed starts. */
   private static final long NEVER = Long.MAX_VALUE;
+
+  private static final int MAX_REQUEST_ID_BYTES = 256;
+
+  /** The time and counter of the last row ID that this process has generated. */
+  private static final AtomicLong LAST_ID = new AtomicLong();
 
   /**
    * A start that is due.
@@ -46,6 +53,11 @@ final class StartTable {
       return StartTable.options(storedOptions, id);
     }
 
+    /** The ID under which the cluster knows the start's signal. */
+    String requestId() {
+      return Objects.requireNonNullElse(options().requestId(), id);
+    }
+
     /** Whether the start asks for a new run, and leaves no trace if it finds an open one. */
     boolean needsNewRun() {
       StartOptions options = options();
@@ -53,27 +65,54 @@ final class StartTable {
     }
   }
 
-  /** The stored form of the options, which later releases must still be able to read. */
+  /** The application's request ID, and the reuse policy of its start. */
+  private record KeptRequest(String id, IdReuse idReuse) {
+    /** Returns null if there is no request ID, or if the workflow ID deduplicates the start. */
+    static @Nullable KeptRequest of(StartOptions options) {
+      String id = options.requestId();
+      if (id == null
+          || id.isEmpty()
+          || (options.signal() == null && options.idReuse() == IdReuse.NEVER)) {
+        return null;
+      }
+      // The outbox has always accepted IDs that are too long for the cluster.
+      byte[] bytes = id.getBytes(StandardCharsets.UTF_8);
+      return new KeptRequest(
+          bytes.length > MAX_REQUEST_ID_BYTES ? UUID.nameUUIDFromBytes(bytes).toString() : id,
+          options.idReuse());
+    }
+  }
+
+  /**
+   * The stored form of the options, which later releases must still be able to read.
+   *
+   * @param idReuse with a {@code request}, a value that older dispatchers cannot read. They
+   *     postpone the row instead of sending it under its row ID, which could execute it a second
+   *     time
+   */
   private record KeptOptions(
       @Nullable Long timeoutMs,
-      IdReuse idReuse,
+      String idReuse,
       @Nullable String signal,
       @Nullable String signalJson,
       Map<String, String> headers,
       long delayMs,
-      @Nullable QueueEntry queue) {
+      @Nullable QueueEntry queue,
+      @Nullable KeptRequest request) {
 
     static KeptOptions of(StartOptions options, Envelopes envelopes) {
       StartSignal signal = options.signal();
       Duration timeout = options.timeout();
+      KeptRequest request = KeptRequest.of(options);
       return new KeptOptions(
           timeout == null ? null : timeout.toMillis(),
-          options.idReuse(),
+          request == null ? options.idReuse().name() : "needs a dispatcher of release 0.8.0",
           signal == null ? null : signal.name(),
           signal == null ? null : envelopes.seal(json(signal)),
           options.headers(),
           options.delay().toMillis(),
-          options.queue());
+          options.queue(),
+          request);
     }
 
     private static String json(StartSignal signal) {
@@ -88,11 +127,12 @@ final class StartTable {
      * Rebuilds the options. A start may be sent more than once, so it gets a request ID unless its
      * workflow ID is enough to deduplicate it.
      */
-    StartOptions options(String requestId) {
+    StartOptions options(String rowId) {
+      IdReuse reuse = request == null ? IdReuse.valueOf(idReuse) : request.idReuse();
       StartOptions options =
           new StartOptions(
               timeoutMs == null ? null : Duration.ofMillis(timeoutMs),
-              idReuse,
+              reuse,
               null,
               null,
               headers,
@@ -101,9 +141,9 @@ final class StartTable {
       if (signal != null) {
         options = options.withSignalJson(signal, Objects.requireNonNull(signalJson));
       }
-      return signal == null && idReuse == IdReuse.NEVER
+      return signal == null && reuse == IdReuse.NEVER
           ? options
-          : options.withRequestId(requestId);
+          : options.withRequestId(request == null ? rowId : request.id());
     }
   }
 
@@ -128,7 +168,7 @@ final class StartTable {
                 + (recordsCluster
                     ? ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
                     : ") VALUES (?, ?, ?, ?, ?, ?, ?)"))) {
-      insert.setString(1, UUID.randomUUID().toString());
+      insert.setString(1, nextId(nowMs));
       insert.setString(2, workflowId);
       insert.setString(3, type);
       insert.setString(4, input);
@@ -141,6 +181,26 @@ final class StartTable {
       }
       insert.executeUpdate();
     }
+  }
+
+  /** Returns a version 7 UUID (RFC 9562) that sorts after all earlier ones of this process. */
+  private static String nextId(long nowMs) {
+    long ticks = LAST_ID.updateAndGet(last -> Math.max(last + 1, nowMs << 12));
+    return new UUID(
+            ((ticks >>> 12) << 16) | 0x7000 | (ticks & 0xFFF),
+            UUID.randomUUID().getLeastSignificantBits())
+        .toString();
+  }
+
+  /**
+   * Returns the sort key that keeps the rows of one millisecond in insertion order. Releases before
+   * 0.8.0 write random IDs, which would shuffle their rows. MySQL stores rows by ID anyway, and
+   * would lock every due row to sort by an expression.
+   */
+  private static String insertionOrder(Connection connection) throws SQLException {
+    return Dialects.isMySql(connection)
+        ? ", id"
+        : ", CASE WHEN substr(id, 15, 1) = '7' THEN id END";
   }
 
   private static String json(StartOptions options, Envelopes envelopes) {
@@ -156,7 +216,9 @@ final class StartTable {
         connection.prepareStatement(
             "SELECT id, workflow_id, workflow_type, input, options, created_ms FROM raftoral_starts WHERE due_ms <= ? AND "
                 + filter.sql()
-                + " ORDER BY due_ms LIMIT "
+                + " ORDER BY due_ms"
+                + insertionOrder(connection)
+                + " LIMIT "
                 + limit
                 + " FOR UPDATE SKIP LOCKED")) {
       select.setLong(1, System.currentTimeMillis());
@@ -178,7 +240,8 @@ final class StartTable {
             connection.prepareStatement(
                 "SELECT id FROM raftoral_starts WHERE failed_ms IS NULL AND options IS NOT NULL AND "
                     + filter.sql()
-                    + " ORDER BY created_ms");
+                    + " ORDER BY created_ms"
+                    + insertionOrder(connection));
         ResultSet resultSet = query(select, filter)) {
       List<String> ids = new ArrayList<>();
       while (resultSet.next()) {
@@ -234,9 +297,9 @@ final class StartTable {
   }
 
   /** Records a transient failure and the next attempt's time. */
-  static void postpone(Connection connection, Row row, String problem, Duration pause)
+  static void postpone(Connection connection, Row row, String problem, long dueMs)
       throws SQLException {
-    fail(connection, row, problem, System.currentTimeMillis() + pause.toMillis(), null);
+    fail(connection, row, problem, dueMs, null);
   }
 
   /** Records a permanent failure. */

@@ -4,13 +4,17 @@ import io.raftoral.transactions.jdbc.Dialects;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.TypeRef;
 import io.raftoral.workflow.ValueCodec;
 import io.raftoral.workflow.Workflow;
+import io.raftoral.workflow.base.CommitGuard;
+import io.raftoral.workflow.payload.DecodingLoss;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.payload.TypedValue;
 import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
@@ -262,7 +266,7 @@ public final class Transactions extends WorkflowStarts {
       } catch (KeyAlreadyCommitted duplicate) {
         StepTable.Step step = find(key, name, retries);
         if (step != null) {
-          return recordedOutcome(step, name, type);
+          return recordedOutcome(effect, step, name, type);
         }
       } catch (KeyInUse keyInUse) {
         // Waiting for another node's transaction is not a failure, so restart the retry deadline.
@@ -301,10 +305,12 @@ public final class Transactions extends WorkflowStarts {
       try {
         T outcome =
             scope.inTransaction(
-                connection ->
-                    insertsKeyFirst || !Dialects.isPostgres(connection)
-                        ? runInsertingKeyFirst(connection, commit, key, name, type, body)
-                        : runInsertingKeyLast(connection, commit, key, name, type, body));
+                StatementCanceller.<T, E>around(
+                    connection ->
+                        insertsKeyFirst || !Dialects.isPostgres(connection)
+                            ? runInsertingKeyFirst(connection, commit, key, name, type, body)
+                            : runInsertingKeyLast(connection, commit, key, name, type, body),
+                    commit::hasBegun));
         commit.succeeded();
         return outcome;
       } catch (Exception failed) {
@@ -323,7 +329,7 @@ public final class Transactions extends WorkflowStarts {
               failed.getClass().getName(),
               envelopes.equals(Envelopes.NONE) ? failed : null);
         }
-        return recordedOutcome(step, name, type);
+        return recordedOutcome(effect, step, name, type);
       }
     }
   }
@@ -441,7 +447,7 @@ public final class Transactions extends WorkflowStarts {
     "TypeParameterUnusedInFormals"
   }) // the result was recorded with this type
   private <T extends @Nullable Object> T recordedOutcome(
-      StepTable.Step step, String name, Type type) {
+      EffectContext effect, StepTable.Step step, String name, Type type) {
     String outcome = step.outcome();
     if (outcome == null) {
       throw new IllegalStateException(
@@ -451,14 +457,21 @@ public final class Transactions extends WorkflowStarts {
               + " delete its row in raftoral_steps to run it again");
     }
     String what = "the recorded outcome of " + name;
-    return (T)
-        Payloads.ofRequests()
-            .trusted()
-            .decode(
-                what,
-                type,
-                new CodecWait(envelopes, name)
-                    .decrypt(what, outcome.getBytes(StandardCharsets.UTF_8)));
+    byte[] json =
+        new CodecWait(envelopes, name).decrypt(what, outcome.getBytes(StandardCharsets.UTF_8));
+    Payloads payloads = Payloads.ofRequests().trusted();
+    Object value = payloads.decode(what, type, json);
+    String loss =
+        DecodingLoss.find(new TypedValue(payloads, type, value), json, DecodingLoss.ALL_DECLARED);
+    if (loss != null) {
+      // The step has committed, so its run must neither fail nor compensate.
+      if (effect.progress() instanceof CommitGuard guard) {
+        guard.reportUnreadableResult(loss);
+      }
+      throw new PayloadException(
+          what + " cannot be read, although its transaction has committed: " + loss);
+    }
+    return (T) value;
   }
 
   private boolean isTransient(Exception failure) {
@@ -488,7 +501,9 @@ public final class Transactions extends WorkflowStarts {
   public <T extends @Nullable Object, E extends Exception> T inTransaction(
       TransactionBody<T, E> body) throws E {
     try {
-      return scope.inTransaction(connection -> BodyConnection.runChecked(connection, body));
+      return scope.inTransaction(
+          StatementCanceller.<T, E>around(
+              connection -> BodyConnection.runChecked(connection, body)));
     } catch (SQLException failed) {
       throw transactionFailure("a transaction", failed);
     }

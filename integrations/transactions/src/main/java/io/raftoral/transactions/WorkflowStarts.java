@@ -38,6 +38,11 @@ public abstract class WorkflowStarts {
       void record(String type, String id, String input, StartOptions defaults) {
         delegate.record(type, id, input, options);
       }
+
+      @Override
+      public WorkflowStarts with(StartOptions changed) {
+        return delegate.with(changed);
+      }
     };
   }
 

@@ -3,6 +3,7 @@ package io.raftoral.transactions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonAlias;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectCounts;
 import io.raftoral.workflow.EffectProgress;
@@ -26,6 +27,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -681,5 +683,29 @@ abstract class OnceContract {
         .isInstanceOf(IllegalStateException.class)
         .hasMessageContaining("already in a transaction");
     assertThat(payments()).isZero();
+  }
+
+  record Booking(String code, int cents) {}
+
+  record Renamed(String reference, int cents) {}
+
+  record Aliased(@JsonAlias("code") String reference, int cents) {}
+
+  record Extended(String code, int cents, @Nullable String note) {}
+
+  record Reduced(int cents) {}
+
+  @Test
+  void aStoredResultMayGainOrLosePropertiesButNotRenameThem() {
+    String key = newKey();
+    transactions.step(effect(key), Booking.class, _ -> new Booking("b", 5));
+    Function<Class<?>, Object> readAs =
+        type -> transactions.step(effect(key, true), type, _ -> "executed again");
+
+    assertThat(readAs.apply(Aliased.class)).isEqualTo(new Aliased("b", 5));
+    assertThat(readAs.apply(Extended.class)).isEqualTo(new Extended("b", 5, null));
+    assertThat(readAs.apply(Reduced.class)).isEqualTo(new Reduced(5));
+    assertThatThrownBy(() -> readAs.apply(Renamed.class))
+        .hasMessageContaining("@JsonAlias(\"code\")");
   }
 }

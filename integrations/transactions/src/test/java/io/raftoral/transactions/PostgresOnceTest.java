@@ -21,4 +21,9 @@ class PostgresOnceTest extends ServerOnceContract {
   String statementTimeoutSql(int ms) {
     return "ALTER ROLE postgres SET statement_timeout = " + ms;
   }
+
+  @Override
+  String runningUpdatesQuery() {
+    return "SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query LIKE 'UPDATE accounts%'";
+  }
 }

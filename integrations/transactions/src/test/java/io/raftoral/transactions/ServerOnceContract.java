@@ -1,17 +1,24 @@
 package io.raftoral.transactions;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.raftoral.transport.testing.DatabaseServer;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectProgress;
+import java.sql.Connection;
+import java.time.Duration;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests transactional steps on a real server, with pooled connections, disconnects and server
@@ -35,6 +42,9 @@ abstract class ServerOnceContract extends OnceContract {
 
   /** Returns SQL that sets the statement timeout of new connections. Zero disables it. */
   abstract String statementTimeoutSql(int ms);
+
+  /** Returns a query for the number of sessions that are updating {@code accounts}. */
+  abstract String runningUpdatesQuery();
 
   @Override
   DataSource source() {
@@ -113,5 +123,44 @@ abstract class ServerOnceContract extends OnceContract {
       // Connections that the pool opened meanwhile would keep the timeout.
       pool.getHikariPoolMXBean().softEvictConnections();
     }
+  }
+
+  /** A timeout interrupts the side effect's virtual thread, which closes its socket. */
+  @ParameterizedTest
+  @ValueSource(strings = {"first attempt", "retry", "inTransaction"})
+  void anInterruptedTransactionLeavesNoSessionWaitingForALock(String kind) throws Exception {
+    Database database = new Database(pool);
+    Transactions transactions = Transactions.of(pool);
+    TransactionBody<Integer, RuntimeException> withdraw =
+        connection -> {
+          Database.update(connection, "UPDATE accounts SET cents = cents - 1 WHERE name = 'ann'");
+          return 1;
+        };
+    FutureTask<Integer> attempt =
+        new FutureTask<>(
+            () ->
+                kind.equals("inTransaction")
+                    ? transactions.inTransaction(withdraw)
+                    : transactions.step(
+                        effect("shop/locked/1/" + kind, kind.equals("retry")),
+                        Integer.class,
+                        withdraw));
+    try (Connection lockHolder = pool.getConnection()) {
+      lockHolder.setAutoCommit(false);
+      withdraw.run(lockHolder);
+      Thread thread = Thread.startVirtualThread(attempt);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> database.number(runningUpdatesQuery()) == 1);
+
+      thread.interrupt();
+
+      assertThatThrownBy(attempt::get).hasCauseInstanceOf(TransactionFailedException.class);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> database.number(runningUpdatesQuery()) == 0);
+      lockHolder.commit();
+    }
+    assertThat(database.number("SELECT cents FROM accounts WHERE name = 'ann'")).isEqualTo(999);
   }
 }

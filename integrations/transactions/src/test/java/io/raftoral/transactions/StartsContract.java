@@ -1,5 +1,6 @@
 package io.raftoral.transactions;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -14,6 +15,7 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LimitExceededException;
+import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
@@ -28,14 +30,18 @@ import io.raftoral.workflow.access.AccessRole;
 import io.raftoral.workflow.access.Caller;
 import io.raftoral.workflow.access.Permission;
 import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.payload.Payloads;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -81,6 +87,24 @@ abstract class StartsContract {
               String.class,
               String.class,
               (context, text) -> text + context.receive("word", String.class))
+          .withEdition(2);
+
+  /** Returns the numbers that it has received before a negative one. */
+  private static final WorkflowType<String, String> COLLECT =
+      WorkflowType.of(
+              "collect",
+              1,
+              String.class,
+              String.class,
+              (context, _) -> {
+                List<Integer> numbers = new ArrayList<>();
+                for (int next = context.receive("number", Integer.class);
+                    next >= 0;
+                    next = context.receive("number", Integer.class)) {
+                  numbers.add(next);
+                }
+                return numbers.toString();
+              })
           .withEdition(2);
 
   /** The instance that the workflows' steps use. */
@@ -131,6 +155,7 @@ abstract class StartsContract {
             .electionTimeout(Duration.ofMillis(100))
             .register(Checkout.class)
             .register(DOUBLE)
+            .register(COLLECT)
             .register(AWAITS_SIGNAL)
             .register(threeStepWorkflow)
             .start();
@@ -484,5 +509,153 @@ abstract class StartsContract {
                 "SELECT count(*) FROM raftoral_steps WHERE operation_key LIKE '%/open/%'"))
         .isEqualTo(3);
     client.handle("open").signal("end", "now");
+  }
+
+  private static StartOptions signal(int number) {
+    return StartOptions.DEFAULT.withSignal("number", number);
+  }
+
+  private void enqueue(String id, List<StartOptions> starts) {
+    transactions.inTransaction(
+        _ -> {
+          starts.forEach(each -> transactions.with(each).start(COLLECT, id, ""));
+          return true;
+        });
+  }
+
+  private String dispatchAndCollect(String id) {
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      awaitAllSent();
+    }
+    client.handle(id).signal("number", -1);
+    return client.handle(id, String.class).result();
+  }
+
+  @Test
+  void signalsOfOneMillisecondKeepTheirOrderAcrossBatches() {
+    List<Integer> numbers = IntStream.range(0, 45).boxed().toList();
+    enqueue("ordered", numbers.stream().map(StartsContract::signal).toList());
+    // PostgreSQL moves an updated row, as it may put a new one in the space of a deleted one.
+    database.execute(
+        "UPDATE raftoral_starts SET created_ms = 1, due_ms = 1 WHERE options LIKE '%3%'",
+        "UPDATE raftoral_starts SET created_ms = 1, due_ms = 1 WHERE due_ms > 1");
+
+    assertThat(dispatchAndCollect("ordered")).isEqualTo(numbers.toString());
+  }
+
+  @Test
+  void postponedSignalsOfAWorkflowAreRetriedTogether() {
+    enqueue("postponed", List.of(signal(1).withQueue("absent")));
+    database.execute("UPDATE raftoral_starts SET created_ms = created_ms - 100000");
+    enqueue("postponed", List.of(signal(2).withQueue("absent")));
+
+    try (StartDispatcher _ = transactions.dispatch(client)) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> database.number("SELECT count(problem) FROM raftoral_starts") == 2);
+    }
+    assertThat(database.number("SELECT count(DISTINCT due_ms) FROM raftoral_starts")).isOne();
+  }
+
+  @Test
+  void aRequestIdTakesEffectOncePerWorkflow() {
+    StartOptions first = signal(1).withRequestId("payment-1");
+    StartOptions second = signal(2).withRequestId("ü".repeat(128));
+    client.start(COLLECT, "paid-a", "", second);
+    enqueue("paid-a", List.of(first, first, second));
+    enqueue("paid-b", List.of(first));
+    enqueue("paid-b", List.of(first));
+
+    assertThat(dispatchAndCollect("paid-a")).isEqualTo("[2, 1]");
+    assertThat(dispatchAndCollect("paid-b")).isEqualTo("[1]");
+  }
+
+  @Test
+  void aRequestIdThatAClientCouldNotSendIsStillAccepted() {
+    enqueue(
+        "odd-ids",
+        List.of(
+            signal(1).withRequestId(""),
+            signal(2).withRequestId(""),
+            signal(3).withRequestId("x".repeat(300))));
+
+    assertThat(dispatchAndCollect("odd-ids")).isEqualTo("[1, 2, 3]");
+  }
+
+  /** The stored options as release 0.7.0 reads them. Do not update them. */
+  record Options070(
+      @Nullable Long timeoutMs,
+      IdReuse idReuse,
+      String signal,
+      String signalJson,
+      Map<String, String> headers,
+      long delayMs,
+      @Nullable QueueEntry queue) {}
+
+  @Test
+  void aRowTakesEffectOnceIfAnOlderDispatcherTakesItAndCrashes() {
+    enqueue("mixed", List.of(signal(1), signal(2).withRequestId("payment-2")));
+    int sent = 0;
+    for (StartTable.Row row :
+        transactions.inTransaction(
+            connection -> StartTable.due(connection, StartOutbox.Filter.ALL, 20))) {
+      try {
+        Options070 stored =
+            (Options070)
+                Objects.requireNonNull(
+                    Payloads.ofRequests()
+                        .decode(
+                            "options",
+                            Options070.class,
+                            String.valueOf(row.storedOptions()).getBytes(UTF_8)));
+        client.start(
+            COLLECT,
+            "mixed",
+            "",
+            StartOptions.DEFAULT
+                .withSignalJson(stored.signal(), stored.signalJson())
+                .withRequestId(row.id()));
+        sent++;
+      } catch (PayloadException postponed) {
+        assertThat(postponed).hasMessageContaining("0.8.0");
+      }
+    }
+
+    assertThat(sent).isPositive();
+    assertThat(dispatchAndCollect("mixed")).isEqualTo("[1, 2]");
+  }
+
+  @Test
+  void theMetersOfAFailingDispatcherShowTheBacklogOrThatItIsUnknown() {
+    AtomicBoolean down = new AtomicBoolean();
+    DataSource failing =
+        new FaultySource(
+            source(),
+            () -> {
+              if (down.get()) {
+                throw new IllegalStateException("the database is down");
+              }
+            });
+    MeterRegistry registry = new SimpleMeterRegistry();
+    Callable<Double> waiting =
+        () -> registry.get("raftoral.transactions.starts.waiting").gauge().value();
+    enqueue("backlog", List.of(StartOptions.DEFAULT));
+    database.execute("ALTER TABLE raftoral_sent_starts RENAME COLUMN run_number TO broken");
+    try (StartDispatcher dispatcher = Transactions.of(failing).dispatch(client)) {
+      new StartMetrics(dispatcher).bindTo(registry);
+      await().atMost(Duration.ofMinutes(1)).until(waiting, count -> count == 1);
+
+      down.set(true);
+      await().atMost(Duration.ofMinutes(1)).until(waiting, count -> count.isNaN());
+      Duration oldest = dispatcher.counts().oldest();
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> dispatcher.counts().oldest().compareTo(oldest) > 0);
+
+      down.set(false);
+      await().atMost(Duration.ofMinutes(1)).until(waiting, count -> count == 1);
+    } finally {
+      database.execute("ALTER TABLE raftoral_sent_starts RENAME COLUMN broken TO run_number");
+    }
   }
 }

@@ -102,6 +102,35 @@ public final class DatabaseServer implements AutoCloseable {
                   "--port=" + port,
                   "--bind-address=127.0.0.1",
                   "--socket=" + directory + "/socket",
+                  "--innodb-lock-wait-timeout=3600",
+                  "--max-connections=200"));
+        });
+  }
+
+  /** MySQL, from the directory in {@code RAFTORAL_MYSQL}: Debian's {@code mysqld} is MariaDB. */
+  public static DatabaseServer mySql() {
+    String home = System.getenv("RAFTORAL_MYSQL");
+    if (home == null) {
+      return abort("MySQL is not installed: set RAFTORAL_MYSQL to its directory");
+    }
+    String program = home + "/bin/mysqld";
+    return create(
+        (directory, port) -> {
+          String data = "--datadir=" + directory + "/data";
+          run(directory, program, "--no-defaults", "--initialize-insecure", data);
+          return new DatabaseServer(
+              directory,
+              "jdbc:mariadb://127.0.0.1:" + port + "/shop?createDatabaseIfNotExist=true",
+              "root",
+              List.of(
+                  program,
+                  "--no-defaults",
+                  data,
+                  "--port=" + port,
+                  "--bind-address=127.0.0.1",
+                  "--socket=" + directory + "/socket",
+                  "--mysqlx=OFF",
+                  "--innodb-lock-wait-timeout=3600",
                   "--max-connections=200"));
         });
   }

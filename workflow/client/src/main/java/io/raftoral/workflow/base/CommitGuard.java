@@ -43,4 +43,10 @@ public interface CommitGuard {
   default String lastRequestId() {
     return "";
   }
+
+  /**
+   * Reports that this build cannot read the result that an earlier attempt has committed. When the
+   * side effect returns, the run blocks instead of recording its outcome.
+   */
+  default void reportUnreadableResult(String reason) {}
 }

@@ -1,0 +1,22 @@
+package io.raftoral.transactions;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.raftoral.transport.testing.DatabaseServer;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterAll;
+
+class MySqlRestoreIT extends RestoreContract {
+  private final DatabaseServer server = DatabaseServer.mySql();
+  private final HikariDataSource pool = Pools.of(server, 5);
+
+  @Override
+  DataSource source() {
+    return pool;
+  }
+
+  @AfterAll
+  void stopServer() {
+    pool.close();
+    server.close();
+  }
+}
