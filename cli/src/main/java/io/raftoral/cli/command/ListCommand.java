@@ -42,7 +42,10 @@ final class ListCommand implements Callable<Integer> {
 
   private final Screen screen;
 
-  /** The state of the search index at the last page; null if the filter needed no index. */
+  /**
+   * The state of the search index at the first incomplete page, or else the last; null if the
+   * filter needed no index.
+   */
   private RunMatches.@Nullable IndexState index;
 
   @Mixin private final ConnectionOptions client;
@@ -242,7 +245,9 @@ final class ListCommand implements Callable<Integer> {
                 .withEnded(
                     Times.optional("--ended-since", endedSince),
                     Times.optional("--ended-until", endedUntil)));
-    index = matches.index();
+    if (index == null || index.complete()) {
+      index = matches.index();
+    }
     return new RunPage(
         matches.matches().stream().map(RunMatches.Match::run).toList(), matches.nextPageToken());
   }

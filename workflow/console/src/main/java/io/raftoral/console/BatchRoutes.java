@@ -13,6 +13,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunMatches;
 import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.access.Permission;
 import io.raftoral.workflow.wire.FormatFeature;
@@ -25,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,6 +118,7 @@ final class BatchRoutes {
         batches.begin(
             key,
             () -> {
+              requirePreviewOfEmptyCondition(task, start);
               Targets targets = targets(start, asOf);
               // A retry applies to any run, and older members support neither queues nor run
               // numbers.
@@ -190,12 +194,6 @@ final class BatchRoutes {
       @Nullable Map<String, Long> runs,
       Map<String, RunSummary> found,
       int leftOut) {
-    static Targets of(Map<String, RunSummary> found, int leftOut) {
-      Map<String, Long> runs = new HashMap<>();
-      found.forEach((workflow, run) -> runs.put(workflow, run.run()));
-      return new Targets(List.copyOf(found.keySet()), runs, found, leftOut);
-    }
-
     @Nullable List<Long> runsOf(List<String> ordered) {
       Map<String, Long> runNumbers = runs;
       return runNumbers == null
@@ -228,39 +226,96 @@ final class BatchRoutes {
     if (start.ids() != null) {
       return targetsByIds(start.ids(), start.runs());
     }
-    RunSearch search =
-        Objects.requireNonNull(start.filter())
-            .search(RunFilter.MAX_PAGE_SIZE)
-            .withOrder(RunSearch.Order.OLDEST);
-    Instant before = search.filter().startedBefore();
-    search =
-        search.withFilter(
-            search
-                .filter()
-                .withStarted(
-                    search.filter().startedFrom(),
-                    before == null || asOf.isBefore(before) ? asOf : before));
+    Filters filter = Objects.requireNonNull(start.filter());
     Map<String, RunSummary> found = new LinkedHashMap<>();
+    Map<String, Long> runs = new HashMap<>();
     Set<String> supersededIds = new HashSet<>();
+    forEachMatch(
+        startedBefore(filter, asOf),
+        RunRoutes::requireComplete,
+        run -> {
+          if (run.successor() == 0) {
+            found.put(run.workflowId(), run);
+            runs.put(run.workflowId(), run.run());
+            checkSize(runs);
+          } else {
+            // This run was superseded, and its successor may be healthy.
+            supersededIds.add(run.workflowId());
+          }
+        });
+    if (filter.outlastsContinuation()) {
+      // These runs were open at the preview, and remain the targets: the cluster follows a
+      // continue-as-new, and refuses the action after a restart.
+      forEachMatch(
+          startedBefore(filter.withNewest(false), asOf)
+              .withStatuses(Set.of(RunStatus.CONTINUED_AS_NEW))
+              .withEnded(asOf, null),
+          RunRoutes::requireIndexBuilt,
+          run -> {
+            supersededIds.add(run.workflowId());
+            runs.putIfAbsent(run.workflowId(), run.run());
+            checkSize(runs);
+          });
+    }
+    if (runs.size() > found.size()) {
+      // The successor must match too.
+      forEachMatch(
+          oldestFirst(filter.withNewest(true)),
+          RunRoutes::requireIndexBuilt,
+          run -> {
+            if (runs.containsKey(run.workflowId())) {
+              found.putIfAbsent(run.workflowId(), run);
+            }
+          });
+    }
+    supersededIds.removeAll(found.keySet());
+    return new Targets(List.copyOf(found.keySet()), runs, found, supersededIds.size());
+  }
+
+  private static void checkSize(Map<String, Long> runs) {
+    if (runs.size() > MAX_RUNS) {
+      throw ProblemException.badRequest(
+          "more than " + MAX_RUNS + " runs match; narrow the filter, and use several batches");
+    }
+  }
+
+  private static RunSearch oldestFirst(Filters filter) {
+    return filter.search(RunFilter.MAX_PAGE_SIZE).withOrder(RunSearch.Order.OLDEST);
+  }
+
+  private static RunSearch startedBefore(Filters filter, Instant asOf) {
+    RunSearch search = oldestFirst(filter);
+    Instant before = filter.startedBefore();
+    return search.withFilter(
+        search
+            .filter()
+            .withStarted(
+                filter.startedFrom(), before == null || asOf.isBefore(before) ? asOf : before));
+  }
+
+  private void forEachMatch(
+      RunSearch search, BiConsumer<RunSearch, RunMatches> check, Consumer<RunSummary> action) {
     for (RunMatches page = client.search(search); ; page = client.search(search.after(page))) {
-      RunRoutes.requireNoneOmitted(page);
-      for (RunMatches.Match match : page.matches()) {
-        RunSummary run = match.run();
-        if (run.successor() == 0) {
-          found.put(run.workflowId(), run);
-        } else {
-          // This run was superseded, and its successor may be healthy.
-          supersededIds.add(run.workflowId());
-        }
-      }
-      if (found.size() > MAX_RUNS) {
-        throw ProblemException.badRequest(
-            "more than " + MAX_RUNS + " runs match; narrow the filter, and use several batches");
-      }
+      check.accept(search, page);
+      page.matches().forEach(match -> action.accept(match.run()));
       if (page.nextPageToken().isEmpty()) {
-        supersededIds.removeAll(found.keySet());
-        return Targets.of(found, supersededIds.size());
+        return;
       }
+    }
+  }
+
+  /** An empty string usually comes from a script's unset variable. */
+  private static void requirePreviewOfEmptyCondition(BatchTask task, Start start) {
+    boolean isDestructive =
+        task.ends()
+            || task.action() == BatchAction.RESTART
+            || task.action() == BatchAction.FAIL_STEP;
+    String empty = start.filter() == null ? null : start.filter().emptyCondition();
+    if (isDestructive && empty != null && start.asOf() == null) {
+      throw ProblemException.badRequest(
+          "nothing was done: \"filter."
+              + empty
+              + "\" is empty, which may select every run. Give it a value, omit it, or send the \"asOf\" of a dry run");
     }
   }
 
@@ -269,7 +324,7 @@ final class BatchRoutes {
     if (start.ids() == null) {
       String list =
           Objects.requireNonNull(start.filter())
-              .withNewest()
+              .withNewest(true)
               .options(Shell.command("workflow list"))
               .about();
       // Approximates the batch's order with the data in a listing.

@@ -148,8 +148,29 @@ record Filters(
         .withParent(Objects.requireNonNullElse(parent, ""));
   }
 
-  /** Returns a copy that matches only the latest run of each workflow. */
-  Filters withNewest() {
+  /** Returns the name of a condition that is an empty string, or null. */
+  @Nullable String emptyCondition() {
+    return "".equals(idPrefix)
+        ? "idPrefix"
+        : "".equals(text)
+            ? "text"
+            : "".equals(failure)
+                ? "failure"
+                : "".equals(parent) ? "parent" : "".equals(type) ? "type" : null;
+  }
+
+  /** Whether this matches open runs, by conditions that can be checked after they have ended. */
+  boolean outlastsContinuation() {
+    return (status == null || status.isEmpty() || status.contains(RunStatus.RUNNING))
+        && endedFrom == null
+        && endedBefore == null
+        && stuckSeconds == null
+        && changed == null
+        && unchanged == null;
+  }
+
+  /** Returns a copy that matches only the latest run of each workflow, or all of its runs. */
+  Filters withNewest(boolean onlyNewest) {
     return new Filters(
         type,
         status,
@@ -163,7 +184,7 @@ record Filters(
         parent,
         stuckSeconds,
         diverged,
-        true,
+        onlyNewest,
         where,
         release,
         changed,

@@ -133,7 +133,7 @@ final class RunRoutes {
       String type,
       byte[] head,
       Function<RunMatches.Match, byte[]> line) {
-    requireNoneOmitted(first);
+    requireComplete(search, first);
     return new HttpAnswer(
         200,
         Map.of("Content-Type", type),
@@ -141,6 +141,8 @@ final class RunRoutes {
             sink -> {
               sink.write(head);
               for (RunMatches next = first; ; next = client.search(search.after(next))) {
+                // Another node may serve this page.
+                requireComplete(search, next);
                 for (RunMatches.Match match : next.matches()) {
                   sink.write(line.apply(match));
                 }
@@ -152,7 +154,8 @@ final class RunRoutes {
   }
 
   /** Rejects an export or a batch that would silently leave out matching runs. */
-  static void requireNoneOmitted(RunMatches page) {
+  static void requireComplete(RunSearch search, RunMatches page) {
+    requireIndexBuilt(search, page);
     if (page.index().omitted() > 0) {
       throw ProblemException.badRequest(
           "the search index omits "
@@ -160,6 +163,16 @@ final class RunRoutes {
               + " older runs that may match; set startedFrom to "
               + page.index().completeSince()
               + " or later, or raise the node's maxIndexBytes");
+    }
+  }
+
+  static void requireIndexBuilt(RunSearch search, RunMatches page) {
+    // A search by due time does not use the index.
+    if (search.dueBefore() == null && !RunsView.IndexView.of(page.index()).ready()) {
+      throw new ProblemException(
+          503,
+          "UNAVAILABLE",
+          "the search index is still being built and may miss matching runs; try again shortly");
     }
   }
 

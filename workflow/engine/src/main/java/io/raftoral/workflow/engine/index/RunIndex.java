@@ -793,6 +793,8 @@ public final class RunIndex {
       MatchLoader loader,
       boolean loaderFilters,
       BooleanSupplier isFull) {
+    // A build that ends during the scan does not make this page complete.
+    IndexState before = state(search);
     int pageSize = search.filter().pageSize();
     RunScan.Cursor cursor = RunScan.Cursor.parse(search.filter().pageToken(), search.order());
     List<Match> found = new ArrayList<>();
@@ -836,7 +838,7 @@ public final class RunIndex {
         more && cursor != null ? cursor.token() : "",
         total,
         examined,
-        state(search),
+        before.complete() ? state(search) : before,
         failures,
         groups);
   }

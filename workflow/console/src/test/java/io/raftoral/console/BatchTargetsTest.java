@@ -1,0 +1,208 @@
+package io.raftoral.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RunMatches;
+import io.raftoral.workflow.RunSearch;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowType;
+import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.Predicate;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
+
+/** A batch or an export covers the runs that its caller meant, or reports that it does not. */
+class BatchTargetsTest {
+  private static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  /** Continues as new with the stage in each signal. */
+  private static final WorkflowType<String, String> ORDER =
+      WorkflowType.<String, String>of(
+              "order",
+              1,
+              String.class,
+              String.class,
+              (context, stage) -> {
+                context.replicated("stage", String.class, "").set(stage);
+                return context.continueAsNew(context.receive("next", String.class));
+              })
+          .withEdition(2);
+
+  private static TestConsole console;
+
+  private final String prefix = UUID.randomUUID() + "-";
+
+  @BeforeAll
+  static void open(@TempDir Path directory) {
+    console = TestConsole.open(directory, List.of(ORDER));
+    await().atMost(PATIENCE).until(() -> console.client().search(RunSearch.ALL).index().complete());
+  }
+
+  @AfterAll
+  static void close() {
+    console.close();
+  }
+
+  /** Waits for a later run than {@code previous} to set its stage. */
+  private void awaitRun(String name, long previous) {
+    await()
+        .pollInterval(Duration.ofMillis(5))
+        .atMost(PATIENCE)
+        .until(
+            () -> console.client().describe(prefix + name),
+            run ->
+                run.summary().run() > previous
+                    && run.variables().containsValue(run.input())
+                    && run.summary().startedAt().plusMillis(1).isBefore(Instant.now()));
+  }
+
+  private void start(String name) {
+    console.client().start(ORDER, prefix + name, "open");
+    awaitRun(name, 0);
+  }
+
+  private void advance(String name, String stage) {
+    long previous = console.client().describe(prefix + name).summary().run();
+    console.client().handle(prefix + name).signal("next", stage);
+    awaitRun(name, previous);
+  }
+
+  private RunStatus status(String name) {
+    return console.client().describe(prefix + name).summary().status();
+  }
+
+  private static JsonNode execute(String body) {
+    TestConsole.Reply started = console.post("/batches", body);
+    assertThat(started.status()).as(started.body()).isEqualTo(202);
+    String path = "/batches/" + started.json().get("batch").asString();
+    return await()
+        .atMost(PATIENCE)
+        .until(
+            () -> console.get(path).json(),
+            batch -> batch.get("state").asString().equals("FINISHED"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"\"status\": [\"RUNNING\"]", "\"newest\": true", "\"type\": \"order\""})
+  void aBatchAccountsForEveryWorkflowOfItsPreview(String condition) {
+    List.of("same", "continued", "paid", "restarted").forEach(this::start);
+    String fields =
+        "\"action\": \"TERMINATE\", \"filter\": {\"idPrefix\": \"%s\", \"where\": [\"stage=open\"], %s}"
+            .formatted(prefix, condition);
+    JsonNode preview = console.post("/batches?dryRun=true", "{" + fields + "}").json();
+    assertThat(preview.get("total").asInt()).isEqualTo(4);
+    Instant asOf = Instant.parse(preview.get("asOf").asString());
+    await().until(() -> Instant.now().isAfter(asOf.plusMillis(1)));
+    advance("continued", "open");
+    advance("continued", "open");
+    advance("paid", "paid");
+    console.client().restart(prefix + "restarted", 0);
+    awaitRun("restarted", 0);
+    start("late");
+    advance("late", "open");
+
+    JsonNode batch = execute("{" + fields + ", \"asOf\": \"" + asOf + "\"}");
+
+    assertThat(List.of("same", "continued")).map(this::status).containsOnly(RunStatus.TERMINATED);
+    assertThat(List.of("paid", "restarted", "late"))
+        .map(this::status)
+        .containsOnly(RunStatus.RUNNING);
+    assertThat(List.of("done", "refused", "leftOut"))
+        .map(count -> batch.get(count).asInt())
+        .containsExactly(2, 1, 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"idPrefix", "text", "failure", "parent"})
+  void anEmptyConditionEndsRunsOnlyAfterAPreview(String field) {
+    start("a");
+    String filter = "\"filter\": {\"" + field + "\": \"\"}";
+    for (String action : List.of("TERMINATE", "CANCEL", "RESTART", "FAIL_STEP")) {
+      TestConsole.Reply refused =
+          console.post(
+              "/batches", "{\"action\": \"" + action + "\", \"step\": \"s\", " + filter + "}");
+      assertThat(refused.status()).isEqualTo(400);
+      assertThat(refused.body()).contains("filter." + field);
+    }
+    assertThat(status("a")).isEqualTo(RunStatus.RUNNING);
+    assertThat(console.get("/runs?" + field + "=").body()).contains(prefix);
+
+    String fields = "\"action\": \"TERMINATE\", " + filter;
+    JsonNode preview = console.post("/batches?dryRun=true", "{" + fields + "}").json();
+    execute("{" + fields + ", \"asOf\": " + preview.get("asOf") + "}");
+    assertThat(status("a")).isEqualTo(RunStatus.TERMINATED);
+  }
+
+  /** Generated clients send null or an empty list for a field that is not set. */
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", "{\"idPrefix\": null, \"status\": [], \"where\": []}"})
+  void omittedConditionsMatchEveryRunWithoutAPreview(String filter) {
+    start("a");
+    execute("{\"action\": \"TERMINATE\", \"filter\": " + filter + "}");
+    assertThat(status("a")).isEqualTo(RunStatus.TERMINATED);
+  }
+
+  /** Returns a client that answers some searches as a node does that has just restarted. */
+  private static RaftoralClient buildingItsIndex(Predicate<RunSearch> affected) {
+    return (RaftoralClient)
+        Proxy.newProxyInstance(
+            RaftoralClient.class.getClassLoader(),
+            new Class<?>[] {RaftoralClient.class},
+            (proxy, method, arguments) -> {
+              if (method.getName().equals("search") && affected.test((RunSearch) arguments[0])) {
+                return new RunMatches(List.of(), "", 0, 0, new RunMatches.IndexState(false, 0));
+              }
+              try {
+                return method.getName().equals("strict")
+                    ? proxy
+                    : method.invoke(console.client(), arguments);
+              } catch (InvocationTargetException thrown) {
+                throw thrown.getCause();
+              }
+            });
+  }
+
+  @Test
+  void batchesAndExportsAreRefusedWhileTheIndexIsBuilt() {
+    TestConsole restarted = TestConsole.beside(console.node, buildingItsIndex(_ -> true));
+    try (var _ = restarted.console) {
+      String batch = "{\"action\": \"TERMINATE\", \"filter\": {}}";
+      assertThat(
+              List.of(
+                  restarted.post("/batches", batch),
+                  restarted.post("/batches?dryRun=true", batch),
+                  restarted.get("/runs", "Accept", "text/csv"),
+                  restarted.get("/runs", "Accept", "application/x-ndjson")))
+          .extracting(TestConsole.Reply::status)
+          .containsOnly(503);
+      assertThat(restarted.get("/runs").json().at("/index/ready").asBoolean()).isFalse();
+    }
+  }
+
+  @Test
+  void anExportIsAbortedIfALaterPageComesFromAnIncompleteIndex() {
+    List.of("a", "b").forEach(this::start);
+    TestConsole restarted =
+        TestConsole.beside(
+            console.node, buildingItsIndex(search -> !search.filter().pageToken().isEmpty()));
+    try (var _ = restarted.console) {
+      assertThatThrownBy(() -> restarted.get("/runs?limit=1", "Accept", "text/csv"))
+          .isInstanceOf(UncheckedIOException.class);
+    }
+  }
+}
