@@ -116,7 +116,11 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
       }
       warning = schedules.backfillWarning(id, first).orElse("");
       schedules.backfill(id, first, end);
-      return "is backfilling from " + Times.seconds(first) + " until " + Times.seconds(end);
+      Instant now = Instant.now();
+      return "is backfilling from "
+          + Times.seconds(first)
+          + " until "
+          + Times.seconds(end.isAfter(now) ? now : end);
     }
   }
 

@@ -14,6 +14,7 @@ import io.raftoral.workflow.ScheduleDescription;
 import io.raftoral.workflow.ScheduleOptions;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.Schedules;
+import io.raftoral.workflow.client.ProtocolSchedules;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -46,25 +47,34 @@ final class ScheduleRoutes {
             .withMethod("PUT")
             .with("replace")
             .with("revision"),
-        change("", "delete", (schedules, id) -> schedules.delete(id)).withMethod("DELETE"),
-        change("/pause", "pause", (schedules, id) -> schedules.pause(id)),
-        change("/resume", "resume", (schedules, id) -> schedules.resume(id)),
-        change("/trigger", "trigger", (schedules, id) -> schedules.trigger(id)),
+        change("", "delete", (call, id) -> schedules(call).delete(id)).withMethod("DELETE"),
+        change("/pause", "pause", (call, id) -> schedules(call).pause(id)),
+        change("/resume", "resume", (call, id) -> schedules(call).resume(id)),
+        change("/trigger", "trigger", this::trigger),
         Route.post("/schedules/{schedule}/backfill", this::backfill).with("revision"));
   }
 
-  private Route change(String path, String subcommand, BiConsumer<Schedules, String> change) {
+  private Route change(String path, String subcommand, BiConsumer<Call, String> change) {
     return Route.post(
             "/schedules/{schedule}" + path,
             call -> {
               String id = call.path("schedule");
               if (!call.dryRun()) {
-                change.accept(schedules(call), id);
+                change.accept(call, id);
               }
               return Json.ok(
                   new DoneView(!call.dryRun(), shell("schedule " + subcommand, call).about(id)));
             })
         .with("revision");
+  }
+
+  private void trigger(Call call, String id) {
+    Schedules schedules = schedules(call);
+    if (schedules instanceof ProtocolSchedules cluster) {
+      cluster.trigger(id, call.idempotencyKey());
+    } else {
+      schedules.trigger(id);
+    }
   }
 
   /** Returns the schedule API, conditional on the caller's expected revision if there is one. */
@@ -192,7 +202,8 @@ final class ScheduleRoutes {
   private static List<Instant> times(ScheduleTiming timing, Instant from, Instant before) {
     List<Instant> times = new ArrayList<>();
     Instant next = timing.next(from.minusMillis(1));
-    while (next != null && next.isBefore(before)) {
+    Instant now = Instant.now();
+    while (next != null && next.isBefore(before) && !next.isAfter(now)) {
       if (times.size() == MAX_BACKFILL) {
         throw ProblemException.badRequest(
             "there are more than " + MAX_BACKFILL + " times in this range: choose a shorter one");

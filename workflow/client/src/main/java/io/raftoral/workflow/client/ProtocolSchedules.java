@@ -27,7 +27,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Implements {@link Schedules} over the client protocol. */
-final class ProtocolSchedules implements Schedules {
+public final class ProtocolSchedules implements Schedules {
   private final Function<Request, Answer> sender;
   private final Payloads payloads;
 
@@ -152,8 +152,14 @@ final class ProtocolSchedules implements Schedules {
 
   @Override
   public void trigger(String id) {
+    trigger(id, ProtocolClient.requestId());
+  }
+
+  /** Triggers a schedule once per request ID. */
+  public void trigger(String id, String requestId) {
     long nowMs = System.currentTimeMillis();
-    change(id, Kind.TRIGGER, nowMs, nowMs);
+    sendCommand(
+        new Request.ChangeSchedule(id, Kind.TRIGGER, nowMs, nowMs, requestId, expectedRevision));
   }
 
   @Override

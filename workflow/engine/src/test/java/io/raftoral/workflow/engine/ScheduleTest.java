@@ -674,4 +674,26 @@ class ScheduleTest {
     cluster.advance(2_000);
     assertThat(runs(cluster)).hasSize(1);
   }
+
+  @Test
+  void aBackfillLeavesFutureDueTimesToTheSchedule() {
+    TestCluster cluster = cluster(1);
+    create(cluster, everyMinute(OverlapPolicy.ALLOW, 1));
+    long nowMs = cluster.runtime.nowMs();
+    change(cluster, "s", ChangeSchedule.Kind.BACKFILL, nowMs - 2 * MINUTE, nowMs + 5 * MINUTE);
+    assertThat(runs(cluster)).hasSize(2);
+    assertThat(
+            refusalCode(
+                () ->
+                    change(
+                        cluster,
+                        "s",
+                        ChangeSchedule.Kind.BACKFILL,
+                        nowMs + MINUTE,
+                        nowMs + 5 * MINUTE)))
+        .isEqualTo(RefusedException.Code.BAD_REQUEST);
+
+    cluster.advance(2 * MINUTE);
+    assertThat(runs(cluster)).hasSize(4);
+  }
 }

@@ -493,7 +493,7 @@ final class Commands {
    * Whether the applier is certain to replace {@code existing} with a new run. A child is kept
    * while its parent may await it.
    */
-  private boolean replacesFinishedRun(Request.StartAgain startRequest, RunInfo existing) {
+  boolean replacesFinishedRun(Request.StartAgain startRequest, RunInfo existing) {
     if (startRequest.reuse() == IdReuse.NEVER) {
       return false;
     }
@@ -983,9 +983,23 @@ final class Commands {
               change,
               nowMs,
               Timings.between(
-                  requireSchedule(change).timing(), change.fromMs(), change.toMs(), MAX_BACKFILL));
+                  requireSchedule(change).timing(),
+                  change.fromMs(),
+                  backfillEndMs(change, nowMs),
+                  MAX_BACKFILL));
       case TRIGGER -> backfill(change, nowMs, List.of(change.fromMs()));
     };
+  }
+
+  /** A run for a future due time would start now, and none would start when that time comes. */
+  private static long backfillEndMs(ChangeSchedule change, long nowMs) {
+    if (change.fromMs() > nowMs) {
+      throw RequestErrors.badRequest(
+          "schedule \""
+              + change.id()
+              + "\" started no run: a backfill covers only past due times; trigger the schedule to start a run now");
+    }
+    return Math.min(change.toMs(), nowMs + 1);
   }
 
   private static Command scheduleAction(
