@@ -14,6 +14,7 @@ import io.raftoral.workflow.HostPort;
 import io.raftoral.workflow.ImpairedNode;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.Names;
+import io.raftoral.workflow.NodeStoppedException;
 import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.PayloadStore;
 import io.raftoral.workflow.Queues;
@@ -422,7 +423,27 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
 
   private String awaitUpdate(Request.Signal update, Deadline deadline) {
     String id = update.workflowId();
-    return switch (requester.ask(new Request.AwaitUpdate(id, update.requestId()), deadline)) {
+    Answer answer;
+    try {
+      answer = requester.ask(new Request.AwaitUpdate(id, update.requestId()), deadline);
+    } catch (NodeStoppedException | RefusedException failed) {
+      if (failed instanceof RefusedException refused && !refused.retryable()) {
+        throw refused;
+      }
+      // Only the wait has failed. A refusal would invite a retry under a new request ID.
+      throw new RequestOutcomeUnknownException(
+          "update \""
+              + update.name()
+              + "\" of workflow \""
+              + id
+              + "\" was accepted, but its result is unknown ("
+              + failed.getMessage()
+              + "); repeat it with the request id "
+              + update.requestId()
+              + " to wait again",
+          failed);
+    }
+    return switch (answer) {
       case Answer.Answered answered -> new String(answered.json(), StandardCharsets.UTF_8);
       case Answer.Failed failed ->
           throw failed.explain(
