@@ -3,7 +3,11 @@ package com.example.shop
 import io.raftoral.simulation.junit.SimulatedCluster
 import io.raftoral.workflow.ConfigurationException
 import io.raftoral.workflow.Raftoral
+import io.raftoral.workflow.Workflow
 import io.raftoral.workflow.annotation.DistributedWorkflow
+import io.raftoral.workflow.annotation.Query
+import io.raftoral.workflow.annotation.Replicated
+import io.raftoral.workflow.annotation.Signal
 import org.junit.jupiter.api.Assertions.assertEquals
 import org.junit.jupiter.api.Assertions.assertThrows
 import org.junit.jupiter.api.Assertions.assertTrue
@@ -41,7 +45,35 @@ class EchoLogin {
   fun run(login: Login): Login = login
 }
 
+@JvmInline value class Cents(val amount: Long)
+
+@DistributedWorkflow(edition = 2)
+class Reprice {
+  @Replicated private var price = 0L
+
+  fun run(sku: Sku): Sku {
+    Workflow.await { price > 0 }
+    return Sku("${sku.code} at $price")
+  }
+
+  @Signal fun offer(cents: Cents) {
+    price = cents.amount
+  }
+
+  @Query fun price(): Cents = Cents(price)
+}
+
 class ValuesTest {
+  @Test
+  fun `value classes are arguments and results`() {
+    SimulatedCluster.of(1).register(Reprice::class.java).build().open().use {
+      val run = it.client().start(Reprice::run, "a", Sku("tea"))
+      run.signal(Reprice::offer, Cents(70))
+      assertEquals(Sku("tea at 70"), run.result())
+      assertEquals(Cents(70), run.query(Reprice::price))
+    }
+  }
+
   @Test
   fun `properties outside the constructor round-trip`() {
     val basket = Basket(Line(Sku("tea"), true, 2 to 3), Outcome.Expired)

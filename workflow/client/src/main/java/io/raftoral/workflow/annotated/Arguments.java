@@ -86,13 +86,32 @@ final class Arguments {
   }
 
   /** Packs arguments into an input of type {@link #inputType}. */
-  @Nullable Object encode(@Nullable Object... arguments) {
+  @Nullable Object encode(@Nullable Object... given) {
+    // Kotlin appends a hash to the name of a method that takes the underlying value of a value
+    // class.
+    @Nullable Object[] arguments = method.getName().contains("-") ? unboxed(given) : given;
     check(arguments);
     return switch (types.length) {
       case 0 -> null;
       case 1 -> arguments[0];
       default -> arguments;
     };
+  }
+
+  private @Nullable Object[] unboxed(@Nullable Object[] given) {
+    Class<?>[] parameters = method.getParameterTypes();
+    @Nullable Object[] arguments = Arrays.copyOf(given, given.length, Object[].class);
+    for (int i = 0; i < Math.min(given.length, parameters.length); i++) {
+      Object value = given[i];
+      if (value != null && !boxed(parameters[i]).isInstance(value)) {
+        for (Method each : value.getClass().getDeclaredMethods()) {
+          if (each.getName().equals(Wrappers.KOTLIN_UNBOX) && each.trySetAccessible()) {
+            arguments[i] = Invocation.callQuietly(() -> each.invoke(value));
+          }
+        }
+      }
+    }
+    return arguments;
   }
 
   /** Unpacks an input into the method's arguments. */

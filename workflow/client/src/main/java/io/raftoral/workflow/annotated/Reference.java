@@ -16,8 +16,11 @@ import org.jspecify.annotations.Nullable;
  * @param type the workflow class
  * @param method the target's name; for a lambda, the name of its synthetic method
  * @param descriptor its parameters and its result
+ * @param boxedResult the Kotlin value class that the caller expects, if the target returns its
+ *     underlying value
  */
-record Reference(WorkflowClass type, String method, String descriptor) {
+record Reference(
+    WorkflowClass type, String method, String descriptor, @Nullable ReturnValue boxedResult) {
 
   /**
    * Resolves a method reference.
@@ -56,13 +59,13 @@ record Reference(WorkflowClass type, String method, String descriptor) {
     String method = lambda.getImplMethodName();
     String descriptor = withOriginalNames(lambda.getImplMethodSignature());
     if (lambda.getImplMethodKind() == MethodHandleInfo.REF_invokeStatic) {
-      Wrappers.Call call =
+      Wrappers.Forwarding wrapper =
           Wrappers.wrapped(loader, withOriginalNames(lambda.getImplClass()), method, descriptor);
-      if (call != null) {
-        return new Reference(WorkflowClass.of(type), call);
+      if (wrapper != null) {
+        return ofCall(type, wrapper.call(), wrapper.resultBox());
       }
     }
-    return new Reference(WorkflowClass.of(type), method, descriptor);
+    return new Reference(WorkflowClass.of(type), method, descriptor, null);
   }
 
   /** Restores the class names that weaving at registration has changed. */
@@ -71,26 +74,44 @@ record Reference(WorkflowClass type, String method, String descriptor) {
   }
 
   /** Resolves a reference that Kotlin has compiled to a class. */
-  private static Reference ofClass(Class<?> referenceClass) throws NoSuchMethodException {
+  private static Reference ofClass(Class<?> referenceClass) throws ReflectiveOperationException {
     String name = withOriginalNames(referenceClass.getName()).replace('.', '/');
+    String resultBox = null;
+    Method target = null;
+    Wrappers.Call call = null;
     for (Method method : referenceClass.getDeclaredMethods()) {
-      if (!method.isSynthetic() && method.getParameterCount() > 0) {
-        Wrappers.Call call =
-            Wrappers.wrapped(
-                referenceClass.getClassLoader(),
-                name,
-                method.getName(),
-                withOriginalNames(WorkflowClass.descriptor(method)));
-        if (call != null) {
-          return new Reference(WorkflowClass.of(method.getParameterTypes()[0]), call);
+      Wrappers.Forwarding wrapper =
+          Wrappers.wrapped(
+              referenceClass.getClassLoader(),
+              name,
+              method.getName(),
+              withOriginalNames(WorkflowClass.descriptor(method)));
+      if (wrapper != null && method.getParameterCount() > 0) {
+        // The bridge method boxes the result.
+        resultBox = resultBox == null ? wrapper.resultBox() : resultBox;
+        if (target == null && !method.isSynthetic()) {
+          target = method;
+          call = wrapper.call();
         }
       }
     }
-    throw new NoSuchMethodException("of " + referenceClass.getName() + " that calls a workflow's");
+    if (target == null || call == null) {
+      throw new NoSuchMethodException(
+          "of " + referenceClass.getName() + " that calls a workflow's");
+    }
+    return ofCall(target.getParameterTypes()[0], call, resultBox);
   }
 
-  private Reference(WorkflowClass type, Wrappers.Call call) {
-    this(type, call.method(), call.descriptor());
+  private static Reference ofCall(Class<?> type, Wrappers.Call call, @Nullable String resultBox)
+      throws ClassNotFoundException {
+    return new Reference(
+        WorkflowClass.of(type),
+        call.method(),
+        call.descriptor(),
+        resultBox == null
+            ? null
+            : new ReturnValue(
+                Class.forName(resultBox.replace('/', '.'), false, type.getClassLoader())));
   }
 
   /** Returns the workflow class, or throws if the reference is not to its entry method. */
@@ -106,7 +127,7 @@ record Reference(WorkflowClass type, String method, String descriptor) {
               + ", not by "
               + displayName());
     }
-    return type;
+    return boxedResult == null ? type : type.returning(boxedResult);
   }
 
   /** Returns the referenced handler, which must be of the given kind. */
@@ -115,7 +136,7 @@ record Reference(WorkflowClass type, String method, String descriptor) {
       if (each.method().getName().equals(method)
           && WorkflowClass.descriptor(each.method()).equals(descriptor)
           && each.kind() == kind) {
-        return each;
+        return boxedResult == null ? each : each.returning(boxedResult);
       }
     }
     throw new ConfigurationException(

@@ -34,6 +34,10 @@ record TypedHandler(
         editionOf(type));
   }
 
+  TypedHandler returning(ReturnValue result) {
+    return new TypedHandler(kind, name, method, validator, arguments, result, edition);
+  }
+
   /** Returns the edition of a workflow class or interface. */
   static int editionOf(Class<?> type) {
     DistributedWorkflow annotation = type.getAnnotation(DistributedWorkflow.class);

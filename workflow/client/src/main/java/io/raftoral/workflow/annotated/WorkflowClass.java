@@ -57,6 +57,20 @@ final class WorkflowClass {
     handlers = shape.handlers().stream().map(each -> TypedHandler.of(type, each)).toList();
   }
 
+  private WorkflowClass(WorkflowClass original, ReturnValue returned) {
+    type = original.type;
+    shape = original.shape;
+    entry = original.entry;
+    arguments = original.arguments;
+    this.returned = returned;
+    handlers = original.handlers;
+  }
+
+  /** Returns a copy for a caller that decodes the result as another type. */
+  WorkflowClass returning(ReturnValue result) {
+    return new WorkflowClass(this, result);
+  }
+
   /**
    * Returns the metadata of a class, which is validated on first use.
    *

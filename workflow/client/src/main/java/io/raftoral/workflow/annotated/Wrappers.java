@@ -16,6 +16,11 @@ final class Wrappers {
   /** The package of Kotlin's null checks. */
   private static final String KOTLIN = "kotlin/jvm/internal/";
 
+  /** The methods that convert between a Kotlin value class and its underlying value. */
+  private static final String KOTLIN_BOX = "box-impl";
+
+  static final String KOTLIN_UNBOX = "unbox-impl";
+
   /** Marks a stack value that is not a parameter. */
   private static final int NOT_A_PARAMETER = -1;
 
@@ -24,10 +29,19 @@ final class Wrappers {
   /** A call of a method. */
   record Call(String owner, String method, String descriptor) {
     private boolean isBoxing() {
-      return owner.startsWith("java/lang/")
-          && (method.equals("valueOf") || method.endsWith("Value"));
+      return method.equals(KOTLIN_BOX)
+          || method.equals(KOTLIN_UNBOX)
+          || owner.startsWith("java/lang/")
+              && (method.equals("valueOf") || method.endsWith("Value"));
     }
   }
+
+  /**
+   * What a wrapper does.
+   *
+   * @param resultBox the internal name of the Kotlin value class in which it returns the result
+   */
+  record Forwarding(Call call, @Nullable String resultBox) {}
 
   /**
    * Returns the call to which a method forwards its parameters in order, or null if it does
@@ -35,7 +49,7 @@ final class Wrappers {
    *
    * @param className the internal name of the method's class
    */
-  static @Nullable Call wrapped(
+  static @Nullable Forwarding wrapped(
       @Nullable ClassLoader loader, String className, String method, String descriptor) {
     byte[] bytes = ClassSource.of(loader).bytes(className);
     if (bytes == null) {
@@ -51,8 +65,10 @@ final class Wrappers {
             parameters(code.isStatic(), MethodType.fromMethodDescriptorString(descriptor, loader)));
   }
 
-  private static @Nullable Call call(ClassBytes file, ByteBuffer code, List<Integer> parameters) {
+  private static @Nullable Forwarding call(
+      ClassBytes file, ByteBuffer code, List<Integer> parameters) {
     Call targetCall = null;
+    String resultBox = null;
     List<Integer> loadedSlots = new ArrayList<>();
     while (code.hasRemaining()) {
       int opcode = code.get() & 0xFF;
@@ -69,10 +85,16 @@ final class Wrappers {
           if (call.owner.startsWith(KOTLIN)) {
             loadedSlots.clear();
           } else if (!call.isBoxing()) {
+            // A bridge method also passes its receiver.
+            if (!parameters.contains(0)) {
+              loadedSlots.removeIf(slot -> slot == 0);
+            }
             if (targetCall != null || !loadedSlots.equals(parameters)) {
               return null;
             }
             targetCall = call;
+          } else if (targetCall != null && call.method.equals(KOTLIN_BOX)) {
+            resultBox = call.owner;
           }
         }
         case PASS_THROUGH -> code.position(code.position() + Instruction.operands(opcode));
@@ -81,7 +103,7 @@ final class Wrappers {
         }
       }
     }
-    return targetCall;
+    return targetCall == null ? null : new Forwarding(targetCall, resultBox);
   }
 
   /** The slots of a method's parameters. */

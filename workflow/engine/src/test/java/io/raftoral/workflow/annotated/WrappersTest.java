@@ -67,13 +67,13 @@ class WrappersTest {
   private static @Nullable String wrapped(String name) {
     for (java.lang.reflect.Method each : WrappersTest.class.getDeclaredMethods()) {
       if (each.getName().equals(name)) {
-        Wrappers.Call call =
+        Wrappers.Forwarding wrapper =
             Wrappers.wrapped(
                 WrappersTest.class.getClassLoader(),
                 WrappersTest.class.getName().replace('.', '/'),
                 name,
                 WorkflowClass.descriptor(each));
-        return call == null ? null : call.method();
+        return wrapper == null ? null : wrapper.call().method();
       }
     }
     throw new AssertionError(name);
