@@ -25,7 +25,11 @@ public final class HostLibraries {
           "io.netty:netty-bom 4.1.115.Final or newer is required"
               + found("io.netty.handler.ssl.SslHandler"));
     }
-    if (!protobufLinks()) {
+    if (protobufIsDeniedUnsafe()) {
+      problems.add(
+          "com.google.protobuf:protobuf-java needs sun.misc.Unsafe, which this JVM denies: start it with --sun-misc-unsafe-memory-access=allow, or use a recent 4.x"
+              + found("com.google.protobuf.ByteString"));
+    } else if (!protobufLinks()) {
       problems.add(
           "com.google.protobuf:protobuf-java 3.25.5 or a later 3.25, or 4.28.2 or a later 4.x, is required"
               + found("com.google.protobuf.ByteString"));
@@ -61,6 +65,17 @@ public final class HostLibraries {
       return true;
     } catch (ClassNotFoundException | LinkageError missing) {
       return false;
+    }
+  }
+
+  private static boolean protobufIsDeniedUnsafe() {
+    try {
+      Class.forName("com.google.protobuf.UnsafeUtil", true, HostLibraries.class.getClassLoader());
+      return false;
+    } catch (ClassNotFoundException | LinkageError failed) {
+      // After the first attempt, the cause only names the original exception.
+      return String.valueOf(failed.getCause())
+          .contains(UnsupportedOperationException.class.getName());
     }
   }
 

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -21,6 +23,29 @@ class HostLibrariesTest {
         .cause()
         .isInstanceOf(NoClassDefFoundError.class)
         .hasMessageContaining("io/raftoral/proto");
+  }
+
+  @Test
+  void deniedUnsafeAccessNamesTheRemedy() throws Exception {
+    Process jvm =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "--sun-misc-unsafe-memory-access=deny",
+                "-cp",
+                System.getProperty("java.class.path"),
+                PrintProblems.class.getName())
+            .redirectErrorStream(true)
+            .start();
+
+    assertThat(new String(jvm.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
+        .contains("--sun-misc-unsafe-memory-access=allow");
+    assertThat(jvm.waitFor()).isZero();
+  }
+
+  static final class PrintProblems {
+    public static void main(String[] args) {
+      System.out.println(HostLibraries.message(HostLibraries.problems()));
+    }
   }
 
   private static String problemsWithout(String prefix) throws ReflectiveOperationException {
