@@ -6,6 +6,7 @@ import org.springframework.ai.chat.client.ChatClient;
 import org.springframework.ai.chat.memory.ChatMemory;
 import org.springframework.ai.chat.model.ChatModel;
 import org.springframework.ai.tool.ToolCallbackProvider;
+import org.springframework.util.ClassUtils;
 
 /**
  * Wraps the Spring AI beans that are injected into workflow constructors. Other beans still get the
@@ -30,7 +31,7 @@ final class ChatArguments implements WorkflowArgumentCustomizer {
               DurableChat.tools(tools);
           default -> bean;
         };
-    if (!parameter.isInstance(argument)) {
+    if (!ClassUtils.isAssignableValue(parameter, argument)) {
       throw new ConfigurationException(
           "workflow class "
               + workflow.getName()

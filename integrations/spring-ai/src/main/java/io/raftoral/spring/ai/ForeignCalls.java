@@ -13,10 +13,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.springframework.ai.chat.client.observation.ChatClientObservationContext;
 import org.springframework.ai.chat.model.ChatResponse;
 import org.springframework.ai.chat.observation.ChatModelObservationContext;
@@ -38,6 +40,7 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
   private final Supplier<ModelCalls> calls;
 
   private final Set<TrackedCall> callsInFlight = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean hasWarned = new AtomicBoolean();
 
   /** A call that is counted once, by the first callback that sees its response. */
   private static final class TrackedCall {
@@ -97,6 +100,14 @@ final class ForeignCalls implements ObservationHandler<Observation.Context> {
 
   @Override
   public void onStart(Observation.Context context) {
+    if (context instanceof ChatModelObservationContext
+        && ModelCalls.areRecorded()
+        && !hasWarned.getAndSet(true)) {
+      LoggerFactory.getLogger(ForeignCalls.class)
+          .warn(
+              "Workflow \"{}\" makes a model call that is not durable, so every node and every replay repeats it. Call a model from a map, a list or another bean in a @SideEffect method, or wrap it with DurableChat.model",
+              Workflow.id());
+    }
     EffectContext effect = ModelCalls.areCountedByCaller() ? null : effect(context);
     if (effect == null) {
       return;

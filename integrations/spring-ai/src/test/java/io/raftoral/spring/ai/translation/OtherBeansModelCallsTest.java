@@ -16,6 +16,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.ai.chat.client.ChatClient;
@@ -25,6 +26,8 @@ import org.springframework.ai.rag.preretrieval.query.transformation.RewriteQuery
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.test.context.SpringBootTest;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.Bean;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
@@ -120,5 +123,16 @@ class OtherBeansModelCallsTest {
   void callsOutsideWorkflowsAreNotCounted() {
     assertThat(translator.translate("on and on")).isEqualTo("never");
     assertThat(COUNTED_ANSWERS).isEmpty();
+  }
+
+  @Test
+  @ExtendWith(OutputCaptureExtension.class)
+  void anUnwrappedModelWarnsOnlyOutsideASideEffect(CapturedOutput log) {
+    assertThat(client.start(Router::run, "inside", true).result()).isEqualTo("ouioui");
+    client.start(Writer::run, "wrapped", "client").result();
+    assertThat(log.getAll()).doesNotContain("is not durable");
+
+    assertThat(client.start(Router::run, "outside", false).result()).isEqualTo("ouioui");
+    assertThat(log.getAll()).containsOnlyOnce("is not durable").contains("Workflow \"outside\"");
   }
 }
