@@ -50,6 +50,7 @@ final class Api {
       List.of(
           "io/raftoral/server/ServerInspection",
           "io/raftoral/server/ServerReplica",
+          "io/raftoral/transactions/OutboxInspection",
           "io/raftoral/transactions/RestoreReconciler",
           "io/raftoral/workflow/AnnotatedClasses",
           "io/raftoral/workflow/ClientProvider",

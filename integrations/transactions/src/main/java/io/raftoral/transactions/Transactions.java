@@ -587,6 +587,10 @@ public final class Transactions extends WorkflowStarts {
     return new StartDispatcher(database, client, outbox);
   }
 
+  ClusterIdentity outboxCluster() {
+    return outbox.cluster();
+  }
+
   /** Returns up to 1,000 workflow starts that the cluster rejected permanently, newest first. */
   public List<FailedStart> failedStarts() {
     return query(

@@ -1,13 +1,17 @@
 package io.raftoral.spring.boot;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.raftoral.transactions.OutboxInspection;
 import io.raftoral.transactions.StartDispatcher;
 import io.raftoral.transactions.StartMetrics;
 import io.raftoral.transactions.Transactions;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.ValueCodec;
+import java.util.ArrayList;
+import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -26,7 +30,7 @@ import org.springframework.transaction.PlatformTransactionManager;
 
 /**
  * Auto-configures transactional steps and the transactional outbox for an application with a single
- * database.
+ * database, and dispatches the outboxes of its own {@link Transactions} beans.
  */
 @AutoConfiguration(
     after = RaftoralAutoConfiguration.class,
@@ -62,9 +66,7 @@ public final class RaftoralTransactionsAutoConfiguration {
             .withIsolation(properties.isolation().value());
     // Set the cluster name now: the application may write workflow starts to the outbox before the
     // dispatcher has learned that name from the cluster.
-    String configured = environment.getProperty("raftoral.cluster", "");
-    String cluster =
-        configured.isBlank() ? environment.getProperty("spring.application.name", "") : configured;
+    String cluster = clusterName(environment);
     if (!cluster.isBlank()) {
       plain = plain.withCluster(cluster);
     }
@@ -74,6 +76,13 @@ public final class RaftoralTransactionsAutoConfiguration {
       transactions.createTables();
     }
     return transactions;
+  }
+
+  private static String clusterName(Environment environment) {
+    String configured = environment.getProperty("raftoral.cluster", "");
+    return configured.isBlank()
+        ? environment.getProperty("spring.application.name", "")
+        : configured;
   }
 
   @Bean
@@ -86,13 +95,21 @@ public final class RaftoralTransactionsAutoConfiguration {
   @Bean
   @ConditionalOnBean(Transactions.class)
   Starts raftoralStarts(
-      Transactions transactions, RaftoralClient client, ObjectProvider<StartsListener> listeners) {
-    return new Starts(transactions, client, listeners);
+      ObjectProvider<Transactions> transactions,
+      RaftoralClient client,
+      Environment environment,
+      ObjectProvider<StartsListener> listeners) {
+    return new Starts(
+        transactions.stream().distinct().toList(),
+        transactions.getIfUnique(),
+        clusterName(environment),
+        client,
+        listeners);
   }
 
-  /** Called for each new dispatcher. */
+  /** Called when the dispatchers have started. */
   interface StartsListener {
-    void started(StartDispatcher starts);
+    void started(List<StartDispatcher> starts);
   }
 
   /** Meters, if the application has a registry. */
@@ -107,43 +124,60 @@ public final class RaftoralTransactionsAutoConfiguration {
   }
 
   /**
-   * Starts the outbox dispatcher after the node has started, and stops it before the node stops.
+   * Starts the outbox dispatchers after the node has started, and stops them before the node stops.
    */
   static final class Starts implements SmartLifecycle {
-    private final Transactions transactions;
+    private final List<Transactions> databases;
+    private final @Nullable Transactions primary;
+    private final String cluster;
     private final RaftoralClient client;
     private final ObjectProvider<StartsListener> listeners;
-    private @Nullable StartDispatcher dispatcher;
+    private final List<StartDispatcher> dispatchers = new ArrayList<>();
 
     Starts(
-        Transactions transactions,
+        List<Transactions> databases,
+        @Nullable Transactions primary,
+        String cluster,
         RaftoralClient client,
         ObjectProvider<StartsListener> listeners) {
-      this.transactions = transactions;
+      this.databases = databases;
+      this.primary = primary;
+      this.cluster = cluster;
       this.client = client;
       this.listeners = listeners;
     }
 
     @Override
     public synchronized void start() {
-      if (dispatcher == null) {
-        StartDispatcher started = transactions.dispatch(client);
-        dispatcher = started;
-        listeners.forEach(each -> each.started(started));
+      if (dispatchers.isEmpty()) {
+        databases.stream()
+            .filter(this::belongsToCluster)
+            .forEach(each -> dispatchers.add(each.dispatch(client)));
+        listeners.forEach(each -> each.started(dispatchers));
       }
+    }
+
+    private boolean belongsToCluster(Transactions database) {
+      String name = OutboxInspection.clusterName(database);
+      if (database.equals(primary) || name.isEmpty() || name.equals(cluster)) {
+        return true;
+      }
+      LoggerFactory.getLogger(Starts.class)
+          .warn(
+              "The starts of the Transactions bean for cluster {} are not sent automatically, because raftoral.cluster does not name that cluster. Make sure that it has a dispatcher",
+              name);
+      return false;
     }
 
     @Override
     public synchronized void stop() {
-      if (dispatcher != null) {
-        dispatcher.close();
-        dispatcher = null;
-      }
+      dispatchers.forEach(StartDispatcher::close);
+      dispatchers.clear();
     }
 
     @Override
     public synchronized boolean isRunning() {
-      return dispatcher != null;
+      return !dispatchers.isEmpty();
     }
 
     @Override

@@ -48,6 +48,7 @@ final class SettingChecks {
     add(ROOT_PREFIX.append("export"), ExportProperties.class);
     add(ROOT_PREFIX, MembershipProperties.class);
     add(ROOT_PREFIX, AccessProperties.class);
+    add(ROOT_PREFIX.append("ssl"), IdentityProperties.class);
     add(ROOT_PREFIX.append("transactions"), TransactionsProperties.class);
     add(ROOT_PREFIX.append("worker"), WorkerProperties.class);
     add(ROOT_PREFIX.append("payload-store"), PayloadStoreProperties.class);

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.springframework.mock.env.MockEnvironment;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -30,6 +31,17 @@ class PropertiesReferenceTest {
       Files.writeString(MANUAL, expectedManual);
     }
     assertThat(Files.readString(MANUAL)).isEqualTo(expectedManual);
+  }
+
+  @Test
+  void noDocumentedPropertyIsReportedAsIgnored() throws IOException {
+    MockEnvironment environment = new MockEnvironment().withProperty("raftoral.misspelt", "x");
+    table().lines().forEach(row -> environment.setProperty(row.split("`", -1)[1], "x"));
+
+    assertThat(SettingChecks.of(environment))
+        .singleElement()
+        .asString()
+        .startsWith("raftoral.misspelt");
   }
 
   private static String table() throws IOException {

@@ -1,0 +1,90 @@
+package io.raftoral.spring.boot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.raftoral.transactions.Transactions;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.WorkflowType;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** An application with one {@link Transactions} bean for each of its databases. */
+class TwoDatabasesTest {
+  private static final WorkflowType<String, String> ECHO =
+      WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input).withEdition(2);
+  private static final List<String> NAMES = List.of("orders", "billing");
+
+  @ParameterizedTest
+  @ValueSource(strings = {"none", "orders"})
+  void theStartsOfEveryDatabaseAreSentAndCounted(String primary, @TempDir Path directory) {
+    MeterRegistry meters = new SimpleMeterRegistry();
+    try (RaftoralNode node =
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(ECHO)
+            .start()) {
+      ApplicationContextRunner application =
+          new ApplicationContextRunner()
+              .withConfiguration(AutoConfigurations.of(RaftoralTransactionsAutoConfiguration.class))
+              .withBean(MeterRegistry.class, () -> meters)
+              .withBean(RaftoralClient.class, node::client);
+      for (String name : NAMES) {
+        DataSource database =
+            new DriverManagerDataSource("jdbc:h2:mem:" + name + primary + ";DB_CLOSE_DELAY=-1");
+        PlatformTransactionManager manager = new JdbcTransactionManager(database);
+        Transactions transactions =
+            Transactions.of(database, new SpringTransactionScope(manager, database));
+        transactions.createTables();
+        new TransactionTemplate(manager)
+            .executeWithoutResult(
+                _ -> {
+                  transactions.start("echo", name, '"' + name + '"');
+                  transactions.start("echo", "undecodable " + name, "[]");
+                });
+        application =
+            application
+                .withBean(name + "Database", DataSource.class, () -> database)
+                .withBean(name + "Manager", PlatformTransactionManager.class, () -> manager)
+                .withBean(
+                    name,
+                    Transactions.class,
+                    () -> transactions,
+                    bean -> bean.setPrimary(name.equals(primary)));
+      }
+
+      application.run(
+          context -> {
+            assertThat(context).hasNotFailed();
+            await()
+                .atMost(Duration.ofMinutes(1))
+                .until(
+                    () ->
+                        node.client().stream(RunFilter.ALL).count() == 2
+                            && meters.get("raftoral.transactions.starts.failed").gauge().value()
+                                == 2);
+            for (String name : NAMES) {
+              assertThat(node.client().handle(name, String.class).result()).isEqualTo(name);
+            }
+          });
+    }
+  }
+}

@@ -1,0 +1,16 @@
+package io.raftoral.transactions;
+
+/**
+ * This type is not for applications: it is public only for the Spring Boot auto-configuration.
+ *
+ * @hidden
+ */
+@SuppressWarnings("InvalidBlockTag") // @hidden is a standard tag
+public final class OutboxInspection {
+  private OutboxInspection() {}
+
+  /** Returns the name of the cluster that new starts belong to; empty if none is known yet. */
+  public static String clusterName(Transactions transactions) {
+    return transactions.outboxCluster().name();
+  }
+}
