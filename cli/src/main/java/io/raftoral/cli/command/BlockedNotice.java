@@ -5,6 +5,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunReplica;
+import io.raftoral.workflow.base.ShellWords;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -72,14 +73,10 @@ record BlockedNotice(String id, @Nullable RunProblem problem) {
     screen.line(consequence + " To resolve this:");
     screen.line("  - Fix the cause, usually by deploying code that can execute the run.");
     if (problem.kind() == RunProblem.Kind.DIVERGED && problem.position() > 0) {
-      screen.line(
-          "  - raftoral workflow restart "
-              + id
-              + " --position N, with N before the blocking step, repeats the later steps.");
+      screen.line("  - Repeat the steps after position N, which must precede the blocking step:");
+      screen.line("      raftoral workflow restart --position N " + ShellWords.operand(id));
     }
-    screen.line(
-        "  - raftoral workflow terminate "
-            + id
-            + " ends the run without compensation, and releases its queue permit.");
+    screen.line("  - End the run without compensation, and release its queue permit:");
+    screen.line("      raftoral workflow terminate " + ShellWords.operand(id));
   }
 }

@@ -9,6 +9,7 @@ import io.raftoral.workflow.RunDescription.Checkpoint;
 import io.raftoral.workflow.RunDivergence;
 import io.raftoral.workflow.RunThread;
 import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.base.ShellWords;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -173,14 +174,17 @@ final class DescribeCommand implements Callable<Integer> {
     String shownId = runDescription.summary().workflowId();
     if (!runDescription.journal().isEmpty()) {
       screen.line(
-          "Full history: raftoral workflow history "
-              + shownId
+          "Full history: raftoral workflow history"
               + (run == 0 ? "" : " --run " + run)
-              + source.arguments(),
+              + source.arguments()
+              + " "
+              + ShellWords.operand(shownId),
           Tone.FAINT);
     }
     if (runDescription.previous() != 0 || runDescription.summary().successor() != 0) {
-      screen.line("Other runs with this ID: raftoral workflow list --id " + shownId, Tone.FAINT);
+      screen.line(
+          "Other runs with this ID: raftoral workflow list --id " + ShellWords.printable(shownId),
+          Tone.FAINT);
     }
   }
 

@@ -10,6 +10,7 @@ import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.ScheduleDescription;
+import io.raftoral.workflow.base.ShellWords;
 import io.raftoral.workflow.client.ProtocolRecovery;
 import io.raftoral.workflow.payload.Envelopes;
 import java.nio.file.Path;
@@ -98,8 +99,8 @@ public final class RecoveryCommands extends ClientCommands.Group {
       for (ScheduleDescription schedule : client.schedules().list()) {
         if (schedule.next() != null && schedule.next().isBefore(now)) {
           warnings.add(
-              "A schedule may skip overdue times. After resuming: raftoral schedule backfill %s --from %s"
-                  .formatted(schedule.id(), schedule.next()));
+              "A schedule may skip overdue times. After resuming: raftoral schedule backfill --from %s %s"
+                  .formatted(schedule.next(), ShellWords.operand(schedule.id())));
         }
       }
     }

@@ -78,7 +78,7 @@ final class ResolveCommand implements Callable<Integer> {
         throw new UsageException(
             "all workflows are held: first run recovery resume --except held.txt");
       }
-      List<String> selected = select(recovery.heldIds().collect(Collectors.toSet()));
+      List<String> selected = select(client, recovery.heldIds().collect(Collectors.toSet()));
       if (!skipped.isEmpty()) {
         skip(recovery, selected.getFirst());
       }
@@ -118,13 +118,13 @@ final class ResolveCommand implements Callable<Integer> {
         || run.status() == RunStatus.CANCELLED;
   }
 
-  private List<String> select(Set<String> held) {
+  private List<String> select(RaftoralClient client, Set<String> held) {
     if (file != null) {
-      return WorkflowIdFile.read(
-              file, held::contains, id -> screen.err().println(id + ": not held"))
-          .stream()
-          .filter(held::contains)
-          .toList();
+      return WorkflowIdFile.readUnambiguous(
+          file,
+          held::contains,
+          id -> RecoveryCommands.findRun(client, id) != null,
+          line -> screen.err().println(line + ": not held"));
     }
     List<String> unknown = ids.stream().filter(id -> !held.contains(id)).toList();
     if (!unknown.isEmpty()) {

@@ -7,6 +7,7 @@ import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.base.ShellWords;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.client.ProtocolRecovery;
 import io.raftoral.workflow.payload.Envelopes;
@@ -190,9 +191,7 @@ final class ReviewReport {
   }
 
   private static String command(String action, String id) {
-    return "    raftoral recovery resolve "
-        + action
-        + (id.matches("\\w[\\w.:/@-]*") ? " " + id : " -- '" + id.replace("'", "'\\''") + "'");
+    return "    raftoral recovery resolve " + action + " " + ShellWords.operand(id);
   }
 
   /** Keeps an application's strings from adding lines, which could look like commands. */

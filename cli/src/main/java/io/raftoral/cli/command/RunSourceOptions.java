@@ -4,6 +4,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.base.ShellWords;
 import io.raftoral.workflow.client.ProtocolClient;
 import io.raftoral.workflow.node.ExportedRun;
 import java.nio.file.Path;
@@ -28,7 +29,9 @@ final class RunSourceOptions {
 
   /** Returns these options for a suggested command, with a leading space. */
   String arguments() {
-    return file != null ? " --file " + file : exported ? " --exported" : "";
+    return file != null
+        ? " --file " + ShellWords.printable(file.toString())
+        : exported ? " --exported" : "";
   }
 
   /**

@@ -5,7 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.WorkflowType;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -16,7 +19,11 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a command on a blocked run either works, or says that the run remains blocked and what
@@ -81,12 +88,16 @@ class BlockedRunCommandsTest {
 
   private CommandResult run(String... args) {
     return CommandResult.of(
-        Stream.concat(Stream.of(args), Stream.of("--peers", node.address()))
+        Stream.of(
+                Stream.of(args).limit(2),
+                Stream.of("--peers", node.address()),
+                Stream.of(args).skip(2))
+            .flatMap(words -> words)
             .toArray(String[]::new));
   }
 
   private void awaitBlocked(String id) {
-    await().until(() -> run("workflow", "replicas", id).out().contains("no address"));
+    await().until(() -> run("workflow", "replicas", "--", id).out().contains("no address"));
   }
 
   @Test
@@ -162,5 +173,50 @@ class BlockedRunCommandsTest {
     assertThat(run("workflow", "retry-step", "p").out())
         .isEqualTo("p retries its failed step with the same operation key\n");
     assertThat(run("workflow", "result", "p").out()).contains("same key");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "order-7 #2",
+        "order-7;true",
+        "order-7$x",
+        "order-'7'",
+        "order-\\7",
+        "order-7\n",
+        "order-7\t'ü\\n",
+        "-7",
+        "*"
+      })
+  @DisabledOnOs(OS.WINDOWS)
+  void printedCommandsAddressTheSameWorkflowInAShell(String id) throws IOException {
+    node.client().start("order", "order-7", "\"\"");
+    node.client().start("order", id, "\"\"");
+    awaitBlocked(id);
+
+    assertThat(parseInShell(run("workflow", "describe", "--", id), "history")).endsWith(id);
+    assertThat(run(parseInShell(run("workflow", "replicas", "--", id), "terminate")).exitCode())
+        .isZero();
+    assertThat(node.client().describe(id).summary().status()).isEqualTo(RunStatus.TERMINATED);
+    assertThat(node.client().describe("order-7").summary().status()).isEqualTo(RunStatus.RUNNING);
+  }
+
+  /**
+   * Returns the arguments that the CLI gets if a printed command is pasted, up to the end of its
+   * line.
+   */
+  private static String[] parseInShell(CommandResult printed, String verb) throws IOException {
+    String command =
+        printed
+            .out()
+            .substring(printed.out().indexOf("raftoral workflow " + verb))
+            .lines()
+            .findFirst()
+            .orElseThrow();
+    Process shell = new ProcessBuilder("bash").start();
+    try (var input = shell.outputWriter(StandardCharsets.UTF_8)) {
+      input.write("raftoral() { printf '%s\\0' \"$@\"; }\n" + command);
+    }
+    return new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\0", 0);
   }
 }

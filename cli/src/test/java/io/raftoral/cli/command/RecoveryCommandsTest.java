@@ -29,6 +29,21 @@ import org.junit.jupiter.api.io.TempDir;
 class RecoveryCommandsTest {
   private static final WorkflowType<String, String> ECHO =
       WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input);
+  private static final WorkflowType<String, String> CHARGE =
+      WorkflowType.of(
+              "charge",
+              1,
+              String.class,
+              String.class,
+              (context, _) -> {
+                String key =
+                    context
+                        .sideEffect("charge", String.class, effect -> effect.operationKey())
+                        .call();
+                context.replicated("key", String.class, "").set(key);
+                return context.receive("end", String.class);
+              })
+          .withEdition(2);
 
   @TempDir private Path directory;
 
@@ -38,6 +53,7 @@ class RecoveryCommandsTest {
         .peers("n1=127.0.0.1:0")
         .dataDir(directory.resolve(data))
         .register(ECHO)
+        .register(CHARGE)
         .start();
   }
 
@@ -79,7 +95,11 @@ class RecoveryCommandsTest {
               "s", ScheduleTiming.every(Duration.ofSeconds(1)), ECHO, "", ScheduleOptions.DEFAULT);
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(() -> recovery(node, "status").err().contains("schedule backfill s --from 2"));
+          .until(
+              () ->
+                  recovery(node, "status")
+                      .err()
+                      .matches("(?s).*schedule backfill --from 2\\S+ s\\R.*"));
       assertThat(recovery(node, "resume", "--all").err())
           .contains("\"late\"", "nothing was resumed")
           .doesNotContain("early");
@@ -161,5 +181,72 @@ class RecoveryCommandsTest {
       assertThat(recovery(node, "confirm-original-gone", "--json").out())
           .contains("\"originalGone\":true");
     }
+  }
+
+  @Test
+  void aFileResolvesOnlyTheWorkflowsThatItNamesUnambiguously() throws IOException {
+    try (RaftoralNode node = startHeld()) {
+      List<String> all = List.of("o-1", "o-2", "o-3", "o-4", "o-5", "o-6", "o-2 #2", "'o-4'");
+      all.forEach(id -> node.client().start(ECHO, id, ""));
+      node.client().recovery().resumeExcept(all);
+      Path file = directory.resolve("ids");
+      for (String ambiguous : List.of("o-1,o-2", "keep o-4", "o-1 duplicates o-2")) {
+        Files.writeString(file, "o-3\n" + ambiguous);
+        assertThat(recovery(node, "resolve", "--terminate", "--ids=" + file).err())
+            .contains("nothing was resolved", ambiguous);
+      }
+      assertThat(node.client().recovery().heldIds()).hasSameSizeAs(all);
+
+      Files.writeString(
+          file,
+          "id,note\n# o-4\n#7,o-4\n--\to-4\no-1,duplicate of o-2\n7;\"o-3\";\"see, o-2, too\"\n o-5\r\no-6 refunded\no-2 #2\n'o-4'");
+      for (int repetition = 0; repetition < 2; repetition++) {
+        assertThat(recovery(node, "resolve", "--terminate", "--ids=" + file).exitCode()).isZero();
+        assertThat(node.client().recovery().heldIds()).containsExactly("o-2", "o-4");
+      }
+    }
+  }
+
+  @Test
+  void aNumericSuffixOfAnOperationKeyHidesNoLostStep() throws IOException {
+    List<String> ids = List.of("a", "a/7", "b/2026/5");
+    List<String> kept;
+    try (RaftoralNode node = start("old")) {
+      kept =
+          ids.stream()
+              .map(
+                  id ->
+                      node.client()
+                          .start(CHARGE, id, "")
+                          .awaitValue(
+                              "key", String.class, key -> !key.isEmpty(), Duration.ofMinutes(1)))
+              .toList();
+      node.client().backup(directory.resolve("backup"), false);
+    }
+    assertThat(restore("held", "--hold").exitCode()).isZero();
+    String cluster = kept.getFirst().split("/", 2)[0];
+    try (RaftoralNode node = start("held")) {
+      for (String suffix : List.of("", "/1", "/2/30", "/1-refund")) {
+        assertThat(reconcile(node, kept.stream(), suffix)).as(suffix).contains("\"lostSteps\":0");
+        assertThat(reconcile(node, kept.stream().map(key -> key + "0"), suffix))
+            .as(suffix)
+            .contains("\"a\"", "\"a/7\"", "\"b/2026/5\"")
+            .doesNotContain("\"b\"");
+        assertThat(reconcile(node, Stream.of(cluster + "/new/9/1"), suffix))
+            .as(suffix)
+            .contains("\"lostSteps\":1", "[\"new\"]");
+      }
+      assertThat(reconcile(node, Stream.of(cluster + "/new/9/8"), "/1"))
+          .contains("[\"new/9\"]", "add \\\"new\\\" and");
+    }
+  }
+
+  private String reconcile(RaftoralNode node, Stream<String> keys, String suffix)
+      throws IOException {
+    Path file =
+        Files.write(
+            directory.resolve("operations"), keys.map(key -> key + suffix + ",100").toList());
+    return recovery(node, "reconcile", "--json", "--operations=" + file, "--out=" + directory)
+        .out();
   }
 }

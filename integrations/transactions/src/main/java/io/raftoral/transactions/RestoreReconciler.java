@@ -75,6 +75,8 @@ public final class RestoreReconciler {
   private final ClusterRecovery.Status restored;
   private final Instant stateTime;
   private final Set<Long> runsOpenInBackup = new HashSet<>();
+  private final Set<String> workflowIds = new HashSet<>();
+  private boolean hasReportedAmbiguousKey;
 
   /** By workflow ID, the backup's newest run, unless that had ended and cannot be retried. */
   private final Map<String, Long> continuableRuns = new HashMap<>();
@@ -101,6 +103,7 @@ public final class RestoreReconciler {
   }
 
   private void addRun(RunSummary run) {
+    workflowIds.add(run.workflowId());
     // Includes the runs that were terminated or restarted during the hold.
     boolean wasOpen = run.endedAt() == null || !run.endedAt().isBefore(stateTime);
     if (wasOpen) {
@@ -136,9 +139,43 @@ public final class RestoreReconciler {
 
   /** Returns the lost steps among another service's records, which are mapped by operation key. */
   public List<LostStep> compare(Map<String, String> records) {
-    return lostAmong(records.keySet().stream().map(StepKey::encode).toList()).stream()
-        .map(key -> step(key, "", "", null, records.get(StepKey.decoded(key))))
+    Map<String, String> byKey = new LinkedHashMap<>();
+    records.forEach(
+        (key, line) ->
+            readings(StepKey.encode(key))
+                .forEach(each -> byKey.merge(each, line, (first, next) -> first + " | " + next)));
+    return lostAmong(List.copyOf(byKey.keySet())).stream()
+        .map(key -> step(key, "", "", null, byKey.get(key)))
         .toList();
+  }
+
+  /**
+   * Returns the operation keys that another service's key may stand for. In {@code
+   * CLUSTER/a/7/4/1}, the workflow is either {@code a/7}, or it is {@code a} and the application
+   * has appended {@code /1}. The readings are the longest ID that the cluster knows, and a longer
+   * one whose run is lost.
+   */
+  private List<String> readings(String externalKey) {
+    List<String> readings = new ArrayList<>();
+    String key = externalKey;
+    for (StepKey.Run run = StepKey.run(key); run != null; run = StepKey.run(key)) {
+      if (workflowIds.contains(run.workflowId())) {
+        readings.add(key);
+        break;
+      } else if (isLost(run.number()) && readings.isEmpty()) {
+        readings.add(key);
+      } else if (isLost(run.number()) && !hasReportedAmbiguousKey) {
+        hasReportedAmbiguousKey = true;
+        warnings.add(
+            "the key "
+                + StepKey.decoded(externalKey)
+                + " is ambiguous: if your application appends a slash and a number to operation keys, add \""
+                + run.workflowId()
+                + "\" and the other IDs of such keys to held.txt");
+      }
+      key = key.substring(0, key.lastIndexOf('/'));
+    }
+    return readings;
   }
 
   private static List<LostStep> describe(Connection connection, List<String> keys)

@@ -19,7 +19,7 @@ final class StepKey {
    */
   private static final int MAX_LENGTH = 1024;
 
-  private static final Pattern PARTS = Pattern.compile("([^/]*)/(.*)/(\\d+)/[^/]*");
+  private static final Pattern PARTS = Pattern.compile("([^/]*)/(.*)/(\\d{1,18})/[^/]*");
 
   /** The run whose side effect has made a row. */
   record Run(String cluster, String workflowId, long number) {

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.quarantine;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.base.ShellWords;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
 import io.raftoral.workflow.engine.quarantine.ExecutionTable.Location;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -161,9 +162,8 @@ public final class CrashGuard {
             + ": the process died "
             + suspect.crashes()
             + " times while this run's workflow code or side effect"
-            + " was executing. Fix the cause and release the run with \"raftoral workflow retry "
-            + info.workflowId()
-            + "\", or terminate it");
+            + " was executing. Terminate the run, or fix the cause and release it with: raftoral workflow retry "
+            + ShellWords.operand(info.workflowId()));
   }
 
   /** Ends recovery. The caller loads the shadows afterwards. */
