@@ -212,6 +212,8 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
     } else if (sameOrigin
         && hello.members().keySet().stream().anyMatch(id -> members.roster().node(id).isEmpty())) {
       locate(hello.name(), hello.addresses());
+    } else if (!empty) {
+      Objects.requireNonNull(locator).agreesWith(hello.name());
     }
   }
 
@@ -219,6 +221,8 @@ public final class BootstrapGuard implements BootstrapControl, HandshakeObserver
   public void refusedAsUnknown(PeerAddress peer) {
     if (empty) {
       noteEvidence(peer.name() + " does not count it as a member");
+    }
+    if (empty || members.roster().revision() == 0) {
       locate(peer.name(), List.of(new NetworkAddress(peer.host(), peer.port())));
     }
   }

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,6 +29,9 @@ public final class ClusterLocator {
   /** The minimum interval between lookups at one sender. */
   private static final long PAUSE_MS = 250;
 
+  /** Longer than the interval at which a node that is refused as unknown dials again. */
+  private static final long WARNING_MS = 90_000;
+
   private final Identity identity;
   private final MemberTable members;
   private final ReplicatedMembership state;
@@ -38,6 +42,11 @@ public final class ClusterLocator {
 
   /** The senders with a lookup in flight. */
   private final Set<String> pending = ConcurrentHashMap.newKeySet();
+
+  /** The latest sign of a live cluster that has other initial members. */
+  private final AtomicReference<@Nullable OtherCluster> otherCluster = new AtomicReference<>();
+
+  private record OtherCluster(String sender, String warning) {}
 
   /** The operations that differ between kinds of node. */
   public interface Environment {
@@ -68,6 +77,19 @@ public final class ClusterLocator {
     this.group = group;
     this.timer = timer;
     this.environment = environment;
+  }
+
+  /**
+   * Returns a warning while another live cluster shares a node's name and address with this one.
+   */
+  public @Nullable String healthProblem() {
+    OtherCluster other = otherCluster.get();
+    return other == null ? null : other.warning;
+  }
+
+  /** Withdraws the warning about a sender that now has this cluster's members. */
+  void agreesWith(String sender) {
+    otherCluster.updateAndGet(other -> other != null && other.sender.equals(sender) ? null : other);
   }
 
   /** Starts a lookup. A failed lookup is not retried, because a refused sender dials again. */
@@ -109,7 +131,7 @@ public final class ClusterLocator {
     private void fetched(NodeIdentity.ClusterInfo info, boolean linearizable) {
       finish();
       if (hasNoData.getAsBoolean()) {
-        join(sender, info);
+        join(sender, info, linearizable);
       } else if (linearizable) {
         compare(sender, info);
       }
@@ -145,7 +167,7 @@ public final class ClusterLocator {
   }
 
   /** Handles the response on a node without data. */
-  private void join(String sender, NodeIdentity.ClusterInfo info) {
+  private void join(String sender, NodeIdentity.ClusterInfo info, boolean confirmed) {
     if (state.leader() != Message.NOBODY) {
       return; // The roster arrives through the log.
     }
@@ -155,8 +177,24 @@ public final class ClusterLocator {
     } else if (members.roster().revision() == 0 && identity.origin().isEmpty()) {
       // A node that has already found its cluster ignores nodes of other clusters, and members that
       // lag.
-      stop("this node has no data and cannot join", conflict);
+      try {
+        if (confirmed && extendsInitialMembersOf(info)) {
+          // The edited list stops the sender next. A restart of this node would then bootstrap.
+          environment.markSuperseded(
+              conflict
+                  + ". Otherwise correct "
+                  + sender
+                  + ", and start this node with a new directory");
+        }
+      } finally {
+        stop("this node has no data and cannot join", conflict);
+      }
     }
+  }
+
+  private boolean extendsInitialMembersOf(NodeIdentity.ClusterInfo info) {
+    return !info.initialMembers().containsKey(identity.node())
+        && identity.initialMembers().keySet().containsAll(info.initialMembers().keySet());
   }
 
   /** Returns why this node is not a member of the sender's cluster; null if it is. */
@@ -209,6 +247,9 @@ public final class ClusterLocator {
    * within one cluster, a later linearizable read cannot return an older roster.
    */
   private void compare(String sender, NodeIdentity.ClusterInfo info) {
+    if (!info.initialMembers().equals(identity.initialMembers())) {
+      warnOfOtherCluster(sender, info);
+    }
     if (info.roster().revision() == 0 || conflict(sender, info) != null) {
       return;
     }
@@ -250,6 +291,31 @@ public final class ClusterLocator {
         stop("the cluster exists twice", reason);
       }
     }
+  }
+
+  /**
+   * Stops neither cluster: both may have writes, and only an operator knows which is the mistake.
+   */
+  private void warnOfOtherCluster(String sender, NodeIdentity.ClusterInfo info) {
+    OtherCluster other =
+        new OtherCluster(
+            sender,
+            "there are two clusters named "
+                + identity.cluster()
+                + ": that of "
+                + identity.node()
+                + " was bootstrapped with "
+                + identity.initialMembers().keySet()
+                + ", and that of "
+                + sender
+                + " with "
+                + new TreeSet<>(info.initialMembers().keySet())
+                + ". They share no data, so a repeated request can execute twice. Back up the cluster that was created by mistake,"
+                + " stop its nodes, and move their directories aside. To use those nodes, add them to the original cluster and start them with join");
+    if (otherCluster.getAndSet(other) == null) {
+      log.error("Node {}: {}", identity.node(), other.warning);
+    }
+    timer.schedule(WARNING_MS, () -> otherCluster.compareAndSet(other, null));
   }
 
   private void stop(String what, String reason) {

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RaftServerBuilder {
   private final String name;
+  private @Nullable String restoreId;
   private String cluster = "raft";
   private @Nullable NetworkAddress listen;
   private Map<String, NetworkAddress> peers = Map.of();
@@ -419,6 +420,23 @@ public final class RaftServerBuilder {
   }
 
   /**
+   * Names one restore, which {@link #restore} then performs. Use the same ID on all servers, and a
+   * new one for each restore. Servers with different IDs refuse each other. Without an ID, a server
+   * that is left over from an earlier restore of the same file can bring back the data that was to
+   * be discarded. Starting a server does not need the ID.
+   *
+   * @param id 1 to 128 ASCII letters, digits, dots, underscores and dashes
+   */
+  public RaftServerBuilder restoreId(String id) {
+    if (!id.matches("[\\w.-]{1,128}")) {
+      throw new IllegalArgumentException(
+          "restoreId must have 1 to 128 letters, digits, '.', '_' or '-', but is \"" + id + "\"");
+    }
+    restoreId = id;
+    return this;
+  }
+
+  /**
    * Fills the empty {@link #dataDir} from a {@linkplain RaftServer#backup backup}, without starting
    * the server. Restore the same file once on every initial member of a new cluster, whose {@link
    * #peers} may differ from the old cluster's. Terms and sequence numbers continue far above the
@@ -435,7 +453,11 @@ public final class RaftServerBuilder {
       throw new IllegalArgumentException("restore requires dataDir and peers");
     }
     ServerBackup.restore(
-        backup, dataDir, NodeIdentity.ofInitialMember(cluster, name, peers).identity(), logLayout);
+        backup,
+        dataDir,
+        NodeIdentity.ofInitialMember(cluster, name, peers).identity(),
+        logLayout,
+        restoreId);
   }
 
   static Security security(String owner, @Nullable TlsLoader tls, boolean insecure) {

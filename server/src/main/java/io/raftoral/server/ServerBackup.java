@@ -132,12 +132,18 @@ final class ServerBackup {
   }
 
   /** See {@link RaftServerBuilder#restore}. */
-  static void restore(Path file, Path dataDir, Identity node, @Nullable LogLayout layout) {
+  static void restore(
+      Path file,
+      Path dataDir,
+      Identity node,
+      @Nullable LogLayout layout,
+      @Nullable String restoreId) {
     try (SnapshotStore.Blob blob = new ReadOnlyBlob(file)) {
       SnapshotFormat.OpenedSnapshot backup = open(blob);
       SnapshotFormat.Contents contents = forNewCluster(backup.contents(), node);
+      String origin = id(blob) + (restoreId == null ? "" : "/" + restoreId);
       BackupSource source =
-          new BackupSource(id(blob), "", contents.header().getTerm(), contents.header().getIndex());
+          new BackupSource(origin, "", contents.header().getTerm(), contents.header().getIndex());
       DataDirectory.fill(
           dataDir,
           source.newClusterIdentity(node),

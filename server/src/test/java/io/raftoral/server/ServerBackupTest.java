@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.raftoral.raft.BootstrapPolicy;
+import io.raftoral.storage.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,6 +65,30 @@ class ServerBackupTest {
               .start()) {
         assertThat(contents(rejoined)).isEqualTo("a,b,c");
       }
+    }
+  }
+
+  @Test
+  void serverOfAnEarlierRestoreDoesNotBringItsCommandsBack() {
+    Path file = root.resolve("backup");
+    try (TestServers old = new TestServers(root.resolve("old"), 1)) {
+      old.start("n1").submit(bytes("a")).join();
+      old.get("n1").backup(file);
+    }
+    try (TestServers servers = new TestServers(root, 3)) {
+      Stream.of("n1", "n2", "n3")
+          .forEach(name -> servers.builder(name).restoreId("first").restore(file));
+      servers.startAll(builder -> builder);
+      servers.get("n3").submit(bytes("discarded")).join();
+      Stream.of("n1", "n2").forEach(name -> servers.get(name).close());
+      for (String name : List.of("n1", "n2")) {
+        Path again = root.resolve(name + "-again");
+        servers.builder(name).dataDir(again).restoreId("second").restore(file);
+        servers.start(name, builder -> builder.dataDir(again));
+      }
+      assertThat(contents(servers.get("n1"))).isEqualTo("a");
+      assertThat(DataDirectory.readIdentity(root.resolve("n1-again")).origin())
+          .isNotEqualTo(DataDirectory.readIdentity(root.resolve("n3")).origin());
     }
   }
 

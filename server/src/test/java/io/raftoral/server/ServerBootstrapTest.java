@@ -151,6 +151,17 @@ class ServerBootstrapTest {
       servers.start("n2", builder -> listening(builder).join().peers(peers));
       awaitFailure(servers, "n2", "the initial members are [n1] on n1");
       assertThat(contents(servers.get("n1"))).isEqualTo("a");
+
+      // The edited list reaches n1, while a supervisor restarts n2.
+      servers.get("n1").close();
+      assertThatThrownBy(() -> servers.start("n1", builder -> builder.peers(peers)))
+          .hasMessageContainingAll("Keep this directory", "addVoter");
+      assertThatThrownBy(() -> servers.start("n2", builder -> builder.join().peers(peers)))
+          .hasMessageContainingAll("addVoter", "join");
+
+      servers.start("n1").addVoter("n2", servers.address("n2")).join();
+      assertThat(contents(servers.start("n2", builder -> builder.dataDir(root.resolve("new")))))
+          .isEqualTo("a");
     }
   }
 

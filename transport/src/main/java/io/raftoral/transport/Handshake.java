@@ -405,7 +405,7 @@ public final class Handshake {
               + self.node()
               + " "
               + describeOrigin(self.origin())
-              + ". If the cluster that you want has a leader, move the other node's directory aside, and start"
+              + ". If the cluster that you want has a leader, take the node that is not in it, move its directory aside, and start"
               + " it with join and an empty directory. Restore all nodes alike only to discard every write since the backup");
     }
   }

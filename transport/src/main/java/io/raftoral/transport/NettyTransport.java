@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -387,10 +388,17 @@ public final class NettyTransport implements Transport, AutoCloseable {
     return link == null ? null : link.resolver.correction();
   }
 
-  /** Describes the processes that recently claimed a running member's identity, with remedies. */
+  /**
+   * Describes the processes that have a member's name or address without being it, with remedies.
+   */
   public List<String> impostors() {
     NodeContext node = running;
-    return node == null ? List.of() : node.duplicates.recent();
+    return node == null
+        ? List.of()
+        : Stream.concat(
+                node.duplicates.recent().stream(),
+                node.links.values().stream().flatMap(link -> Stream.ofNullable(link.wrongCluster)))
+            .toList();
   }
 
   /** Sets the wall clock that is reported to peers for comparison. Call before starting. */

@@ -86,6 +86,9 @@ final class PeerLink extends DialedLink {
   /** Whether the peer was reported gone, and has not been seen since. */
   private volatile boolean gone;
 
+  /** Why the last attempt found another cluster, or another restore, at the peer's address. */
+  volatile @Nullable String wrongCluster;
+
   /** The largest frame that the peer accepts. */
   private int maxFrameBytes;
 
@@ -274,6 +277,7 @@ final class PeerLink extends DialedLink {
 
   @Override
   void unreachable(String why, boolean refused) {
+    wrongCluster = null;
     logFailure("cannot reach " + address + ": " + why);
     if (refused && exitProbeStartNs != null && !node.isConnected(id)) {
       exitProbeStartNs = null;
@@ -348,6 +352,7 @@ final class PeerLink extends DialedLink {
     }
     incarnation = welcome.getIncarnation();
     node.mark.admittedBy(id);
+    wrongCluster = null;
     lastLoggedFailure = "";
     node.stats.outboundLinks.incrementAndGet();
     String correction = resolver.correction();
@@ -420,6 +425,10 @@ final class PeerLink extends DialedLink {
       return;
     }
     CloseCode code = end.code();
+    wrongCluster =
+        code == CloseCode.CLOSE_CODE_WRONG_CLUSTER
+            ? "it cannot connect to " + address + ": " + end.reason()
+            : null;
     if (code != null && !end.byRemote()) {
       var ignored = node.stats.refused(code, end.tls());
     }

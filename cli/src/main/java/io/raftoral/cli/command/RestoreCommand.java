@@ -81,6 +81,13 @@ public final class RestoreCommand implements Callable<Integer> {
           "Execute no workflow until 'raftoral recovery resume'. Recommended; use it on every node.")
   private boolean hold;
 
+  @Option(
+      names = "--restore-id",
+      paramLabel = "ID",
+      description =
+          "Keeps out nodes of an earlier restore of this file. Recommended; use the same ID on every node, and a new one for each restore.")
+  private @Nullable String restoreId;
+
   @Spec private @Nullable CommandSpec spec;
 
   @Option(names = "--json", description = "Print one JSON object.")
@@ -99,6 +106,13 @@ public final class RestoreCommand implements Callable<Integer> {
     if (rejoin && hold) {
       throw new CommandLine.ParameterException(
           command, "--hold cannot be used with --rejoin: the node takes its cluster's state");
+    }
+    if (restoreId != null) {
+      if (rejoin) {
+        throw new CommandLine.ParameterException(
+            command, "--restore-id cannot be used with --rejoin: the node takes its cluster's ID");
+      }
+      node.restoreId(restoreId);
     }
     Backup backup =
         rejoin ? node.rejoin(file) : hold ? node.restoreAndHold(file) : node.restore(file);

@@ -29,6 +29,7 @@ public final class NodeBuilder {
   private static final Duration MAX_RETENTION = Duration.ofDays(365_000);
 
   private final String name;
+  private @Nullable String restoreId;
   private final List<WorkflowType<?, ?>> types = new ArrayList<>();
   private String cluster = "raftoral";
   private @Nullable HostPort listen;
@@ -789,6 +790,19 @@ public final class NodeBuilder {
   }
 
   /**
+   * Names one restore, which {@link #restore} or {@link #restoreAndHold} then performs. Use the
+   * same ID on all nodes, and a new one for each restore. Nodes with different IDs refuse each
+   * other. Without an ID, a node that is left over from an earlier restore of the same file can
+   * bring back the data that was to be discarded. Starting a node does not need the ID.
+   *
+   * @param id 1 to 128 ASCII letters, digits, dots, underscores and dashes
+   */
+  public NodeBuilder restoreId(String id) {
+    restoreId = Names.check("restore", id);
+    return this;
+  }
+
+  /**
    * Restores a backup into the data directory, without starting the node. Restore the same backup
    * on every node of a new cluster, which then starts from the backed-up state. First set the
    * {@link #peers}, {@link #dataDir} and {@link #cluster} with which the node will be started. The
@@ -802,7 +816,9 @@ public final class NodeBuilder {
    * @throws ConfigurationException if the backup is corrupt or the directory is not empty
    */
   public Backup restore(Path backup) {
-    return Providers.nodes().restore(restoreTarget(), backup);
+    return restoreId == null
+        ? Providers.nodes().restore(restoreTarget(), backup)
+        : Providers.nodes().restoreWithId(restoreTarget(), backup, restoreId, false);
   }
 
   /**
@@ -811,7 +827,9 @@ public final class NodeBuilder {
    * node this way. The nodes must run release 0.6.0 or later; the backup may be older.
    */
   public Backup restoreAndHold(Path backup) {
-    return Providers.nodes().restoreAndHold(restoreTarget(), backup);
+    return restoreId == null
+        ? Providers.nodes().restoreAndHold(restoreTarget(), backup)
+        : Providers.nodes().restoreWithId(restoreTarget(), backup, restoreId, true);
   }
 
   /**

@@ -36,6 +36,11 @@ public interface NodeProvider {
     throw new UnsupportedOperationException("this provider cannot hold workflows");
   }
 
+  /** Restores a backup under an ID; see {@link NodeBuilder#restoreId}. */
+  default Backup restoreWithId(Restored node, Path backup, String restoreId, boolean hold) {
+    throw new UnsupportedOperationException("this provider does not support restore IDs");
+  }
+
   /** Restores a backup for a node that rejoins its cluster; see {@link NodeBuilder#rejoin}. */
   Backup rejoin(Restored node, Path backup);
 

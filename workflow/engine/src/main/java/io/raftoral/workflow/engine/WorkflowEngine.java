@@ -330,7 +330,8 @@ public final class WorkflowEngine implements StateMachine {
               this::payloadFolders,
               runtime,
               components().proposer::isLeader,
-              this::backupView);
+              this::backupView,
+              () -> capabilities.longestBackupWindow(config.node(), large.store().backupWindow()));
       payloadCollector = collector;
       healthChecks.register(
           "payload-cleanup", NodeProblem.Severity.DEGRADED, collector::healthProblem);

@@ -291,17 +291,19 @@ final class NodeComponents {
               settings, listener, members, transport, server, requestThreads, rosterFile);
       MembershipRefresher refresher =
           new MembershipRefresher(members, membership, requestThreads::schedule, requests);
-      replication
-          .bootstrap()
-          .reportTo(
-              new ClusterLocator(
-                  directory.identity(),
-                  members,
-                  membership,
-                  refresher,
-                  group,
-                  requestThreads::schedule,
-                  requests));
+      ClusterLocator locator =
+          new ClusterLocator(
+              directory.identity(),
+              members,
+              membership,
+              refresher,
+              group,
+              requestThreads::schedule,
+              requests);
+      replication.bootstrap().reportTo(locator);
+      engine
+          .healthChecks()
+          .register("second-cluster", NodeProblem.Severity.DEGRADED, locator::healthProblem);
       transport.start(driver, server);
       access.start(requestThreads);
       server.relayPendingReads();

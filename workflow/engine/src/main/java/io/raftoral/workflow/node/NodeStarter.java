@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -47,6 +48,12 @@ public final class NodeStarter implements NodeProvider {
   /** The warning for a restore without the hold. */
   public static final String WITHOUT_HOLD =
       "restored without the hold, so workflows continue at once. Side effects since the backup may run twice, and new ones may get used keys and be skipped. To review them first, restore with --hold or restoreAndHold";
+
+  /**
+   * Part of the origin: nodes that disagree about the hold have different states, and must not
+   * connect.
+   */
+  private static final String HELD = "-held";
 
   private static final KeyLayout KEYS = new KeyLayout(NodeComponents.GROUP);
   private static final Logger LOG = QueuedLog.of(NodeStarter.class);
@@ -70,19 +77,25 @@ public final class NodeStarter implements NodeProvider {
    */
   @Override
   public Backup restore(Restored node, Path file) {
-    return restore(node, file, null, false);
+    return restore(node, file, id -> id, false);
   }
 
   @Override
   public Backup restoreAndHold(Restored node, Path file) {
-    return restore(node, file, null, true);
+    return restore(node, file, id -> id + HELD, true);
+  }
+
+  @Override
+  public Backup restoreWithId(Restored node, Path file, String restoreId, boolean hold) {
+    return restore(node, file, id -> id + (hold ? HELD : "") + "/" + restoreId, hold);
   }
 
   /**
-   * Like {@link #restore(Restored, Path)}, but a non-null {@code origin} replaces the backup's ID
-   * as the new cluster's origin.
+   * Like {@link #restore(Restored, Path)}, but {@code origin} derives the new cluster's origin from
+   * the backup's ID.
    */
-  public static Backup restore(Restored node, Path file, @Nullable String origin, boolean hold) {
+  public static Backup restore(
+      Restored node, Path file, UnaryOperator<String> origin, boolean hold) {
     Identity nodeIdentity = identity(node);
     Backup backup = BackupFile.read(file, part -> {});
     ConfState members = ConfState.ofVoters(List.copyOf(nodeIdentity.initialMembers().values()));
@@ -94,8 +107,7 @@ public final class NodeStarter implements NodeProvider {
     NewCluster newCluster = new NewCluster(members, clusterId);
     restoreDirectory(
         node.dataDir(),
-        // Nodes that disagree about the hold have different states, and must not connect.
-        nodeIdentity.withOrigin(origin != null ? origin : backup.id() + (hold ? "-held" : "")),
+        nodeIdentity.withOrigin(origin.apply(backup.id())),
         file,
         backup,
         newCluster,

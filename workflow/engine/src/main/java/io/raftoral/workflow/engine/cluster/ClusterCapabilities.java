@@ -13,6 +13,7 @@ import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.TypeVersion;
+import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BinaryOperator;
 import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -70,8 +72,8 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile OwnerTable owners = OwnerTable.NONE;
   private volatile LongPredicate reachable = _ -> true;
 
-  /** The configuration from which {@link #members} was derived. Confined to the apply thread. */
-  private ConfState configuration = ConfState.EMPTY;
+  /** The configuration from which {@link #members} was derived. */
+  private volatile ConfState configuration = ConfState.EMPTY;
 
   /** Returns the types that are registered on this node. */
   public WorkflowTypes types() {
@@ -513,6 +515,35 @@ public final class ClusterCapabilities implements Ownership.Policy {
   /** Sets how this node tells whether a member is up. By default all are assumed to be. */
   public void setReachability(LongPredicate isReachable) {
     reachable = isReachable;
+  }
+
+  /**
+   * Returns the reachable voters' retention policies that differ from that of this node, {@code
+   * self}.
+   */
+  public List<RetentionPolicy> otherRetentions(String self) {
+    return otherReachableVoters(self)
+        .flatMap(voter -> settings.differingRetention(voter).stream())
+        .toList();
+  }
+
+  /** Returns the longest of {@code own} and the other reachable voters' backup windows. */
+  public Duration longestBackupWindow(String self, Duration own) {
+    return otherReachableVoters(self)
+        .map(SharedSettings::backupWindow)
+        .reduce(own, BinaryOperator.maxBy(Comparator.naturalOrder()));
+  }
+
+  /** All voters count while no majority is reachable: a deletion proposed now may commit later. */
+  private Stream<Announcement> otherReachableVoters(String self) {
+    List<Long> voters = configuration.voters();
+    List<Long> up = voters.stream().filter(reachable::test).toList();
+    return (2 * up.size() > voters.size() ? up : voters)
+        .stream()
+            .map(nodes::get)
+            .filter(Objects::nonNull)
+            .filter(node -> !node.name().equals(self))
+            .map(NodeTypes::announcement);
   }
 
   /** Whether {@code type} is missing from the announcement of some reachable member. */

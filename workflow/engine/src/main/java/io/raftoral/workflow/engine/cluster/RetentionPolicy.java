@@ -40,6 +40,20 @@ public record RetentionPolicy(long defaultMs, List<RetentionRule> rules) {
     return periodMs;
   }
 
+  /**
+   * Like {@link #periodMs}, but extended to the longest period of {@code others}, so that one
+   * mistyped setting deletes nothing. Those without a period for the run do not count.
+   */
+  public long longestPeriodMs(String type, RunStatus status, List<RetentionPolicy> others) {
+    long ownMs = periodMs(type, status);
+    return ownMs == EngineConfig.KEEP_FOREVER
+        ? ownMs
+        : others.stream()
+            .mapToLong(other -> other.periodMs(type, status))
+            .filter(periodMs -> periodMs != EngineConfig.KEEP_FOREVER)
+            .reduce(ownMs, Math::max);
+  }
+
   /** The distinct finite periods, shortest first. */
   public List<Long> periodsMs() {
     return Stream.concat(Stream.of(defaultMs), rules.stream().map(rule -> rule.period().toMillis()))

@@ -4,6 +4,7 @@ import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.engine.cluster.EngineConfig;
+import io.raftoral.workflow.engine.cluster.RetentionPolicy;
 import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.ExpiryPartition;
@@ -54,6 +55,7 @@ final class ExpiryScheduler implements ProposalListener {
   private boolean migrated;
   private boolean busy;
   private long finishedRuns;
+  private List<RetentionPolicy> otherRetentions = List.of();
 
   /**
    * A pass deletes what had expired at its start. A moving cutoff would produce a stream of tiny
@@ -121,6 +123,7 @@ final class ExpiryScheduler implements ProposalListener {
   }
 
   private List<Command> nextCommands() {
+    otherRetentions = services.capabilities().otherRetentions(services.config().node());
     long nowMs = services.clock().nowMs();
     long finished = index.finishedRuns();
     long extra = busy ? 2 * (finished - finishedRuns) : 0;
@@ -166,7 +169,11 @@ final class ExpiryScheduler implements ProposalListener {
 
   /** Returns the end time before which the runs of a partition have expired. */
   private long cutoffMs(ExpiryPartition partition) {
-    long periodMs = services.config().retention().periodMs(partition.type(), partition.status());
+    long periodMs =
+        services
+            .config()
+            .retention()
+            .longestPeriodMs(partition.type(), partition.status(), otherRetentions);
     return periodMs == EngineConfig.KEEP_FOREVER ? Long.MIN_VALUE : passStartMs - periodMs;
   }
 

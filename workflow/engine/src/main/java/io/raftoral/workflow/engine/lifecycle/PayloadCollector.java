@@ -69,6 +69,7 @@ public final class PayloadCollector {
   private final EngineRuntime runtime;
   private final BooleanSupplier isLeader;
   private final Supplier<SnapshotView> state;
+  private final Supplier<Duration> backupWindow;
 
   private volatile long nextPassMs;
   private volatile boolean stopped;
@@ -83,7 +84,9 @@ public final class PayloadCollector {
       Supplier<PayloadFolders> folders,
       EngineRuntime runtime,
       BooleanSupplier isLeader,
-      Supplier<SnapshotView> state) {
+      Supplier<SnapshotView> state,
+      Supplier<Duration> backupWindow) {
+    this.backupWindow = backupWindow;
     this.values = values;
     this.folders = folders;
     store = values.store();
@@ -122,7 +125,7 @@ public final class PayloadCollector {
       PayloadFolders current = folders.get();
       for (String folder : current.all()) {
         if (current.mayDeleteIn(folder)) {
-          collect(folder, store.backupWindow());
+          collect(folder, backupWindow.get());
         } else if (!list(folder, "").isEmpty()) {
           LOG.warn("nothing in {} of {} is cleaned up{}", folder, store, INHERITED);
         }

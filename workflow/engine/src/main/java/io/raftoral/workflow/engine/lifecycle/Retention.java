@@ -116,6 +116,7 @@ final class Retention {
     private boolean scanning;
     private boolean passFoundRuns;
     private long nextPassMs;
+    private List<RetentionPolicy> otherRetentions = List.of();
 
     /** How many runs had finished when credit was last granted; negative before the first step. */
     private long finishedRuns = -1;
@@ -130,7 +131,8 @@ final class Retention {
       this.periodMs = periodMs;
       scan =
           new ExpiryScan(
-              services.reader(), (type, status) -> policy.periodMs(type, status) == periodMs);
+              services.reader(),
+              (type, status) -> policy.longestPeriodMs(type, status, otherRetentions) == periodMs);
     }
 
     void schedule(long delayMs) {
@@ -212,6 +214,7 @@ final class Retention {
     }
 
     private void proposeBatch() {
+      otherRetentions = services.capabilities().otherRetentions(services.config().node());
       // Runs end by the cluster's clock; this node's own may be wrong.
       long nowMs = services.clock().nowMs();
       List<Command.RunRef> next = List.of();

@@ -132,7 +132,7 @@ record RestoreRequest(
       NodeStarter.restore(
           new NodeProvider.Restored(dataDir, cluster, node, NodeSettings.ids(members)),
           backup,
-          origin,
+          _ -> origin,
           hold);
       log.info("Node {} has restored {}", node, backup);
     }
