@@ -4,6 +4,7 @@ import io.raftoral.cli.text.Screen;
 import io.raftoral.cli.text.ScreenTable;
 import io.raftoral.cli.text.ScreenTable.Cell;
 import io.raftoral.cli.text.ScreenTable.Column;
+import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.LaterSignals;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -77,8 +78,20 @@ final class RestartCommand implements Callable<Integer> {
         preview(run.restartPlan(cluster, id));
         return ExitCode.OK;
       }
-      position =
-          givenPosition == null ? suggestedPosition(run.restartPlan(cluster, id)) : givenPosition;
+      if (givenPosition == null) {
+        RestartPlan plan = run.restartPlan(cluster, id);
+        if (plan.positionRequired() && ClientProvider.isRepeatedRestart(cluster, id, requestId)) {
+          screen.line(
+              client.json()
+                  ? Json.text(
+                      Json.object().put("workflow", id).putNull("position").put("accepted", true))
+                  : id + " was already restarted by this request");
+          return ExitCode.OK;
+        }
+        position = suggestedPosition(plan);
+      } else {
+        position = givenPosition;
+      }
       LaterSignals later = dropSignals ? LaterSignals.DROP : LaterSignals.DELIVER_AGAIN;
       run.of(cluster).restart(id, position, later, requestId);
       blocked = BlockedNotice.of(cluster, id);

@@ -113,6 +113,17 @@ class RestartCommandTest {
   }
 
   @Test
+  void aRepeatedRestartSucceedsEvenIfTheNewRunHasNoSafePoint() {
+    failOrder("again", true);
+    node.client().restart("again", 1, "key");
+    assertThat(run("workflow result again").exitCode()).isEqualTo(ExitCode.FAILED);
+
+    assertThat(run("workflow restart again --request-id key").out())
+        .isEqualTo("again was already restarted by this request\n");
+    assertThat(run("workflow restart again --request-id other").err()).contains("--position");
+  }
+
+  @Test
   void onlyABackfillThatPredatesRetentionWarns() {
     node.client()
         .schedules()

@@ -41,6 +41,22 @@ public interface ClientProvider {
     return RestartPoint.keyWarning(client, id, run);
   }
 
+  /**
+   * Whether a restart with this request ID was executed. Asks for a position that no journal has,
+   * which only a duplicate gets past.
+   */
+  static boolean isRepeatedRestart(RaftoralClient client, String id, String requestId) {
+    try {
+      client.restart(id, Long.MAX_VALUE, requestId);
+      return true;
+    } catch (RefusedException refused) {
+      if (refused.code() != RefusedException.Code.BAD_REQUEST) {
+        throw refused;
+      }
+      return false;
+    }
+  }
+
   /** The calls that typed operations need beyond the public API. */
   interface JsonCalls {
     /**

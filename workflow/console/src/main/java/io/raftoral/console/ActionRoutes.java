@@ -295,6 +295,13 @@ final class ActionRoutes {
         requestedPosition == null || call.dryRun()
             ? client.restartPlan(id, run)
             : new RestartPlan(requestedPosition, "", false, List.of());
+    if (plan.positionRequired()
+        && !call.dryRun()
+        && ClientProvider.isRepeatedRestart(client, id, call.idempotencyKey())) {
+      // The plan describes the run that the first request created.
+      Shell repeat = command("workflow restart", call).option("request-id", call.idempotencyKey());
+      return Json.ok(new RestartView(true, repeat.about(id), "", "", null));
+    }
     long position =
         requestedPosition != null
             ? requestedPosition

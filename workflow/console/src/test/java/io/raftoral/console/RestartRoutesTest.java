@@ -102,6 +102,20 @@ class RestartRoutesTest {
   }
 
   @Test
+  void aRepeatedRestartSucceedsEvenIfTheNewRunHasNoSafePoint() {
+    failOrder("again", true);
+    node.client().restart("again", 1, "key");
+    assertThatThrownBy(node.client().handle("again")::result).hasMessageContaining("no courier");
+    long run = node.client().describe("again").summary().run();
+
+    assertThat(console.post("/runs/again/restart", null, "Idempotency-Key", "key").status())
+        .isEqualTo(200);
+    assertThat(console.post("/runs/again/restart", null, "Idempotency-Key", "other").body())
+        .contains("no clearly safe");
+    assertThat(node.client().describe("again").summary().run()).isEqualTo(run);
+  }
+
+  @Test
   void aBatchRestartsOnlyRunsWithASafePoint() {
     failOrder("safe", false);
     failOrder("unsafe", true);
