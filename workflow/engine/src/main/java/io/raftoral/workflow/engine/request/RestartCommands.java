@@ -18,11 +18,13 @@ import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.Reencrypted;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.DeferredWork;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -50,16 +52,24 @@ final class RestartCommands {
     this.envelopes = envelopes;
   }
 
+  /**
+   * A signal's place in the new inbox. Every run numbers its inbox from 1, so the signals that the
+   * source itself copied from earlier runs come first, in the order of their journal positions.
+   */
+  private record SignalOrder(long copiedAt, long sequence) {
+    static final long NOT_COPIED = Long.MAX_VALUE;
+    static final Comparator<SignalOrder> OLDEST_FIRST =
+        Comparator.comparingLong(SignalOrder::copiedAt).thenComparingLong(SignalOrder::sequence);
+  }
+
   /** The journal entries and signals that the new run inherits. */
   private static final class JournalCopy {
     private final TreeMap<BranchPath, List<ByteString>> outcomes = new TreeMap<>();
     private final TreeMap<BranchPath, List<Long>> timesMs = new TreeMap<>();
 
-    /**
-     * The signals that the source run received after the restart position, by inbox sequence
-     * number.
-     */
-    private final TreeMap<Long, InboxEntry> signals = new TreeMap<>();
+    /** The signals that are pending, or were received after the restart position. */
+    private final TreeMap<SignalOrder, InboxEntry> signals =
+        new TreeMap<>(SignalOrder.OLDEST_FIRST);
 
     /** The value of {@link #forkedAt} while no fork is open. */
     private static final long JOINED = 0;
@@ -96,10 +106,11 @@ final class RestartCommands {
       addBytes(source, encoded.size());
     }
 
-    void add(RunInfo source, InboxEntry stored) {
+    void add(RunInfo source, long copiedAt, InboxEntry stored) {
       InboxEntry signal = reencryption.signal(stored);
-      signals.put(signal.sequence(), signal);
-      addBytes(source, signal.value().length);
+      if (signals.putIfAbsent(new SignalOrder(copiedAt, signal.sequence()), signal) == null) {
+        addBytes(source, signal.value().length);
+      }
     }
 
     /**
@@ -196,16 +207,33 @@ final class RestartCommands {
     if (source == null) {
       throw RequestErrors.unknownWorkflow(id);
     }
+    if (reader.request(source, request.requestId()).known()) {
+      // The applier only classifies a duplicate. Without a source, this command can restart
+      // nothing.
+      return new Command.Restart(
+          clock.nowMs(),
+          id,
+          RunInfo.Origin.NO_RUN,
+          source.version(),
+          List.of(),
+          List.of(),
+          Command.Restart.SOURCE_ENDED,
+          request.requestId());
+    }
     int version =
         commands
             .requireStartableType(
                 source.type(), request.version() == 0 ? source.version() : request.version())
             .version();
-    boolean isDuplicate = reader.request(source, request.requestId()).known();
-    if (!isDuplicate) {
-      checkRun(source, request);
-      checkPosition(source, position);
-      checkQueue(source);
+    checkRun(source, request);
+    checkPosition(source, position);
+    checkQueue(source);
+    if (DeferredWork.awaitsInbox(reader, source)) {
+      // The applier cannot notice the missing signals if their transfer finishes first.
+      throw new RefusedException(
+          RefusedException.Code.OVERLOADED,
+          request.shown()
+              + " was rejected: the run is still taking over its signals; try again shortly");
     }
     // Read the count before the signals, so that any signal that is missing from the command
     // changes it.
@@ -213,7 +241,7 @@ final class RestartCommands {
     long signalCount =
         head.status().ended() ? Command.Restart.SOURCE_ENDED : head.requests().signals();
     JournalCopy copy = copyJournal(source, position, request.dropsSignals());
-    if (!isDuplicate && !source.cooperative() && copy.forkedAt != JournalCopy.JOINED) {
+    if (!source.cooperative() && copy.forkedAt != JournalCopy.JOINED) {
       // The join would select its deciding branch again, among branches whose outcomes depend on
       // the old decision.
       throw RequestErrors.badRequest(
@@ -227,11 +255,9 @@ final class RestartCommands {
               + (copy.forkedAt - 1)
               + ", or from a position after their join");
     }
-    for (InboxEntry pendingSignal : reader.inbox(source)) {
-      copy.add(source, pendingSignal);
-    }
+
     RestartKeys keys = RestartKeys.getDefaultInstance();
-    if (!isDuplicate && FormatFeature.STEP_RETRIES.isIn(commands.format())) {
+    if (FormatFeature.STEP_RETRIES.isIn(commands.format())) {
       KeyInheritance inheritance = new KeyInheritance(reader, source, position);
       keys = chooseKeys.apply(inheritance, head);
       keys.getInheritedList().forEach(key -> copy.addBytes(source, key.getSerializedSize()));
@@ -323,8 +349,18 @@ final class RestartCommands {
         new JournalCopy(
             new Reencryption(
                 FormatFeature.ENCRYPTION.isIn(commands.format()) ? envelopes : Envelopes.NONE));
+    // Read the inbox first: a signal that the run receives meanwhile moves into the journal.
+    var _ =
+        reader.findSignal(
+            source,
+            1,
+            reader.head(source).requests().signals(),
+            pending -> {
+              copy.add(source, SignalOrder.NOT_COPIED, pending);
+              return false;
+            });
     // These updates are kept even if signals are dropped, because their callers are still waiting.
-    Map<String, InboxEntry> unanswered = new TreeMap<>();
+    Map<String, Runnable> unanswered = new TreeMap<>();
     copy.outcomes.put(BranchPath.MAIN, new ArrayList<>());
     byte[] cursor = {};
     do {
@@ -339,10 +375,15 @@ final class RestartCommands {
           copy.trackFork(branch, mainPosition, branchEntry.entry().outcome());
           copy.add(source, branch, branchEntry.entry(), mainPosition == position);
         } else if (branchEntry.entry().outcome() instanceof Outcome.Received received) {
+          long copiedAt =
+              branchEntry.entry().author().incarnation() == 0
+                  ? mainPosition
+                  : SignalOrder.NOT_COPIED;
+          Runnable redeliver = () -> copy.add(source, copiedAt, received.entry());
           if (!dropsSignals) {
-            copy.add(source, received.entry());
+            redeliver.run();
           } else if (received.entry().update()) {
-            unanswered.put(received.entry().requestId(), received.entry());
+            unanswered.put(received.entry().requestId(), redeliver);
           }
         } else if (branchEntry.entry().outcome() instanceof Outcome.Answered answered) {
           unanswered.remove(answered.requestId());
@@ -350,7 +391,7 @@ final class RestartCommands {
       }
       cursor = page.next();
     } while (cursor.length > 0);
-    unanswered.values().forEach(update -> copy.add(source, update));
+    unanswered.values().forEach(Runnable::run);
     return copy;
   }
 }
