@@ -382,7 +382,7 @@ final class RunRules {
 
   private void onEvent(Step step, Applied event) {
     switch (event) {
-      case Applied.Started started -> touch(step, started.info());
+      case Applied.Started started when started.created() -> touch(step, started.info());
       case Applied.Woken woken -> {
         touch(step, woken.info());
         marks.hit(Mark.RUN_WOKEN);

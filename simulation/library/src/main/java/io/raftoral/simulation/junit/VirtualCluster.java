@@ -391,7 +391,8 @@ public class VirtualCluster implements AutoCloseable {
       Session session = session();
       for (int node = 1; node <= session.size() && end == null; node++) {
         WorkflowEngine engine = session.control().engine(node);
-        CompletableFuture<RunEnd> endFuture = engine == null ? null : engine.waits().awaitEnd(id);
+        CompletableFuture<RunEnd> endFuture =
+            engine == null ? null : engine.waits().awaitEnd(id, number);
         if (endFuture != null && endFuture.isDone() && !endFuture.isCompletedExceptionally()) {
           end = endFuture.join();
         }
@@ -402,7 +403,7 @@ public class VirtualCluster implements AutoCloseable {
     @Override
     @SuppressWarnings({"unchecked", "NullAway"}) // decode returns the declared class, or null
     public O result() {
-      RunEnd runEnd = awaitEnd(id);
+      RunEnd runEnd = awaitEnd(id, number);
       end = runEnd;
       Result outcome = SealedResults.open(envelopes(), "the result of " + id, runEnd.outcome());
       if (outcome instanceof Result.Failure failure) {
@@ -436,14 +437,21 @@ public class VirtualCluster implements AutoCloseable {
 
   /** Lets time pass until a run has ended on a node. */
   RunEnd awaitEnd(String id) {
+    return awaitEnd(id, Request.AwaitEnd.ANY);
+  }
+
+  private RunEnd awaitEnd(String id, long run) {
     Session session = session();
     while (true) {
       session.await("a node that is up", () -> session.control().active() != 0);
       int node = session.control().active();
-      CompletableFuture<RunEnd> end = engine(node).waits().awaitEnd(id);
+      CompletableFuture<RunEnd> end = engine(node).waits().awaitEnd(id, run);
       session.awaitEnd(id, () -> end.isDone() || session.control().active() != node);
       if (end.isDone() && !end.isCompletedExceptionally()) {
         return end.join();
+      }
+      if (end.isDone() && end.exceptionNow() instanceof RefusedException deleted) {
+        throw deleted;
       }
     }
   }

@@ -201,7 +201,15 @@ public enum FormatFeature {
   RUN_WIDE_MARKERS(Format.EIGHTH),
 
   /** A handler that blocks its run first records the at-most-once effect that it interrupted. */
-  BLOCKING_HANDLERS(Format.EIGHTH);
+  BLOCKING_HANDLERS(Format.EIGHTH),
+
+  /**
+   * Runs store the first run of their lineage, and the earlier runs that have their request IDs.
+   */
+  LINEAGES(Format.EIGHTH),
+
+  /** The end of a run that reuses a scheduled run's ID starts the buffered runs. */
+  SCHEDULE_RERUNS(Format.EIGHTH);
 
   private final int since;
 

@@ -10,7 +10,6 @@ import io.raftoral.workflow.wire.Request;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -209,32 +208,14 @@ final class ReadRequests {
     }
     // Workflow IDs and request IDs can be reused. Without a barrier, a lagging node would return
     // the previous result.
-    AtomicBoolean waitStarted = new AtomicBoolean();
+
     afterBarrier(
         pending,
         () -> {
-          waitStarted.set(true);
           startWait.run();
           return refusalIfUnknown.get();
         },
         0);
-    if (wait instanceof Request.AwaitEnd) {
-      // If no leader confirms the barrier in half of the time, the local state is the best
-      // available.
-      threads.schedule(
-          pending.deadline().leftMs() / 2,
-          answer,
-          () -> {
-            if (!waitStarted.get()) {
-              threads.submit(
-                  answer,
-                  () -> {
-                    startWait.run();
-                    return null;
-                  });
-            }
-          });
-    }
   }
 
   /**

@@ -152,8 +152,7 @@ public final class Deployments {
     Rollouts.TypeRollout rollout = rollouts.of(typeOf(run));
     Rollouts.Since since = rollout.codeSince();
     // A restart copies entries that are older than the new run.
-    long number =
-        run.origin().restartOf() == RunInfo.Origin.NO_RUN ? run.run() : RunInfo.Origin.NO_RUN;
+    long number = run.lineage().wasRestarted() ? RunInfo.Origin.NO_RUN : run.run();
     return since != null
         && rollout.fingerprint() == localFingerprint(typeOf(run))
         && since.precedes(number, entryTimeMs);

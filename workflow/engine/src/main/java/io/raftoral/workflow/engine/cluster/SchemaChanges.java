@@ -296,9 +296,8 @@ public final class SchemaChanges {
       return null;
     }
     RunInfo first = run;
-    while (first.origin().previous() != RunInfo.Origin.NO_RUN
-        && first.origin().previous() == first.origin().restartOf()) {
-      RunInfo source = reader.info(first.slot(), first.origin().restartOf());
+    while (first.lineage().isRestart()) {
+      RunInfo source = reader.lineages().previous(first);
       if (source == null) {
         break;
       }
@@ -306,7 +305,7 @@ public final class SchemaChanges {
     }
     RunInfo writer = first;
     Schedule schedule =
-        writer.origin().previous() == RunInfo.Origin.NO_RUN && !writer.origin().schedule().isEmpty()
+        writer.lineage().isStart() && !writer.origin().schedule().isEmpty()
             ? reader.schedule(writer.origin().schedule())
             : null;
     return schedule != null && inputsKnownSinceMs(schedule) <= writer.startedMs()

@@ -6,6 +6,7 @@ import io.raftoral.workflow.engine.lifecycle.Runs;
 import io.raftoral.workflow.engine.replica.QueryReplica;
 import io.raftoral.workflow.engine.replica.RunHost;
 import io.raftoral.workflow.engine.replica.Settlement;
+import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -217,13 +218,12 @@ public final class QueryTask implements AutoCloseable {
    * values.
    */
   private Point beforeStart(RunInfo info) {
-    RunInfo.Origin origin = info.origin();
-    boolean continues =
-        origin.previous() != RunInfo.Origin.NO_RUN && origin.restartOf() == RunInfo.Origin.NO_RUN;
-    RunHead previous = continues ? reader.headOrNull(info.slot(), origin.previous()) : null;
+    Lineage lineage = info.lineage();
+    RunHead previous =
+        lineage.isContinuation() ? reader.headOrNull(info.slot(), lineage.previous()) : null;
     return previous == null
         ? new Point(info.run(), Settlement.NOT_STARTED)
-        : new Point(origin.previous(), positionBeforeEnd(previous));
+        : new Point(lineage.previous(), positionBeforeEnd(previous));
   }
 
   private long pollSettlement(RunInfo newest, RunHead head) {

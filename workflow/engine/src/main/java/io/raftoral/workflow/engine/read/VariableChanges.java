@@ -178,7 +178,7 @@ public final class VariableChanges {
     }
     RunInfo next = reader.isNewest(info) ? null : nextStoredRun(info);
     if (next != null && continues(next, info)) {
-      boolean restarted = at.restarted() || next.origin().restartOf() == info.run();
+      boolean restarted = at.restarted() || next.lineage().isRestart();
       at = new WatchCursor(at.scope(), next.run(), 0, next.startedMs(), restarted);
       return new Answer.Changes(entries, at.encode(), false);
     }
@@ -254,7 +254,7 @@ public final class VariableChanges {
 
   /** Whether a run directly continues or restarts another. A reused ID has no start input. */
   private static boolean continues(RunInfo next, RunInfo info) {
-    return next.origin().previous() == info.run() && next.origin().startInput() != null;
+    return next.lineage().previous() == info.run() && next.origin().startInput() != null;
   }
 
   private boolean exists(RunInfo info) {

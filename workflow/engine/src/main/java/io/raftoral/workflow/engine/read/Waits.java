@@ -9,7 +9,9 @@ import io.raftoral.workflow.engine.cluster.WorkflowTypes;
 import io.raftoral.workflow.engine.request.RequestErrors;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.LineageReader;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -52,7 +54,7 @@ public final class Waits {
   /** The error for all further waits; null while the node is running. */
   private volatile @Nullable RaftoralException stopCause;
 
-  /** Identifies a wait for the end of a run, or of a later run with the same workflow ID. */
+  /** Identifies a wait for the end of a run's lineage. */
   private record EndKey(String workflowId, long run) implements Comparable<EndKey> {
     @Override
     public int compareTo(EndKey other) {
@@ -146,15 +148,12 @@ public final class Waits {
     return awaitEnd(id, Request.AwaitEnd.ANY);
   }
 
-  /** Completes when the end of {@code run}, or of a later run with this workflow ID, is applied. */
+  /**
+   * Completes when the end of {@code run}, or of a run that continues or restarts it, is applied.
+   * Fails with {@code UNKNOWN_WORKFLOW} if that end is deleted and the ID has been reused.
+   */
   public CompletableFuture<RunEnd> awaitEnd(String id, long run) {
-    // Register before reading the state, here and below, so that an event applied in between is not
-    // missed.
-    CompletableFuture<RunEnd> future = ends.add(new EndKey(id, run));
-    if (run == Request.AwaitEnd.ANY || !(awake.contains(id, run) || reader.isOpen(id, run))) {
-      completeIfEnded(id);
-    }
-    return failIfStopped(ends, future);
+    return failIfStopped(ends, ends.await(new EndKey(id, run), this::storedEnd));
   }
 
   /**
@@ -162,10 +161,7 @@ public final class Waits {
    * producing one.
    */
   public CompletableFuture<Result> awaitUpdate(String id, String requestId) {
-    UpdateKey update = new UpdateKey(id, requestId);
-    CompletableFuture<Result> future = updates.add(update);
-    completeIfAnswered(update);
-    return failIfStopped(updates, future);
+    return failIfStopped(updates, updates.await(new UpdateKey(id, requestId), this::storedAnswer));
   }
 
   /** Completes once this node has applied {@code index}. */
@@ -184,19 +180,41 @@ public final class Waits {
     return future;
   }
 
-  private void completeIfEnded(String id) {
-    RunInfo info = reader.info(id);
-    RunStatus status = info == null ? RunStatus.RUNNING : reader.status(info);
-    if (info != null && status.ended() && status != RunStatus.CONTINUED_AS_NEW) {
-      onRunEnded(
-          new RunEnd(
-              id,
-              info.run(),
-              status,
-              reader.result(info, reader.head(info)),
-              info.format(),
-              resultType(info)));
+  private @Nullable RunEnd storedEnd(EndKey key) {
+    String id = key.workflowId;
+    boolean isAny = key.run == Request.AwaitEnd.ANY;
+    if (!isAny && (awake.contains(id, key.run) || reader.isOpen(id, key.run))) {
+      return null;
     }
+    RunInfo newest = reader.info(id);
+    if (newest == null || newest.run() < key.run) {
+      return null;
+    }
+    RunInfo last = isAny ? newest : reader.lineages().last(key.run, newest);
+    RunHead head = last == null ? null : reader.headOrNull(last.slot(), last.run());
+    if (last != null && head != null && isFinal(head.status())) {
+      return new RunEnd(
+          id,
+          last.run(),
+          head.status(),
+          reader.result(last, head),
+          last.format(),
+          resultType(last));
+    }
+    if (newest.equals(last)) {
+      return null;
+    }
+    throw new RefusedException(
+        RefusedException.Code.UNKNOWN_WORKFLOW,
+        "the result of run "
+            + key.run
+            + " of workflow \""
+            + id
+            + "\" has been deleted, and its ID has been reused; handle(id) addresses the latest run");
+  }
+
+  private static boolean isFinal(RunStatus status) {
+    return status.ended() && status != RunStatus.CONTINUED_AS_NEW;
   }
 
   private String resultType(RunInfo info) {
@@ -204,19 +222,19 @@ public final class Waits {
     return type == null ? "" : type.resultType().getTypeName();
   }
 
-  private void completeIfAnswered(UpdateKey update) {
+  private @Nullable Result storedAnswer(UpdateKey update) {
     RunInfo info = reader.info(update.workflowId());
     if (info == null) {
-      return;
+      return null;
     }
     // Read the status first: if the run has ended, no result can appear afterwards.
     RunStatus status = reader.status(info);
-    Result answer = reader.request(info, update.requestId()).result();
-    if (answer != null) {
-      answered(update, answer);
-    } else if (status.ended() && status != RunStatus.CONTINUED_AS_NEW) {
-      failPendingUpdates(update.workflowId());
+    StateReader.RequestState request = reader.request(info, update.requestId());
+    if (request.result() == null
+        && (isFinal(status) || LineageReader.isBeforeReuse(request.run(), info))) {
+      throw RequestErrors.runEnded(update.workflowId());
     }
+    return request.result();
   }
 
   // The following methods run on the apply thread.
@@ -263,7 +281,7 @@ public final class Waits {
     }
   }
 
-  /** Completes the waiters for this run and for earlier runs with the same workflow ID. */
+  /** Completes the waiters for this run and for earlier ones. Earlier lineages have none left. */
   void onRunEnded(RunEnd end) {
     ends.complete(
         new EndKey(end.workflowId(), 0), new EndKey(end.workflowId(), end.run() + 1), end);
@@ -285,8 +303,8 @@ public final class Waits {
    */
   public void onSnapshotRestored() {
     wakeAllWatches();
-    updates.keys().forEach(this::completeIfAnswered);
-    ends.keys().forEach(end -> completeIfEnded(end.workflowId()));
+    updates.recheck(this::storedAnswer);
+    ends.recheck(this::storedEnd);
   }
 
   /** Fails all current and future waiters, because the node is stopping. */
@@ -351,6 +369,49 @@ public final class Waits {
       byKey.computeIfAbsent(key, any -> LinkedHashSet.newLinkedHashSet(1)).add(waiter);
       waiting++;
       return waiter;
+    }
+
+    /**
+     * Returns the stored outcome, or else waits for an event. Registers first, so that no event is
+     * missed. The stored outcome takes precedence, because an event in between may belong to a
+     * later run.
+     *
+     * @param stored returns null if there is no outcome yet, and throws if it is a refusal
+     */
+    CompletableFuture<T> await(K key, Function<K, @Nullable T> stored) {
+      CompletableFuture<T> event = add(key);
+      CompletableFuture<T> found = new CompletableFuture<>();
+      completeFrom(stored, key, found);
+      if (!found.isDone()) {
+        return event;
+      }
+      event.cancel(false);
+      return found;
+    }
+
+    /** Completes the waiters whose outcome is stored. */
+    void recheck(Function<K, @Nullable T> stored) {
+      List<Waiter> all;
+      synchronized (this) {
+        all = flatten(byKey.values());
+      }
+      for (Waiter waiter : all) {
+        completeFrom(stored, waiter.key, waiter);
+        if (waiter.isDone()) {
+          deregister(waiter);
+        }
+      }
+    }
+
+    private void completeFrom(Function<K, @Nullable T> stored, K key, CompletableFuture<T> future) {
+      try {
+        T outcome = stored.apply(key);
+        if (outcome != null) {
+          future.complete(outcome);
+        }
+      } catch (RefusedException refusal) {
+        future.completeExceptionally(refusal);
+      }
     }
 
     private synchronized void deregister(Waiter waiter) {

@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.request;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
+import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
@@ -18,8 +19,10 @@ import io.raftoral.workflow.engine.replica.RunMemory;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.CommandHash;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
 import io.raftoral.workflow.engine.state.model.RunInfo;
+import io.raftoral.workflow.engine.state.store.LineageReader;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
@@ -30,6 +33,8 @@ import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -51,14 +56,11 @@ public final class EngineRequests {
   private final ClusterCapabilities capabilities;
   private final LongAdder refusedStarts = new LongAdder();
 
-  /**
-   * Proposals of this node that are not applied yet. Applying any proposal for a {@link Key}
-   * completes all proposals with that key. Guarded by this; futures are completed outside the lock.
-   */
+  /** Proposals of this node that are not applied yet. Futures are completed outside the lock. */
   @GuardedBy("this")
   private final Map<Key, List<Proposal>> pending = new HashMap<>();
 
-  /** The number of pending proposals that are starts. The next field counts all others. */
+  /** The number of pending proposals that may create a run. The next field counts all others. */
   @GuardedBy("this")
   private int pendingStarts;
 
@@ -82,10 +84,10 @@ public final class EngineRequests {
    * Identifies a proposal. It includes the workflow ID, because clients may use one request ID for
    * several workflows.
    */
-  private record Key(boolean isStart, String workflowId, String requestId) {
-    /** Starts of one workflow ID share a key, regardless of their request IDs. */
-    static Key start(String workflowId) {
-      return new Key(true, workflowId, "");
+  private record Key(String workflowId, String requestId, long commandHash) {
+    /** The event of a start has no request ID, so its hash covers that. */
+    static Key start(String workflowId, long commandHash) {
+      return new Key(workflowId, "", commandHash);
     }
   }
 
@@ -107,6 +109,7 @@ public final class EngineRequests {
     /** For a start, the existing run whose input it was compared with; null if there was none. */
     private final @Nullable RunInfo existing;
 
+    private final boolean createsRun;
     private final CompletableFuture<Answer> answer = new CompletableFuture<>();
     private long index = NOT_APPENDED;
     private long term = NOT_APPENDED;
@@ -114,8 +117,14 @@ public final class EngineRequests {
     /** Whether a snapshot was installed meanwhile, which may contain the command. */
     private boolean maybeInSnapshot;
 
-    Proposal(Key key, Request.Command request, Command command, @Nullable RunInfo existingRun) {
+    Proposal(
+        Key key,
+        Request.Command request,
+        Command command,
+        @Nullable RunInfo existingRun,
+        boolean createsRun) {
       this.key = key;
+      this.createsRun = createsRun;
       this.request = request;
       this.command = command;
       this.existing = existingRun;
@@ -214,7 +223,7 @@ public final class EngineRequests {
     if (!(forOwner ? ownsSlotOf(request) : currentProposer.isLeader())) {
       throw noLeader(request);
     }
-    RunInfo existingRun = commands.existingRun(request);
+    RunInfo existingRun = runFoundBy(request);
     boolean dependsOnLocalState =
         request instanceof Request.Restart
             || request instanceof Request.DecideStep
@@ -251,6 +260,20 @@ public final class EngineRequests {
       stop(cause);
     }
     return proposal.answer;
+  }
+
+  /**
+   * Returns the run with which a start is compared: the newest, or the one that it found before.
+   */
+  private @Nullable RunInfo runFoundBy(Request.Command request) {
+    RunInfo newest = commands.existingRun(request);
+    if (newest == null || !(request instanceof Request.StartAgain)) {
+      return newest;
+    }
+    long receiver = reader.request(newest, request.requestId()).run();
+    return LineageReader.isBeforeReuse(receiver, newest)
+        ? Objects.requireNonNullElse(reader.info(newest.slot(), receiver), newest)
+        : newest;
   }
 
   private boolean ownsSlotOf(Request.Command request) {
@@ -345,15 +368,22 @@ public final class EngineRequests {
 
   private Proposal admit(Request.Command request, Command command, @Nullable RunInfo existingRun) {
     boolean isStart = startOf(command) != null;
+    // A start that finds its run is only a message. If that run ends first, the next one takes its
+    // place.
+    boolean createsRun =
+        isStart
+            && (existingRun == null
+                || request instanceof Request.StartAgain start
+                    && start.reuse() != IdReuse.NEVER
+                    && !reader.isOpen(start.workflowId(), existingRun.run())
+                    && !reader.request(existingRun, start.requestId()).known());
     // Queued runs do not count towards the limit on open runs: their queue has its own limit.
     boolean isQueued = command instanceof Command.StartWithOptions again && again.queue() != null;
-    String rejection = isQueued ? overloadReason() : isStart ? startRejection() : null;
+    String rejection = !createsRun ? null : isQueued ? overloadReason() : startRejection();
     int max = config.limits().maxOutstandingStarts();
     Key key =
-        isStart
-            ? Key.start(request.workflowId())
-            : new Key(false, request.workflowId(), request.requestId());
-    Proposal proposal = new Proposal(key, request, command, existingRun);
+        new Key(request.workflowId(), isStart ? "" : request.requestId(), CommandHash.of(command));
+    Proposal proposal = new Proposal(key, request, command, existingRun, createsRun);
     if (rejection != null || !tryRegister(proposal, max)) {
       if (isStart) {
         refusedStarts.increment();
@@ -437,7 +467,7 @@ public final class EngineRequests {
    * already pending.
    */
   private synchronized boolean tryRegister(Proposal proposal, int max) {
-    if ((proposal.key.isStart ? pendingStarts : pendingOthers) >= max) {
+    if ((proposal.createsRun ? pendingStarts : pendingOthers) >= max) {
       return false;
     }
     pending.computeIfAbsent(proposal.key, any -> new ArrayList<>()).add(proposal);
@@ -447,7 +477,7 @@ public final class EngineRequests {
 
   @GuardedBy("this")
   private void adjustPendingCount(Proposal proposal, int delta) {
-    if (proposal.key.isStart) {
+    if (proposal.createsRun) {
       pendingStarts += delta;
     } else {
       pendingOthers += delta;
@@ -494,33 +524,27 @@ public final class EngineRequests {
 
   /** Handles an applied start, which either created a run or found an existing one. */
   public void onApplied(Applied.Started started) {
-    completeStarts(started.info());
+    if (started.respondsTo() != CommandHash.NONE) {
+      completeStarts(
+          removeAnswered(Key.start(started.info().workflowId(), started.respondsTo())),
+          started.info());
+    }
   }
 
   /**
-   * Whether a start's signal or update has yet to reach the run. Another client's start of the same
-   * ID must not acknowledge it.
+   * Removes the proposals to which an event responds. Equal requests to a run get one event each,
+   * in log order, because the run may change between them.
    */
-  private boolean hasUndeliveredMessage(Proposal proposal, RunInfo info) {
-    return proposal.command instanceof Command.StartWithOptions command
-        && !command.signal().isEmpty()
-        && info.compareStart(command.start().type(), command.start().input())
-            == Envelopes.Comparison.SAME
-        && !reader.request(info, command.requestId()).known();
+  private synchronized List<Proposal> removeAnswered(Key key) {
+    List<Proposal> equal = pending.get(key);
+    return equal == null || key.commandHash == CommandHash.NONE
+        ? removePending(key, _ -> true)
+        : removePending(
+            key, Collections.min(equal, Comparator.comparingLong(each -> each.index))::equals);
   }
 
-  private void completeStarts(RunInfo info) {
-    Key key = Key.start(info.workflowId());
-    List<Proposal> completable;
-    synchronized (this) {
-      List<Proposal> proposals = pending.get(key);
-      if (proposals == null) {
-        return;
-      }
-      completable = new ArrayList<>(proposals);
-    }
-    completable.removeIf(proposal -> hasUndeliveredMessage(proposal, info));
-    for (Proposal proposal : removePending(key, completable::contains)) {
+  private void completeStarts(List<Proposal> proposals, RunInfo info) {
+    for (Proposal proposal : proposals) {
       if (confirmOwnerOrFail(proposal)) {
         completeStart(proposal.answer, info, proposal.command, proposal.existing);
       }
@@ -593,7 +617,7 @@ public final class EngineRequests {
   /** Handles any other applied request, including one that had no effect. */
   public void onApplied(Applied.RequestHandled request) {
     for (Proposal proposal :
-        removePending(new Key(false, request.workflowId(), request.requestId()), any -> true)) {
+        removeAnswered(new Key(request.workflowId(), request.requestId(), request.respondsTo()))) {
       if (!confirmOwnerOrFail(proposal)) {
         continue;
       }
@@ -604,13 +628,10 @@ public final class EngineRequests {
         proposal.answer.completeExceptionally(refusal);
       }
     }
-    if (request.status() != Applied.RequestStatus.ACCEPTED
-        && request.status() != Applied.RequestStatus.KNOWN) {
+    if (request.isRefusal()) {
       // The request may be a start whose signal was rejected by the run, or whose run was rejected
       // by the queue.
-      removePending(
-              Key.start(request.workflowId()),
-              proposal -> proposal.request.requestId().equals(request.requestId()))
+      removeAnswered(Key.start(request.workflowId(), request.respondsTo()))
           .forEach(
               proposal ->
                   proposal.answer.completeExceptionally(
@@ -634,19 +655,24 @@ public final class EngineRequests {
   }
 
   /**
-   * Completes the pending starts that an installed snapshot contains, so that they are not reported
-   * as lost. Other requests are deduplicated when the client retries them.
+   * Completes the pending plain starts that an installed snapshot contains, so that they are not
+   * reported as lost. Other requests are deduplicated when the client retries them.
    */
   public void onSnapshotRestored() {
     List<Key> startKeys;
     synchronized (this) {
       pending.values().forEach(all -> all.forEach(proposal -> proposal.maybeInSnapshot = true));
-      startKeys = pending.keySet().stream().filter(Key::isStart).toList();
+      startKeys =
+          pending.values().stream()
+              .map(List::getFirst)
+              .filter(each -> each.command instanceof Command.Start)
+              .map(each -> each.key)
+              .toList();
     }
     for (Key start : startKeys) {
       RunInfo info = reader.info(start.workflowId);
       if (info != null) {
-        completeStarts(info);
+        completeStarts(removePending(start, _ -> true), info);
       }
     }
   }

@@ -40,7 +40,7 @@ final class StaleCompletions {
 
   /** Whether the run was restarted with a copy of the journal entry that created the completion. */
   private static boolean isKeptByRestart(StateReader reader, RunInfo current, UUID id) {
-    if (current.origin().restartOf() == RunInfo.Origin.NO_RUN) {
+    if (!current.lineage().isRestart()) {
       return false;
     }
     Outcome created = new Outcome.UuidDrawn(id);

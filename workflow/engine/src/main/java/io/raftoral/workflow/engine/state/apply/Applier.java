@@ -19,6 +19,7 @@ import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.CommandHash;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
@@ -364,6 +365,7 @@ public final class Applier {
       case Command.RenewPermits renewal -> queues.permits().applyHeartbeat(renewal);
       case Command.RevokePermits revocation -> queues.permits().revokeExpired(revocation);
     }
+    markResponse(command, firstEvent);
     processEndedRuns();
     executions.deleteEnded(firstEvent);
     writer.deferred.endCommand();
@@ -379,6 +381,35 @@ public final class Applier {
       schedules.step();
       writer.deferred.renewBudget();
       writer.deferred.endStep();
+    }
+  }
+
+  /**
+   * Marks the one event that responds to a request. For a start, that is its run, unless the queue
+   * or the run has refused it.
+   */
+  private void markResponse(Command command, int firstEvent) {
+    long hash = CommandHash.of(command);
+    if (hash == CommandHash.NONE) {
+      return;
+    }
+    boolean isStart =
+        command instanceof Command.Start || command instanceof Command.StartWithOptions;
+    List<Applied> events = writer.events;
+    for (int i = firstEvent; i < events.size(); i++) {
+      if (events.get(i) instanceof Applied.RequestHandled e && (!isStart || e.isRefusal())) {
+        events.set(
+            i,
+            new Applied.RequestHandled(
+                e.workflowId(), e.requestId(), e.status(), e.deduplicationKeyHolder(), hash));
+        return;
+      }
+    }
+    for (int i = events.size() - 1; i >= firstEvent; i--) {
+      if (events.get(i) instanceof Applied.Started e) {
+        events.set(i, new Applied.Started(e.info(), e.created(), e.term(), e.queued(), hash));
+        return;
+      }
     }
   }
 

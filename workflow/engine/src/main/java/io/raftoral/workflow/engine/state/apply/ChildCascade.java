@@ -49,10 +49,7 @@ final class ChildCascade {
    * visit, it postpones the children until that visit returns.
    */
   void visitChildren(OpenRun parent) {
-    RunInfo.Origin origin = parent.info.origin();
-    if (!parent.mayHaveChildren()
-        && origin.restartOf() == RunInfo.Origin.NO_RUN
-        && origin.family() == RunInfo.Origin.NO_RUN) {
+    if (!parent.mayHaveChildren() && !parent.info.lineage().inheritsChildren()) {
       return;
     }
     boolean isNested = !stack.isEmpty();
@@ -74,16 +71,11 @@ final class ChildCascade {
   /** A restarted run is also responsible for the children of its source run. */
   private List<Long> families(RunInfo parent) {
     List<Long> families = new ArrayList<>();
-    for (RunInfo run = parent; run != null; run = restartSource(run)) {
+    for (RunInfo run = parent; run != null; run = writer.lineages().restartSource(run)) {
       families.add(run.family());
     }
     // In older formats, a repeated visit counts in the child's revision.
     return writer.deferred.isLimited() ? families.stream().distinct().toList() : families;
-  }
-
-  private @Nullable RunInfo restartSource(RunInfo run) {
-    long source = run.origin().restartOf();
-    return source == RunInfo.Origin.NO_RUN ? null : writer.info(run.slot(), source);
   }
 
   private void begin(OpenRun parent, long family) {
@@ -199,7 +191,7 @@ final class ChildCascade {
     Deque<OpenRun> path = new ArrayDeque<>();
     for (OpenRun run = writer.openRun(ref.slot(), ref.run());
         run != null && path.size() < MAX_ANCESTORS;
-        run = writer.openParent(run.info.origin())) {
+        run = writer.openParent(run.info)) {
       path.push(run);
     }
     for (OpenRun run : path) {

@@ -39,7 +39,7 @@ final class RunDeletion {
         writer.deleteExpiredRuns(
             new Command.RemoveFinished(command.timeMs(), Long.MAX_VALUE, true, run, List.of()));
     if (removed.isEmpty()) {
-      return writer.hasInheritedChildren(info)
+      return writer.lineages().hasInheritedChildren(info)
           ? Applied.RequestStatus.HOLDS_CHILDREN
           : Applied.RequestStatus.AWAITED;
     }

@@ -54,8 +54,8 @@ final class RunTimeouts {
    */
   private long recoverTimeoutMs(RunInfo run) {
     RunInfo oldest = run;
-    for (int i = 0; i < MAX_PREDECESSORS && oldest.origin().previous() != Origin.NO_RUN; i++) {
-      RunInfo previous = writer.info(oldest.slot(), oldest.origin().previous());
+    for (int i = 0; i < MAX_PREDECESSORS; i++) {
+      RunInfo previous = writer.lineages().previous(oldest);
       if (previous == null) {
         break;
       }

@@ -282,6 +282,10 @@ final class ScheduleState {
         schedule.with(
             withLastDueTime(
                 schedule.progress().due(d.nextMs()).versioned(d.version()), d.passedMs()));
+    if (FormatFeature.SCHEDULE_RERUNS.isIn(writer.meta.format())) {
+      // An older format may have missed the end of the run that these were waiting for.
+      advancedSchedule = startBuffered(advancedSchedule);
+    }
     boolean missed = writer.clockMs() - d.dueMs() > schedule.catchUpMs();
     put(
         schedule,
@@ -433,22 +437,25 @@ final class ScheduleState {
   /** Records the ends of scheduled runs and starts buffered runs. */
   void onRunsEnded(List<RunInfo> runs) {
     for (RunInfo run : runs) {
-      Schedule schedule = writer.schedule(run.origin().schedule());
+      Schedule schedule = writer.schedule(run.scheduleOfId());
       if (schedule == null) {
         continue;
       }
-      Schedule updated = recordEnd(schedule, run);
-      boolean hasChanged = !updated.equals(schedule);
-      // A due time whose workflow ID is in use starts nothing, and must not block later ones.
-      while (openRun(updated) == null && !updated.progress().waiting().isEmpty()) {
-        List<Long> waiting = new ArrayList<>(updated.progress().waiting());
-        long atMs = waiting.removeFirst();
-        updated = startRun(updated.with(updated.progress().waiting(waiting)), atMs);
-        hasChanged = true;
-      }
-      if (hasChanged) {
+      Schedule updated = startBuffered(recordEnd(schedule, run));
+      if (!updated.equals(schedule)) {
         put(schedule, updated);
       }
     }
+  }
+
+  private Schedule startBuffered(Schedule schedule) {
+    Schedule updated = schedule;
+    // A due time whose workflow ID is in use starts nothing, and must not block later ones.
+    while (!updated.progress().waiting().isEmpty() && openRun(updated) == null) {
+      List<Long> waiting = new ArrayList<>(updated.progress().waiting());
+      long atMs = waiting.removeFirst();
+      updated = startRun(updated.with(updated.progress().waiting(waiting)), atMs);
+    }
+    return updated;
   }
 }

@@ -16,6 +16,7 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
@@ -33,7 +34,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * its request IDs for as long as the run is retained. This replaces client sessions: there is
  * nothing to open, renew or lose.
  *
- * <p>After continue-as-new, the next run recognizes all requests of its direct predecessor. In
+ * <p>A run also recognizes all requests of the runs in its {@link Lineage#requestWindow}. In
  * addition, the newest {@value #MAX_CARRIED_REQUESTS} requests of the last {@value
  * #REQUEST_CARRY_OVER_MS} ms are copied from run to run. A workflow that continues every few
  * milliseconds therefore neither forgets a request that is still being retried nor accumulates
@@ -84,7 +85,7 @@ public final class Signals {
     transfers = new InboxTransfers(writer, this);
   }
 
-  /** Whether a request was already applied to a run or to its predecessor. */
+  /** Whether a request was already applied to a run, or to an earlier one that it remembers. */
   boolean isKnownRequest(RunInfo info, String requestId) {
     return writer.request(info, requestId).known();
   }
@@ -122,21 +123,24 @@ public final class Signals {
 
   /** Copies the recent request IDs of a run to its successor. */
   void copyRecentRequests(RunInfo from, RunInfo to) {
-    TreeMap<String, RecordCodec.RequestRecord> requestsById = new TreeMap<>();
+    // A run can store any number of requests, so keep only the newest in memory.
+    TreeSet<Map.Entry<String, RecordCodec.RequestRecord>> recent =
+        new TreeSet<>(
+            Comparator.<Map.Entry<String, RecordCodec.RequestRecord>>comparingLong(
+                    request -> -request.getValue().appliedMs())
+                .thenComparing(Map.Entry::getKey));
     writer.forEach(
         writer.keys.requests(from.slot(), from.run()),
-        (key, value) ->
-            requestsById.put(
-                KeyLayout.name(key), RecordCodec.request(value).inheritedFrom(from.run())));
-    List<Map.Entry<String, RecordCodec.RequestRecord>> recent =
-        new ArrayList<>(requestsById.entrySet());
-    recent.removeIf(
-        request -> request.getValue().appliedMs() < writer.clockMs() - REQUEST_CARRY_OVER_MS);
-    recent.sort(Comparator.comparingLong(request -> -request.getValue().appliedMs()));
-    for (Map.Entry<String, RecordCodec.RequestRecord> request :
-        recent.subList(0, Math.min(MAX_CARRIED_REQUESTS, recent.size()))) {
-      put(to, request.getKey(), request.getValue());
-    }
+        (key, value) -> {
+          RecordCodec.RequestRecord request = RecordCodec.request(value).inheritedFrom(from.run());
+          if (request.appliedMs() >= writer.clockMs() - REQUEST_CARRY_OVER_MS) {
+            recent.add(Map.entry(KeyLayout.name(key), request));
+          }
+          if (recent.size() > MAX_CARRIED_REQUESTS) {
+            recent.removeLast();
+          }
+        });
+    recent.forEach(request -> put(to, request.getKey(), request.getValue()));
   }
 
   void signal(Command.Signal s) {

@@ -10,15 +10,19 @@ import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.engine.state.codec.StepCodec;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.CommandHash;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.ExecutionRules;
+import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.RequestFingerprint;
 import io.raftoral.workflow.engine.state.model.RunHead.BranchHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.QueueState;
+import io.raftoral.workflow.engine.state.store.LineageReader;
 import io.raftoral.workflow.engine.state.store.OpenRun;
+import io.raftoral.workflow.engine.state.store.StateReader.RequestState;
 import io.raftoral.workflow.engine.state.store.StateWriter;
 import io.raftoral.workflow.engine.state.store.WaitingStepTable;
 import io.raftoral.workflow.payload.Envelopes;
@@ -50,7 +54,7 @@ final class Starts {
   void start(Command.Start start) {
     RunInfo existingRun = withInput(writer.info(start.workflowId()));
     if (existingRun == null) {
-      createRun(start, null, false);
+      createRun(start, Lineage.NONE, null, false);
     } else {
       writer.events.add(new Applied.Started(existingRun, false, writer.entryTerm));
     }
@@ -63,9 +67,11 @@ final class Starts {
   void startWithOptions(Command.StartWithOptions command) {
     Command.Start start = command.start();
     RunInfo existingRun = withInput(writer.info(start.workflowId()));
-    boolean isKnownRequest =
-        existingRun != null && signals.isKnownRequest(existingRun, command.requestId());
-    if (existingRun == null || !isKnownRequest && isReplaceable(existingRun, command.reuse())) {
+    RequestState earlier =
+        existingRun == null ? null : writer.request(existingRun, command.requestId());
+    if (existingRun != null && earlier != null && earlier.known()) {
+      repeatStart(command, existingRun, earlier.run());
+    } else if (existingRun == null || isReplaceable(existingRun, command.reuse())) {
       Applied.RequestStatus refusal =
           command.queue() == null ? null : queues.rejectionReason(command.queue());
       if (refusal != null) {
@@ -74,34 +80,63 @@ final class Starts {
                 start.workflowId(),
                 command.requestId(),
                 refusal,
-                queues.deduplicationKeyHolder(command.queue())));
+                queues.deduplicationKeyHolder(command.queue()),
+                CommandHash.NONE));
         return;
       }
-      RunInfo newRun = createRun(start, command.queue(), !command.signal().isEmpty());
+      Lineage lineage =
+          existingRun == null ? Lineage.NONE : Lineage.reusing(existingRun, writer.meta.format());
+      RunInfo newRun = createRun(start, lineage, command.queue(), !command.signal().isEmpty());
       if (existingRun != null) {
         // A retry of an older request refers to an earlier run and must still be deduplicated.
         signals.copyRecentRequests(existingRun, newRun);
       }
       signalOrRecordRequest(command, newRun);
     } else {
-      // A known update is checked again: a reused request ID must not return another update's
-      // result.
-      if ((!isKnownRequest || command.update())
-          && existingRun.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
+      if (existingRun.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
         signalOrRecordRequest(command, existingRun);
       }
       writer.events.add(new Applied.Started(existingRun, false, writer.entryTerm));
     }
   }
 
+  /** Reports the run of a start that was already applied, even if its ID has been reused since. */
+  private void repeatStart(Command.StartWithOptions command, RunInfo newest, long receiver) {
+    Command.Start start = command.start();
+    RunInfo run =
+        LineageReader.isBeforeReuse(receiver, newest)
+            ? withInput(writer.info(newest.slot(), receiver))
+            : newest;
+    if (run == null) {
+      // The run is deleted, so only its number is known.
+      run =
+          new RunInfo(
+              receiver,
+              newest.slot(),
+              start.workflowId(),
+              start.type(),
+              start.version(),
+              start.input(),
+              0);
+    }
+    // An update is checked again: a reused request ID must not return another update's result.
+    if (command.update()
+        && run.compareStart(start.type(), start.input()) == Envelopes.Comparison.SAME) {
+      signalOrRecordRequest(command, newest);
+    }
+    writer.events.add(new Applied.Started(run, false, writer.entryTerm));
+  }
+
   private @Nullable RunInfo withInput(@Nullable RunInfo existingRun) {
     return existingRun == null ? null : writer.withInput(existingRun);
   }
 
-  private RunInfo createRun(Command.Start start, @Nullable QueueEntry queue, boolean hasMessage) {
+  private RunInfo createRun(
+      Command.Start start, Lineage lineage, @Nullable QueueEntry queue, boolean hasMessage) {
     ExecutionRules rules = writer.rulesFor(start.type(), start.version());
     RunInfo.Origin origin =
         RunInfo.Origin.CLIENT
+            .withLineage(lineage)
             .withHeaders(start.headers())
             .withDelayMs(start.delayMs())
             .withTimeoutMs(timeouts.timeoutToStore(start.timeoutMs()));
@@ -190,13 +225,11 @@ final class Starts {
               parent.info.family(),
               parent.info.slot(),
               child.onParentClose(),
-              RunInfo.Origin.NO_RUN,
+              Lineage.NONE,
               "",
-              RunInfo.Origin.NO_RUN,
               null,
               parent.info.origin().headers(),
               0,
-              RunInfo.Origin.NO_RUN,
               null,
               Map.of(),
               timeouts.timeoutToStore(child.timeoutMs()),
@@ -233,9 +266,11 @@ final class Starts {
         ended.nextVersion() == Outcome.Ended.SAME_VERSION ? info.version() : ended.nextVersion();
     RunInfo.Origin origin =
         info.origin()
-            .forContinuationOf(info)
+            .forContinuationOf(
+                info,
+                Lineage.continuing(info, ended.transfersChildren(), writer.meta.format()),
+                List.of())
             .withReencryptedStartInput(ended.reencrypted().startInput())
-            .withFamily(ended.transfersChildren() ? info.family() : RunInfo.Origin.NO_RUN)
             .withTimeoutMs(timeouts.inheritedTimeoutMs(info))
             .withCounts(ended.counts());
     OpenRun next =
@@ -296,16 +331,12 @@ final class Starts {
             .origin()
             .withDeadlineMs(RunInfo.Origin.NO_DEADLINE)
             .withTimeoutMs(timeouts.inheritedTimeoutMs(source))
-            .forContinuationOf(source)
+            .forContinuationOf(
+                source,
+                Lineage.restarting(source, writer.meta.format()),
+                r.keys().getInheritedList())
             .withReencryptedStartInput(
                 source.origin().startInput() == null ? r.input() : r.startInput())
-            // This retains the run that started the children for as long as the new run is
-            // retained.
-            .withFamily(
-                !FormatFeature.RUN_CHAINS.isIn(writer.meta.format())
-                    ? RunInfo.Origin.NO_RUN
-                    : source.family())
-            .withRestartOf(source.run(), r.keys().getInheritedList())
             // The start delay is the first journal position, so it applies only if any position is
             // copied.
             .withDelayMs(

@@ -16,6 +16,7 @@ import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.ExecutionRules;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
+import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
@@ -171,12 +172,14 @@ public final class RecordCodec {
           .setOnParentClose(onParentClose(origin.onParentClose()));
     }
     builder
-        .setPreviousRun(origin.previous())
+        .setPreviousRun(info.lineage().previous())
         .setSchedule(origin.schedule())
-        .setRestartOf(origin.restartOf())
+        .setRestartOf(info.lineage().restartOf())
         .addAllHeaders(WireCodec.encode(origin.headers()))
         .setDelayMs(origin.delayMs())
-        .setFamily(origin.family())
+        .setFamily(info.lineage().family())
+        .setFirstRun(info.lineage().first())
+        .addAllRememberedRuns(info.lineage().remembered())
         .addAllInheritedKeys(origin.inheritedKeys())
         .addAllCounts(counts(origin.counts()));
     if (info.format() != Format.FIRST) {
@@ -220,13 +223,16 @@ public final class RecordCodec {
             info.getParent().getRun(),
             info.getParent().getSlot(),
             info.hasParent() ? onParentClose(info.getOnParentClose()) : ChildPolicy.ABANDON,
-            info.getPreviousRun(),
+            new Lineage(
+                info.getPreviousRun(),
+                info.getRestartOf(),
+                info.getFamily(),
+                info.getFirstRun(),
+                info.getRememberedRunsList()),
             info.getSchedule(),
-            info.getRestartOf(),
             info.hasStartInput() ? info.getStartInput().toByteArray() : null,
             WireCodec.decode(info.getHeadersList()),
             info.getDelayMs(),
-            info.getFamily(),
             info.hasQueued() ? decodeQueued(info.getQueued()) : null,
             counts(info.getCountsList()),
             info.hasTimeoutMs() ? info.getTimeoutMs() : RunInfo.Origin.NO_DEADLINE,

@@ -24,8 +24,14 @@ public sealed interface Applied {
    *
    * @param queued whether the new run waits in a queue or for its inbox; it then needs no threads
    *     until it is woken
+   * @param respondsTo the {@link CommandHash} of the start to which this is the response, if any
    */
-  record Started(RunInfo info, boolean created, long term, boolean queued) implements Applied {
+  record Started(RunInfo info, boolean created, long term, boolean queued, long respondsTo)
+      implements Applied {
+    public Started(RunInfo info, boolean created, long term, boolean queued) {
+      this(info, created, term, queued, CommandHash.NONE);
+    }
+
     public Started(RunInfo info, boolean created, long term) {
       this(info, created, term, false);
     }
@@ -80,16 +86,25 @@ public sealed interface Applied {
     }
   }
 
-  /** A client request was applied or rejected. */
+  /**
+   * A client request was applied or rejected.
+   *
+   * @param respondsTo the {@link CommandHash} of the command to which this is the response
+   */
   record RequestHandled(
       String workflowId,
       String requestId,
       RequestStatus status,
-      @Nullable RunInfo deduplicationKeyHolder)
+      @Nullable RunInfo deduplicationKeyHolder,
+      long respondsTo)
       implements Applied {
     /** Creates the event for a request that is not a duplicate in a queue. */
     public RequestHandled(String workflowId, String requestId, RequestStatus status) {
-      this(workflowId, requestId, status, null);
+      this(workflowId, requestId, status, null, CommandHash.NONE);
+    }
+
+    public boolean isRefusal() {
+      return status != RequestStatus.ACCEPTED && status != RequestStatus.KNOWN;
     }
   }
 

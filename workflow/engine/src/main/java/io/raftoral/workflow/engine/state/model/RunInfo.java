@@ -66,17 +66,13 @@ public record RunInfo(
    * @param parent the number of the parent run; {@link #NO_RUN} if it has none
    * @param parentSlot the parent's slot
    * @param onParentClose what happens to the run when its parent ends
-   * @param previous the run that this one continues; {@link #NO_RUN} if there is none
+   * @param lineage its relation to the earlier runs of its workflow ID
    * @param schedule the ID of the schedule that started the run; empty if none did
-   * @param restartOf the run from whose journal this one was restarted; {@link #NO_RUN} if there is
-   *     none
    * @param startInput the input of the first run in the chain if this run continues another,
    *     otherwise null
    * @param headers propagated to everything that the run starts
    * @param delayMs the start delay, which is a timer that precedes the workflow code; 0 if there is
    *     none
-   * @param family the earlier run under whose number this run's children are stored, because it
-   *     inherited that run's children; {@link #NO_RUN} if it inherited none
    * @param queued the run's queue entry; null if it was not started in a queue
    * @param counts the {@linkplain io.raftoral.workflow.EffectCounts effect counters} of the runs
    *     that this one continues
@@ -89,13 +85,11 @@ public record RunInfo(
       long parent,
       int parentSlot,
       ChildPolicy onParentClose,
-      long previous,
+      Lineage lineage,
       String schedule,
-      long restartOf,
       byte @Nullable [] startInput,
       Map<String, String> headers,
       long delayMs,
-      long family,
       @Nullable Queued queued,
       Map<String, Long> counts,
       long timeoutMs,
@@ -113,13 +107,11 @@ public record RunInfo(
             NO_RUN,
             0,
             ChildPolicy.ABANDON,
-            NO_RUN,
+            Lineage.NONE,
             "",
-            NO_RUN,
             null,
             Map.of(),
             0,
-            NO_RUN,
             null,
             Map.of(),
             NO_DEADLINE,
@@ -132,13 +124,11 @@ public record RunInfo(
           parent,
           parentSlot,
           onParentClose,
-          previous,
+          lineage,
           schedule,
-          restartOf,
           startInput,
           headers,
           delayMs,
-          family,
           queued,
           counts,
           timeoutMs,
@@ -151,13 +141,11 @@ public record RunInfo(
           parent,
           parentSlot,
           onParentClose,
-          previous,
+          lineage,
           schedule,
-          restartOf,
           startInput,
           headers,
           delayMs,
-          family,
           queued,
           counts,
           changed,
@@ -165,23 +153,21 @@ public record RunInfo(
     }
 
     /** Returns the origin of the run that continues {@code run}, which has this origin. */
-    public Origin forContinuationOf(RunInfo run) {
+    public Origin forContinuationOf(RunInfo run, Lineage next, List<InheritedKey> keys) {
       return new Origin(
           deadlineMs,
           parent,
           parentSlot,
           onParentClose,
-          run.run(),
+          next,
           schedule,
-          restartOf,
           run.startInput(),
           headers,
           0,
-          NO_RUN,
           queued,
           counts,
           timeoutMs,
-          List.of());
+          keys);
     }
 
     /** Returns a copy for a run that this schedule started. */
@@ -191,57 +177,40 @@ public record RunInfo(
           parent,
           parentSlot,
           onParentClose,
-          previous,
+          lineage,
           changed,
-          restartOf,
           startInput,
           headers,
           delayMs,
-          family,
           queued,
           counts,
           timeoutMs,
           inheritedKeys);
     }
 
-    /** Returns a copy for a run that was restarted from this earlier run. */
-    public Origin withRestartOf(long changed, List<InheritedKey> keys) {
+    public Origin withLineage(Lineage changed) {
       return new Origin(
           deadlineMs,
           parent,
           parentSlot,
           onParentClose,
-          previous,
-          schedule,
           changed,
+          schedule,
           startInput,
           headers,
           delayMs,
-          family,
-          queued,
-          counts,
-          timeoutMs,
-          keys);
-    }
-
-    /** Returns a copy that inherits the children of another run. */
-    public Origin withFamily(long changed) {
-      return new Origin(
-          deadlineMs,
-          parent,
-          parentSlot,
-          onParentClose,
-          previous,
-          schedule,
-          restartOf,
-          startInput,
-          headers,
-          delayMs,
-          changed,
           queued,
           counts,
           timeoutMs,
           inheritedKeys);
+    }
+
+    public long previous() {
+      return lineage.previous();
+    }
+
+    public long restartOf() {
+      return lineage.restartOf();
     }
 
     public Origin withDelayMs(long changed) {
@@ -250,13 +219,11 @@ public record RunInfo(
           parent,
           parentSlot,
           onParentClose,
-          previous,
+          lineage,
           schedule,
-          restartOf,
           startInput,
           headers,
           changed,
-          family,
           queued,
           counts,
           timeoutMs,
@@ -269,13 +236,11 @@ public record RunInfo(
           parent,
           parentSlot,
           onParentClose,
-          previous,
+          lineage,
           schedule,
-          restartOf,
           startInput,
           headers,
           delayMs,
-          family,
           changed,
           counts,
           timeoutMs,
@@ -288,13 +253,11 @@ public record RunInfo(
           parent,
           parentSlot,
           onParentClose,
-          previous,
+          lineage,
           schedule,
-          restartOf,
           startInput,
           headers,
           delayMs,
-          family,
           queued,
           changed,
           timeoutMs,
@@ -313,13 +276,11 @@ public record RunInfo(
               parent,
               parentSlot,
               onParentClose,
-              previous,
+              lineage,
               schedule,
-              restartOf,
               changed,
               headers,
               delayMs,
-              family,
               queued,
               counts,
               timeoutMs,
@@ -334,13 +295,11 @@ public record RunInfo(
               parent,
               parentSlot,
               onParentClose,
-              previous,
+              lineage,
               schedule,
-              restartOf,
               null,
               headers,
               delayMs,
-              family,
               queued,
               counts,
               timeoutMs,
@@ -353,13 +312,11 @@ public record RunInfo(
           parent,
           parentSlot,
           onParentClose,
-          previous,
+          lineage,
           schedule,
-          restartOf,
           startInput,
           changed,
           delayMs,
-          family,
           queued,
           counts,
           timeoutMs,
@@ -506,31 +463,35 @@ public record RunInfo(
     return input.length + (first == null ? 0 : first.length);
   }
 
+  public Lineage lineage() {
+    return origin.lineage;
+  }
+
   /** Returns the run number under which this run's children are stored. */
   public long family() {
-    return origin.family == Origin.NO_RUN ? run : origin.family;
+    return lineage().family() == Origin.NO_RUN ? run : lineage().family();
   }
 
   /**
    * Whether a run counts as a child of this one. A restarted run takes over its source's children.
    */
   public boolean isParentOf(RunInfo child) {
-    return origin.restartOf != Origin.NO_RUN || child.origin.parent == family();
+    return lineage().wasRestarted() || child.origin.parent == family();
   }
 
   /** Whether {@code child} was started by the run from which this one was restarted. */
   public boolean isRestartOfParentOf(RunInfo child) {
-    long restartSource = origin.restartOf;
+    long restartSource = lineage().restartOf();
     long parent = child.origin.parent;
     if (restartSource == Origin.NO_RUN || parent == Origin.NO_RUN) {
       return false;
     }
     // A family has the children of several runs. Run numbers increase, so they show which run
     // started a child.
-    return origin.family == Origin.NO_RUN
+    return lineage().family() == Origin.NO_RUN
         ? parent == restartSource
-        : parent == origin.family
-            && origin.previous == restartSource
+        : parent == lineage().family()
+            && lineage().isRestart()
             && child.run > restartSource
             && child.run < run;
   }
@@ -549,6 +510,16 @@ public record RunInfo(
     return origin.schedule().isEmpty() || !workflowId.startsWith(idPrefix)
         ? Optional.empty()
         : Optional.of(Instant.parse(workflowId.substring(idPrefix.length())));
+  }
+
+  /**
+   * Returns the schedule that may be waiting for this run, or an empty string. A client's run
+   * counts if it reuses a scheduled run's ID.
+   */
+  public String scheduleOfId() {
+    return !origin.schedule().isEmpty() || !workflowId.endsWith("Z")
+        ? origin.schedule()
+        : workflowId.substring(0, Math.max(0, workflowId.lastIndexOf('@')));
   }
 
   /** Returns the workflow ID of the run that a schedule starts for a due time. */

@@ -42,8 +42,7 @@ public final class DueIndex {
    * inherited its children.
    */
   public boolean mustRetain(RunInfo info) {
-    RunInfo successor = reader.isNewest(info) ? null : reader.info(info.workflowId());
-    if (successor != null && successor.origin().family() == info.run()) {
+    if (reader.lineages().hasInheritedChildren(info)) {
       return true;
     }
     if (info.origin().parent() == RunInfo.Origin.NO_RUN) {
@@ -60,18 +59,8 @@ public final class DueIndex {
    * applier decides by the same rule.
    */
   public boolean hasOpenParent(RunInfo child) {
-    long parentRun = child.origin().parent();
-    RunInfo parent =
-        parentRun == RunInfo.Origin.NO_RUN
-            ? null
-            : reader.info(child.origin().parentSlot(), parentRun);
-    if (parent == null || isOpen(parent)) {
-      return parent != null;
-    }
-    RunInfo newest = reader.info(parent.workflowId());
-    return newest != null
-        && (newest.family() == parentRun || newest.origin().restartOf() != RunInfo.Origin.NO_RUN)
-        && isOpen(newest);
+    RunInfo parent = reader.lineages().currentParent(child);
+    return parent != null && isOpen(parent);
   }
 
   private boolean isOpen(RunInfo info) {

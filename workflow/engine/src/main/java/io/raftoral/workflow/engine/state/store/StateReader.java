@@ -22,6 +22,7 @@ import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.GroupMetadata;
+import io.raftoral.workflow.engine.state.model.Lineage;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
@@ -232,7 +233,12 @@ public sealed class StateReader permits StateWriter {
    * returned.
    */
   final long firstRunOfChain(String workflowId) {
-    ByteBuffer numbers = ByteBuffer.wrap(getRequired(keys.id(workflowId)));
+    byte[] stored = get(keys.id(workflowId));
+    if (stored == null) {
+      // The caller's run has just been deleted, so no run belongs to the chain.
+      return Long.MAX_VALUE;
+    }
+    ByteBuffer numbers = ByteBuffer.wrap(stored);
     long newest = numbers.getLong();
     return numbers.hasRemaining() ? numbers.getLong() : newest;
   }
@@ -670,27 +676,31 @@ public sealed class StateReader permits StateWriter {
   /**
    * The recorded state of a request to a run.
    *
-   * @param known whether the request was applied
+   * @param run the run that received the request, or {@link RunInfo.Origin#NO_RUN} if none is known
    * @param result the result of an update, or null while there is none
    * @param fingerprint the request's fingerprint, or {@link RequestFingerprint#UNKNOWN} if none was
    *     recorded
    */
-  public record RequestState(boolean known, @Nullable Result result, int fingerprint) {}
+  public record RequestState(long run, @Nullable Result result, int fingerprint) {
+    /** Whether the request was applied. */
+    public boolean known() {
+      return run != RunInfo.Origin.NO_RUN;
+    }
+  }
 
-  /** Looks up a request that was sent to this run or to the run that it continues. */
+  /** Looks up a request in a run's {@linkplain Lineage#requestWindow window}. */
   public RequestState request(RunInfo info, String requestId) {
-    RecordCodec.RequestRecord found = request(info.slot(), info.run(), requestId);
-    if (found == null && info.origin().previous() != RunInfo.Origin.NO_RUN) {
-      found = request(info.slot(), info.origin().previous(), requestId);
+    for (long run : Lineage.requestWindow(info)) {
+      RecordCodec.RequestRecord found = request(info.slot(), run, requestId);
+      if (found != null) {
+        long receiver = found.run() == RecordCodec.RequestRecord.THIS_RUN ? run : found.run();
+        if (receiver != run) {
+          found = Objects.requireNonNullElse(request(info.slot(), receiver, requestId), found);
+        }
+        return new RequestState(receiver, found.answer(), found.fingerprint());
+      }
     }
-    if (found != null && found.run() != RecordCodec.RequestRecord.THIS_RUN) {
-      RecordCodec.RequestRecord originalRecord = request(info.slot(), found.run(), requestId);
-      found = originalRecord == null ? found : originalRecord;
-    }
-    return new RequestState(
-        found != null,
-        found == null ? null : found.answer(),
-        found == null ? RequestFingerprint.UNKNOWN : found.fingerprint());
+    return new RequestState(RunInfo.Origin.NO_RUN, null, RequestFingerprint.UNKNOWN);
   }
 
   /** Returns the newest {@code limit} recorded operator actions on a run, oldest first. */
@@ -773,10 +783,10 @@ public sealed class StateReader permits StateWriter {
   public boolean isChildFromBeforeRestart(RunInfo parent, RunInfo child) {
     RunInfo run = parent;
     while (run != null && !run.isRestartOfParentOf(child)) {
-      long source = run.origin().restartOf();
-      boolean isRestart = source != RunInfo.Origin.NO_RUN && source == run.origin().previous();
       run =
-          isRestart && parent.has(RunFeature.EXCLUSIVE_CHILD_IDS) ? info(run.slot(), source) : null;
+          run.lineage().isRestart() && parent.has(RunFeature.EXCLUSIVE_CHILD_IDS)
+              ? lineages().previous(run)
+              : null;
     }
     return run != null;
   }
@@ -791,6 +801,11 @@ public sealed class StateReader permits StateWriter {
         .map(key -> info(KeyLayout.childSlot(key), KeyLayout.childRun(key)))
         .filter(Objects::nonNull)
         .toList();
+  }
+
+  /** Returns a reader for the links between the runs of a workflow ID. */
+  public LineageReader lineages() {
+    return new LineageReader(this);
   }
 
   /** Returns a reader for the indexes of time-triggered work. */

@@ -611,10 +611,8 @@ public final class StateWriter extends StateReader {
     if (!FormatFeature.RUN_CHAINS.isIn(meta.format())) {
       return ByteBuffer.allocate(Long.BYTES).putLong(newest.run()).array();
     }
-    RunInfo.Origin origin = newest.origin();
-    boolean continued =
-        origin.previous() != RunInfo.Origin.NO_RUN && origin.previous() != origin.restartOf();
-    long first = continued ? firstRunOfChain(newest.workflowId()) : newest.run();
+    long first =
+        newest.lineage().isContinuation() ? firstRunOfChain(newest.workflowId()) : newest.run();
     return ByteBuffer.allocate(2 * Long.BYTES).putLong(newest.run()).putLong(first).array();
   }
 
@@ -740,7 +738,9 @@ public final class StateWriter extends StateReader {
     events.add(
         new Applied.Ended(
             info, status, result, entryTerm, Math.max(0, clockMs() - info.startedMs()), release));
-    if (!origin.schedule().isEmpty() && status != RunStatus.CONTINUED_AS_NEW) {
+    String schedule =
+        FormatFeature.SCHEDULE_RERUNS.isIn(meta.format()) ? info.scheduleOfId() : origin.schedule();
+    if (!schedule.isEmpty() && status != RunStatus.CONTINUED_AS_NEW) {
       endedScheduledRuns.add(info);
     }
     if (origin.queued() != null) {
@@ -749,7 +749,7 @@ public final class StateWriter extends StateReader {
     }
     if (origin.parent() != RunInfo.Origin.NO_RUN) {
       delete(keys.child(origin.parentSlot(), origin.parent(), info));
-      OpenRun parent = openParent(origin);
+      OpenRun parent = openParent(info);
       if (parent != null) {
         recordChangeAndWake(parent);
         events.add(new Applied.ChildEnded(parent.info, info.workflowId()));
@@ -799,7 +799,7 @@ public final class StateWriter extends StateReader {
       if (command.keepAwaited()
               && head.status() != RunStatus.CONTINUED_AS_NEW
               && hasOpenParent(info)
-          || !newest && hasInheritedChildren(info)) {
+          || !newest && lineages().hasInheritedChildren(info)) {
         continue;
       }
       if (newest) {
@@ -837,33 +837,19 @@ public final class StateWriter extends StateReader {
     ids.remove(id);
   }
 
-  /**
-   * Whether the newest run of the same ID has inherited this run's children, which find it through
-   * this run's number. This holds even if the newest run has finished, because it may be restarted.
-   */
-  public boolean hasInheritedChildren(RunInfo info) {
-    RunInfo newest = info(info.workflowId());
-    return newest != null && newest.origin().family() == info.run();
-  }
-
   /** Whether the run is a child whose parent is open. */
   public boolean hasOpenParent(RunInfo info) {
-    return openParent(info.origin()) != null;
+    return openParent(info) != null;
   }
 
   /** Returns the open run that started or inherited a child, or null if there is none. */
-  public @Nullable OpenRun openParent(RunInfo.Origin child) {
-    if (child.parent() == RunInfo.Origin.NO_RUN) {
+  public @Nullable OpenRun openParent(RunInfo child) {
+    RunInfo.Origin origin = child.origin();
+    if (origin.parent() == RunInfo.Origin.NO_RUN) {
       return null;
     }
-    OpenRun parent = openRun(child.parentSlot(), child.parent());
-    RunInfo finishedParent = parent == null ? info(child.parentSlot(), child.parent()) : null;
-    RunInfo newest = finishedParent == null ? null : info(finishedParent.workflowId());
-    if (newest == null
-        || newest.family() != child.parent()
-            && newest.origin().restartOf() == RunInfo.Origin.NO_RUN) {
-      return parent;
-    }
-    return openRun(newest);
+    OpenRun starter = openRun(origin.parentSlot(), origin.parent());
+    RunInfo heir = starter == null ? lineages().currentParent(child) : null;
+    return heir == null ? starter : openRun(heir);
   }
 }

@@ -62,7 +62,7 @@ public final class WarningTable {
   /** Counts a child of a run that has inherited children, and warns as they accumulate. */
   public void countInheritedChild(RunInfo parent) {
     RunInfo.Origin origin = parent.origin();
-    if (origin.family() == RunInfo.Origin.NO_RUN
+    if (origin.lineage().family() == RunInfo.Origin.NO_RUN
         || origin.previous() == origin.restartOf()
         || !FormatFeature.INHERITED_CHILD_COUNTS.isIn(writer.meta.format())) {
       return;

@@ -1,0 +1,80 @@
+package io.raftoral.workflow.engine.state.store;
+
+import io.raftoral.workflow.engine.state.model.Lineage;
+import io.raftoral.workflow.engine.state.model.RunInfo;
+import org.jspecify.annotations.Nullable;
+
+/** Follows the links of {@link Lineage}s through the stored runs, any of which may be deleted. */
+public final class LineageReader {
+  private final StateReader reader;
+
+  LineageReader(StateReader reader) {
+    this.reader = reader;
+  }
+
+  /** Returns the run that {@code run} directly continues or restarts, if it is stored. */
+  public @Nullable RunInfo previous(RunInfo run) {
+    return run.lineage().isStart() ? null : reader.info(run.slot(), run.lineage().previous());
+  }
+
+  /** Returns the source of the lineage's latest restart, if it is stored. */
+  public @Nullable RunInfo restartSource(RunInfo run) {
+    return run.lineage().wasRestarted() ? reader.info(run.slot(), run.lineage().restartOf()) : null;
+  }
+
+  /** Whether a run of the same ID certainly belongs to another lineage than {@code newest}. */
+  public static boolean isBeforeReuse(long run, RunInfo newest) {
+    return run != RunInfo.Origin.NO_RUN && run < newest.run() && newest.lineage().excludes(run);
+  }
+
+  /**
+   * Returns the last stored run of the lineage of {@code run}, or null if it and its successors are
+   * deleted. Scans the slot only for an earlier lineage, or for one that predates format 8.
+   *
+   * @param newest the newest run of the same ID, which must not be older
+   */
+  public @Nullable RunInfo last(long run, RunInfo newest) {
+    if (run == newest.run()
+        || newest.lineage().includes(run)
+        || reader.isContinuationOf(newest, run)) {
+      return newest;
+    }
+    @Nullable RunInfo[] last = {null};
+    reader.scanRunsBetween(
+        run,
+        newest.run() + 1,
+        newest.slot(),
+        run,
+        (later, _) -> {
+          if (!later.workflowId().equals(newest.workflowId())) {
+            return later.slot() == newest.slot();
+          }
+          if (isBeforeReuse(run, later)) {
+            return false;
+          }
+          last[0] = later;
+          return later.run() < newest.run();
+        });
+    return last[0];
+  }
+
+  /**
+   * Whether the newest run of the same ID has inherited this run's children, which find it through
+   * this run's number. This holds even if the newest run has finished, because it may be restarted.
+   */
+  public boolean hasInheritedChildren(RunInfo run) {
+    RunInfo newest = reader.isNewest(run) ? null : reader.info(run.workflowId());
+    return newest != null && newest.family() == run.run();
+  }
+
+  /** Returns the newest run of a parent's ID, if that is responsible for the child. */
+  @Nullable RunInfo currentParent(RunInfo child) {
+    RunInfo.Origin origin = child.origin();
+    RunInfo starter =
+        origin.parent() == RunInfo.Origin.NO_RUN
+            ? null
+            : reader.info(origin.parentSlot(), origin.parent());
+    RunInfo newest = starter == null ? null : reader.info(starter.workflowId());
+    return newest != null && newest.isParentOf(child) ? newest : null;
+  }
+}
