@@ -87,7 +87,7 @@ public record IdleState(
     // A timeout does not limit a compensation that is retrying.
     long untilMs =
         host.isTimedOut() && waiting.retriesCleanup()
-            ? waiting.untilMs()
+            ? Math.min(waiting.untilMs(), host.cleanupWarningDueMs())
             : Math.min(waiting.untilMs(), host.info().origin().deadlineMs());
     long idleNanos = services.runtime().nanoTime() - waiting.sinceNanos();
     return untilMs - services.clock().nowMs() < minSleepMs

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -74,6 +75,9 @@ final class RunDeadline {
 
   /** Whether {@link #nextCheck} is scheduled for the deadline itself. */
   @GuardedByRun private boolean awaitsDeadline;
+
+  /** Whether the run is known to have the warning {@link RunWarning#CLEANUP_OVERDUE}. */
+  private volatile boolean hasOverdueWarning;
 
   RunDeadline(RunHost host, RunServices services, RunInfo info) {
     this.host = host;
@@ -177,6 +181,11 @@ final class RunDeadline {
   }
 
   private void check(Epoch scheduledEpoch) {
+    boolean mayHaveWarned;
+try (ShortLock _ = host.hold()) { mayHaveWarned = !host.isClosed() && services.clock().nowMs() >= warningDueMs(); }
+if (mayHaveWarned) {
+      hasOverdueWarning = services.reader().warnings(info).stream().anyMatch(each -> each.kind().equals(RunWarning.CLEANUP_OVERDUE));
+    }
     long childrenDelayedUntilMs =
         ChildRetries.delayedUntilMs(
             services.reader(), childrenOfCleanup(), services.clock().nowMs());
@@ -196,10 +205,32 @@ final class RunDeadline {
       case NOT_DUE -> awaitDeadline();
       case BLOCKED -> awaitWorkingCode(nowMs);
       case EXPIRED -> endRun(nowMs);
-      case COMPENSATING ->
+      case COMPENSATING -> {
+ warnIfOverdue(nowMs);
           scheduleCheckAt(Math.min(nowMs + OVERDUE_CHECK_MS, facts.compensationEndMs()));
+}
       case QUEUED -> scheduleCheckIn(RETRY_MS);
       case DUE -> timeOutAfterReplay(nowMs);
+    }
+  }
+
+  /** When a run that is still cleaning up needs a warning. It must not sleep past that time. */
+  long warningDueMs() {
+    return host.isTimedOut() && !hasOverdueWarning && FormatFeature.OVERDUE_CLEANUP_WARNINGS.isIn(services.capabilities().format())
+        ? host.requests().compensationStartMs(info.origin().deadlineMs()) + DeadlineFacts.COMPENSATION_TIMEOUT_MS
+        : RunHead.NEVER;
+  }
+
+  private void warnIfOverdue(long nowMs) {
+    if (nowMs >= warningDueMs()) {
+      RunWarning warning =
+          new RunWarning(
+              RunWarning.CLEANUP_OVERDUE,
+              "the run is still cleaning up an hour after its timeout; raftoral workflow describe shows"
+                  + " what it waits for. Repair that service, or give up on the step",
+              1);
+      services.propose(
+          new Command.Expire(nowMs, info.run(), info.slot(), true, host.activeEpoch(), false, List.of(warning)));
     }
   }
 

@@ -751,6 +751,11 @@ public final class RunHost implements GuardedRun {
     return mayHaveLostEffects;
   }
 
+  /** See {@link RunDeadline#warningDueMs}. */
+  long cleanupWarningDueMs() {
+    return deadline == null ? RunHead.NEVER : deadline.warningDueMs();
+  }
+
   /** Whether a saga may be opened. */
   boolean allowsSaga() {
     return deadline == null || deadline.allowsSaga();
