@@ -1,25 +1,26 @@
 package io.raftoral.simulation.mutation;
 
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.Opcode;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
+import java.util.function.Consumer;
 
 /**
  * Conditional bytecode patches for the {@link PlantedBug}s in worker tasks. <i>Adoption</i> means
  * that a run's new owner takes over a task that a worker is already executing.
  */
 final class AdoptionPatches {
-  private static final String ATTEMPT = "io.raftoral.workflow.engine.operation.AttemptRunner";
-  private static final String COUNTS =
-      "io.raftoral.workflow.engine.operation.RunCounts$AttemptCounts";
+  private static final String OPERATION = "io.raftoral.workflow.engine.operation.";
+private static final String ATTEMPT = OPERATION + "AttemptAdmission";
   private static final String RESIDENCY = "io.raftoral.workflow.engine.replica.Residency";
 
   private AdoptionPatches() {}
 
   /**
    * Makes the new owner offer an at-most-once task again, ignoring its recorded intent, after the
-   * adopted execution was lost for this reason. The patches test the {@code counts} field, because
-   * it is set only once a task body has run.
+   * adopted execution was lost for this reason. 
    */
   static Patch[] offersAgainAfter(String reason) {
     MethodTypeDesc contains =
@@ -35,9 +36,15 @@ final class AdoptionPatches {
                   .invokevirtual(ConstantDescs.CD_String, "contains", contains)
                   .ifThenElse(
                       planted -> planted.pop2().aconst_null(), correct -> correct.with(call))),
-      new Patch.CallAnswersIfSet(ATTEMPT, "runWhenWorkerIsFree", "hasIntent", 0, "counts", COUNTS),
-      new Patch.CallAnswersIfSet(ATTEMPT, "run", "acquireExecutionRight", 1, "counts", COUNTS)
+      answersOnceABodyHasRun("runWhenWorkerIsFree", "hasIntent", code -> code.pop().iconst_0()), answersOnceABodyHasRun("run", "acquireExecutionRight", code -> code.pop2().iconst_1())
     };
+  }
+
+  private static Patch answersOnceABodyHasRun(String method, String callee, Consumer<CodeBuilder> answer) {
+    ClassDesc runner = ClassDesc.of(OPERATION + "AttemptRunner");
+    return new Patch.Rewrites(ATTEMPT, method, callee, (code, call) -> code.aload(0).getfield(ClassDesc.of(ATTEMPT), "runner", runner)
+      .invokevirtual(runner, "body", MethodTypeDesc.of(ClassDesc.of(OPERATION + "AttemptExecution")))
+      .ifThenElse(Opcode.IFNONNULL, answer::accept, correct -> correct.with(call)));
   }
 
   static Patch noAlarmForEvictedTasks() {

@@ -69,6 +69,9 @@ final class EffectAttempt<T extends @Nullable Object> {
   private @Nullable FailureHandling handling;
   private boolean ranHere;
 
+  /** The end of the total timeout on the group's clock, extended by the wait for a permit. */
+  private volatile long finalDeadlineMs = RunHead.NEVER;
+
   /** Creates the first attempt, at the branch's next position. */
   EffectAttempt(RunContext context, EffectOptions<T> options, long deadlineMs) {
     this(context, options, deadlineMs, null, null, null);
@@ -148,7 +151,32 @@ final class EffectAttempt<T extends @Nullable Object> {
     return branch.journal().position() >= position && branch.effects().wasInFlight(position);
   }
 
-  /** Whether this incarnation produced the outcome. */
+    String description() {
+    return "attempt " + number + " of effect " + options.name();
+  }
+
+  void extendDeadline(long waitedMs) {
+    finalDeadlineMs =
+        deadlineMs == EffectCall.NO_LIMIT ? RunHead.NEVER : deadlineMs + waitedMs;
+  }
+
+  boolean isPastFinalDeadline() {
+    return finalDeadlineMs != RunHead.NEVER
+        && context.services().clock().nowMs() >= finalDeadlineMs;
+  }
+
+  /** Returns the timeout of an attempt that starts now. */
+  long effectiveTimeoutMs() {
+    long remainingMs =
+        deadlineMs == EffectCall.NO_LIMIT
+            ? EffectCall.NO_LIMIT
+            : Math.max(1, finalDeadlineMs - context.services().clock().nowMs());
+    return Math.min(options.timeoutMs(), remainingMs);
+  }
+
+long finalDeadlineMs() { return finalDeadlineMs; }
+
+/** Whether this incarnation produced the outcome. */
   boolean ranHere() {
     return ranHere;
   }
@@ -244,7 +272,7 @@ final class EffectAttempt<T extends @Nullable Object> {
     Outcome outcome =
         previousFailure != null && previousFailure.isA(RetryRules.RETURNED)
             ? runner.toOutcome(previousFailure)
-            : runner.run();
+            : new AttemptAdmission<>(context, options, this, runner).run();
 
     if (inheritsKey()) {
       branch

@@ -84,7 +84,7 @@ final class EffectRetries<T extends @Nullable Object> {
       throw cancelled;
     }
     isFailing = !(result instanceof Result.Value);
-    isInDoubt |= rules.mayTakeEffectLater(result);
+    isInDoubt |= result instanceof Result.Failure failure ? rules.factsOf(failure).mayTakeEffectLater(options.thenWait()) : result instanceof Result.Unknown;
     return result;
   }
 

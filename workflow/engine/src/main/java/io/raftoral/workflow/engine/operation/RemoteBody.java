@@ -21,13 +21,9 @@ import io.raftoral.workflow.wire.SealedResults;
 import io.raftoral.workflow.wire.TaskExecution;
 import io.raftoral.workflow.wire.TaskProtocol;
 import io.raftoral.workflow.wire.TaskReport;
-import java.io.InterruptedIOException;
-import java.nio.channels.ClosedByInterruptException;
 import java.util.Arrays;
 import java.util.Objects;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,15 +55,7 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
       return failure;
     }
 
-    /** Returns whether the worker's exception leaves open whether the task's call took effect. */
-    boolean isInterruptOrTimeout() {
-      return Stream.of(
-              InterruptedException.class,
-              TimeoutException.class,
-              InterruptedIOException.class,
-              ClosedByInterruptException.class)
-          .anyMatch(type -> failure.isA(type.getName()));
-    }
+    
   }
 
   private final RunEnvironment context;

@@ -12,17 +12,13 @@ import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.TaskProtocol;
-import java.io.IOException;
-import java.io.InterruptedIOException;
-import java.nio.channels.ClosedByInterruptException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeoutException;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Classifies the failures of a side effect, and applies its retry policy to them. */
+/** Applies a side effect's retry policy to its failures. */
 record RetryRules(RunEnvironment context, EffectOptions<?> options) {
   /** The type of the failure recorded when a verifier has ruled out that the effect happened. */
   static final String RULED_OUT = "io.raftoral.workflow.RuledOut";
@@ -45,7 +41,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     FailedCall call =
         FormatFeature.STEP_RETRIES.isIn(context.services().capabilities().format())
             ? FailedCall.newBuilder()
-                .setKind(kindOf(failed, failure))
+                .setKind(factsOf(failure).kind(options.delivery() == Delivery.AT_MOST_ONCE, options.task() != null, failed.isFirstExecution()))
                 .setOperationKey(failed.operationKey())
                 .setFirstPosition(failed.firstPosition)
                 .setDeadlineMs(failed.deadlineMs == EffectCall.NO_LIMIT ? 0 : failed.deadlineMs)
@@ -82,27 +78,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
         Math.max(backoffMs, requestedDelayMs(failure)), failed.deadlineMs, rebuildable, call);
   }
 
-  private FailedCall.Kind kindOf(EffectAttempt<?> failed, Result.Failure failure) {
-    boolean atMostOnce = options.delivery() == Delivery.AT_MOST_ONCE;
-    // The engine's own failures say nothing about the service, even if the policy lists them.
-    boolean fromService =
-        !failure.isA(TimeoutException.class.getName())
-            && !(options.task() == null && failure.isA(RETURNED));
-    // A refused connection does not rule out an earlier owner's execution of the same attempt.
-    boolean rejected =
-        options.retry().nonRetryable().stream().anyMatch(failure::isA)
-            || provesNotExecuted(failure) && (atMostOnce || failed.isFirstExecution());
-    if (fromService && rejected) {
-      return FailedCall.Kind.KIND_REJECTED;
-    }
-    return atMostOnce ? FailedCall.Kind.KIND_UNCERTAIN : FailedCall.Kind.KIND_REPEATABLE;
-  }
 
-  /** Whether the retry policy lists a failure as final, so that another node would fail too. */
-  boolean isRejection(Result result) {
-    return result instanceof Result.Failure failure
-        && options.retry().nonRetryable().stream().anyMatch(failure::isA);
-  }
 
   /** Whether this build can recreate the exception for the workflow code. */
   boolean canRebuild(Result.Failure failure) {
@@ -147,36 +123,11 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     if (failure.isA(RETURNED) && context.has(RunFeature.FINAL_RESULT_FAILURES)) {
       return false;
     }
-    return options.retry().nonRetryable().stream().noneMatch(failure::isA)
-        && (options.delivery() == Delivery.AT_LEAST_ONCE || provesNotExecuted(failure));
+    FailureFacts facts = factsOf(failure); return !facts.isRejection() && (options.delivery() == Delivery.AT_LEAST_ONCE || facts.provesNotExecuted());
   }
 
-  /**
-   * Whether the called service may still be processing an attempt. That is assumed after an I/O
-   * error or timeout, and after any failure that the retry policy treats as temporary.
-   */
-  boolean mayTakeEffectLater(Result result) {
-    if (!(result instanceof Result.Failure failure)) {
-      return result instanceof Result.Unknown;
-    }
-    return !failure.isA(RETURNED)
-        && !provesNotExecuted(failure)
-        && (lacksResponse(failure)
-            || (options.retry().maxAttempts() > 1 || options.thenWait())
-                && options.retry().nonRetryable().stream().noneMatch(failure::isA));
-  }
 
-  private static boolean lacksResponse(Result.@Nullable Failure failure) {
-    return failure != null
-        && (failure.isA(IOException.class.getName())
-            || failure.type().endsWith("TimeoutException")
-            || lacksResponse(failure.origin().cause()));
-  }
 
-  private boolean provesNotExecuted(Result.Failure failure) {
-    return failure.type().equals(RULED_OUT)
-        || options.retry().notExecuted().stream().anyMatch(failure::isA);
-  }
 
   /** Marks a failure so that no retry policy runs the effect again. */
   static Result.Failure markNonRetryable(Result.Failure failure, String consequence) {
@@ -186,25 +137,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
         failure.type(), failure.message() + consequence, supertypes, failure.origin());
   }
 
-  /**
-   * Returns the result to record for a failure. After a timeout or an interrupt, the result of an
-   * at-most-once effect is unknown. The retry policy may declare an exception thrown by the body as
-   * proof that the effect did not happen, but a timeout or cancellation by the engine never counts
-   * as proof.
-   */
-  Result classifyFailure(
-      Result.Failure failure, boolean timedOut, boolean threwInterruptOrTimeout) {
-    return options.delivery() == Delivery.AT_MOST_ONCE
-            && (timedOut || threwInterruptOrTimeout && !provesNotExecuted(failure))
-        ? Result.UNKNOWN
-        : failure;
-  }
 
-  static boolean isInterruptOrTimeout(Throwable thrown) {
-    return thrown instanceof InterruptedException
-        || thrown instanceof TimeoutException
-        || thrown instanceof InterruptedIOException
-        || thrown instanceof ClosedByInterruptException
-        || thrown instanceof RemoteBody.WorkerFailure remote && remote.isInterruptOrTimeout();
-  }
+
+FailureFacts factsOf(Result.Failure failure) { return new FailureFacts(failure, options.retry()); }
 }

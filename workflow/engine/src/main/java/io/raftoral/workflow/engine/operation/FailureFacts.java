@@ -1,0 +1,67 @@
+package io.raftoral.workflow.engine.operation;
+
+import io.raftoral.proto.v1.WorkflowProto.FailedCall;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.wire.Result;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.channels.ClosedByInterruptException;
+import java.util.List;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
+
+/**
+ * What a failure reveals about whether its attempt took effect. Retries, verifiers and warnings read these facts, and restarts read the {@link #kind} that the journal records. Pure.
+ */
+record FailureFacts(Result.Failure failure, RetryPolicy policy) {
+  private static final List<String> INTERRUPTS = List.of(InterruptedException.class.getName(), TimeoutException.class.getName(), InterruptedIOException.class.getName(), ClosedByInterruptException.class.getName());
+
+  /** Whether the policy or a verifier rules out that the attempt took effect. */
+  boolean provesNotExecuted() {
+    return failure.type().equals(RetryRules.RULED_OUT) || policy.notExecuted().stream().anyMatch(failure::isA);
+  }
+
+  /** Whether the policy lists the failure as final, so that another node would fail too. */
+  boolean isRejection() {
+    return policy.nonRetryable().stream().anyMatch(failure::isA);
+  }
+
+  /** Whether the exception itself is an interrupt or timeout, which may have cut a call short. */
+  boolean isInterruption() {
+    return !provesNotExecuted() && INTERRUPTS.stream().anyMatch(failure::isA);
+  }
+
+  /**
+   * Whether the called service may still be processing the attempt. That is assumed after an I/O error or timeout, and after any failure that the retry policy treats as temporary.
+   */
+  boolean mayTakeEffectLater(boolean thenWait) {
+    return !failure.isA(RetryRules.RETURNED) && !provesNotExecuted()
+        && (causes().anyMatch(each -> each.isA(IOException.class.getName()) || isTimeout(each))
+            || (policy.maxAttempts() > 1 || thenWait) && !isRejection());
+  }
+
+  /** Classifies the failure for restarts. */
+  FailedCall.Kind kind(boolean atMostOnce, boolean isTask, boolean isFirstExecution) {
+    // The engine's own failures say nothing about the service, even if the policy lists them.
+    boolean fromService = !failure.isA(TimeoutException.class.getName()) && (isTask || !failure.isA(RetryRules.RETURNED));
+    // A refused connection does not rule out an earlier owner's execution of the same attempt.
+    if (fromService && (isRejection() || provesNotExecuted() && (atMostOnce || isFirstExecution))) {
+      return FailedCall.Kind.KIND_REJECTED;
+    }
+    return atMostOnce ? FailedCall.Kind.KIND_UNCERTAIN : FailedCall.Kind.KIND_REPEATABLE;
+  }
+
+  /** Returns the failure and its causes. */
+  private Stream<Result.Failure> causes() {
+    Stream.Builder<Result.Failure> chain = Stream.builder();
+    for (Result.Failure each = failure; each != null; each = each.origin().cause()) {
+      chain.add(each);
+    }
+    return chain.build();
+  }
+
+  /** The timeouts of different libraries have no common supertype. */
+  private static boolean isTimeout(Result.Failure failure) {
+    return failure.type().endsWith("TimeoutException");
+  }
+}
