@@ -166,7 +166,8 @@ private final boolean isBody;
       timeoutTimer.cancel();
     }
     progress.end();
-    branch.effects().onBodyReturned(running, codeEnd.thrown != null);
+    boolean failedAfterStart = codeEnd.thrown != null && !skipped && !(code instanceof RemoteBody<?> task && task.withdrawUnstarted());
+branch.effects().onBodyReturned(running, failedAfterStart);
   }
 
   /** Throws if a local body may no longer start. */

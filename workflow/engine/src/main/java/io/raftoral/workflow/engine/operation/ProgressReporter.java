@@ -45,6 +45,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   private boolean finished;
   private long reportedNanos;
   private boolean heartbeatPaused;
+private EngineRuntime.@Nullable Cancellable heartbeatTimer;
 
   /** Whether a report could not be encoded. The warning is logged only once. */
   private boolean dropLogged;
@@ -76,10 +77,9 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
     this.running = running;
     this.epoch = epoch;
     this.firstAttemptPosition = firstAttemptPosition;
-    reportedNanos = runtime().nanoTime();
-  }
+    }
 
-  private EngineRuntime runtime() {
+private EngineRuntime runtime() {
     return context.services().runtime();
   }
 
@@ -251,10 +251,17 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
     branch.effects().endCommit(running, committed);
   }
 
-  /** Calls {@code onTimeout} if no progress is reported for {@code timeoutMs}. */
-  void watchHeartbeat(long timeoutMs, Runnable onTimeout) {
-    try (ShortLock _ = lock.hold()) {
-      if (timeoutMs == FailureHandling.NO_DEADLINE || finished) {
+  /** Calls {@code onTimeout} if no progress is reported for {@code timeoutMs}, counted from now. */
+void watchHeartbeat(long timeoutMs, Runnable onTimeout) {
+  if (timeoutMs != FailureHandling.NO_DEADLINE) {
+    setHeartbeatPaused(false);
+    checkHeartbeat(timeoutMs, onTimeout);
+  }
+}
+
+private void checkHeartbeat(long timeoutMs, Runnable onTimeout) {
+  try (ShortLock _ = lock.hold()) {
+    if (finished) {
         return;
       }
       long elapsedMs = heartbeatPaused ? 0 : (runtime().nanoTime() - reportedNanos) / NANOS_PER_MS;
@@ -262,8 +269,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
         heartbeatTimedOut = true;
         onTimeout.run();
       } else {
-        var _ =
-            runtime().schedule(timeoutMs - elapsedMs, () -> watchHeartbeat(timeoutMs, onTimeout));
+        heartbeatTimer = runtime().schedule(timeoutMs - elapsedMs, () -> checkHeartbeat(timeoutMs, onTimeout));
       }
     }
   }
@@ -289,6 +295,9 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   void end() {
     try (ShortLock _ = lock.hold()) {
       finished = true;
+if (heartbeatTimer != null) {
+// The timer would keep the whole run in memory.
+heartbeatTimer.cancel(); }
     }
     send();
   }

@@ -456,7 +456,7 @@ public final class BranchEffects {
   /**
    * Records that the body has returned, and releases its queue permit. Any thread.
    *
-   * @param failed whether the body threw; after an interrupt, the remote service may still be
+   * @param failed whether the body started and threw; after an interrupt, the remote service may still be
    *     processing the call
    */
   public void onBodyReturned(RunningEffect effect, boolean failed) {
