@@ -34,7 +34,9 @@ public final class BranchEffects {
   /** Stands for the position of an outcome in a shared journal until it is appended. */
   private static final long NOT_APPENDED = Long.MAX_VALUE;
 
-  private static final Logger LOG = QueuedLog.of(BranchEffects.class);
+  private static final String STUCK_REASON = "an effect did not return after an interrupt";
+
+private static final Logger LOG = QueuedLog.of(BranchEffects.class);
 
   private final RunHost host;
   private final RunServices services;
@@ -709,10 +711,13 @@ public final class BranchEffects {
       if (effect.thread == null) {
         // The body keeps the branch's thread. Rebuild the run on a new thread, which replays the
         // journal.
-        if (effect.timedOut() && effect.timeoutOutcome != null) {
-          recordTimeoutOutcome(effect.timeoutOutcome.get());
-        }
-        host.discardAndRebuild("an effect did not return after an interrupt");
+        Supplier<Outcome> outcome = effect.timedOut() ? effect.timeoutOutcome : null;
+if (outcome == null) {
+  host.discardAndRebuild(STUCK_REASON);
+} else {
+  // The codec may be slow, so it runs neither on the timer thread nor under the lock.
+  var _ = services.runtime().spawn(id + "/timeout", () -> recordTimeoutAndRebuild(effect, outcome));
+}
       } else {
         effect.finished = true;
         branch.wakeUp();
@@ -720,16 +725,26 @@ public final class BranchEffects {
     }
   }
 
-  private void recordTimeoutOutcome(Outcome outcome) {
-    try {
-      Outcome.EntryTag tag = Outcome.EntryTag.NONE.withNotes(branch.journal().takeNotes());
-      branch.journal().writer().addToBatch(OutcomeCodec.encode(services.seal(outcome), tag));
-      branch.journal().writer().flush();
-    } catch (PayloadException withoutKey) {
-      LOG.warn(
-          "{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());
-    }
+  private void recordTimeoutAndRebuild(RunningEffect effect, Supplier<Outcome> outcome) {
+  Outcome sealed = null;
+  try {
+    sealed = services.seal(outcome.get());
+  } catch (PayloadException withoutKey) {
+    LOG.warn("{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());
   }
+  try (ShortLock _ = host.hold()) {
+    // A body that has returned in the meantime records its timeout itself.
+    if (effect.returned || !host.isCurrent(branch.incarnation())) {
+      return;
+    }
+    if (sealed != null) {
+      Outcome.EntryTag tag = Outcome.EntryTag.NONE.withNotes(branch.journal().takeNotes());
+      branch.journal().writer().addToBatch(OutcomeCodec.encode(sealed, tag));
+      branch.journal().writer().flush();
+    }
+    host.discardAndRebuild(STUCK_REASON);
+  }
+}
 
   private void markAbandoned(RunningEffect effect) {
     if (!effect.abandoned && !effect.returned) {

@@ -363,42 +363,37 @@ public final class Incarnation {
           cause.getMessage() + "; the workflow resumes on this node once that is fixed";
       host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message));
     }
-    if (downloadBytes == 0) {
-      scheduleKeyCheck(probe);
-    } else if (!host.isProbe()) {
-      scheduleDownloadCheck(probe, downloadBytes, KEY_CHECK_MS);
+    if (downloadBytes == 0 || !host.isProbe()) { schedulePayloadCheck(probe, downloadBytes, KEY_CHECK_MS);
     }
   }
 
-  /**
-   * Like {@link #scheduleKeyCheck}, but on a thread that may block, and within the memory budget.
-   */
-  private void scheduleDownloadCheck(Supplier<?> probe, int bytes, long delayMs) {
-    Runnable check = () -> checkDownload(probe, bytes);
+  /** Retries the codec or download later, on a thread that may block, and within the memory budget. */
+  private void schedulePayloadCheck(Supplier<?> probe, int bytes, long delayMs) {
+    Runnable check = () -> checkPayload(probe, bytes);
     var _ =
         services
             .runtime()
             .schedule(delayMs, () -> services.runtime().spawn("payload-check", check));
   }
 
-  private void checkDownload(Supplier<?> probe, int bytes) {
-    boolean owned;
+  private void checkPayload(Supplier<?> probe, int bytes) {
+    boolean downloads;
     try (ShortLock _ = host.hold()) {
       if (!host.isBlockedAndOpen()) {
         return;
       }
-      owned = host.isActive();
+      downloads = bytes > 0 && host.isActive();
     }
     try (RunMemory.Transfer memory = services.memory().new Transfer()) {
-      if (owned && !memory.tryAdd(bytes)) {
-        scheduleDownloadCheck(probe, bytes, BranchTransfers.MEMORY_POLL_MS);
+      if (downloads && !memory.tryAdd(bytes)) {
+        schedulePayloadCheck(probe, bytes, BranchTransfers.MEMORY_POLL_MS);
         return;
       }
-      if (owned) {
+      if (downloads || bytes == 0) {
         var _ = probe.get();
       }
     } catch (PayloadException stillFailing) {
-      scheduleDownloadCheck(probe, bytes, KEY_CHECK_MS);
+      schedulePayloadCheck(probe, bytes, KEY_CHECK_MS);
       return;
     }
     host.unblock(true);
@@ -415,23 +410,6 @@ public final class Incarnation {
     return host.isCurrent(this);
   }
 
-  private void scheduleKeyCheck(Supplier<?> probe) {
-    var _ =
-        services
-            .runtime()
-            .schedule(
-                KEY_CHECK_MS,
-                () -> {
-                  if (host.isBlockedAndOpen()) {
-                    try {
-                      var _ = probe.get();
-                      host.unblock(true);
-                    } catch (PayloadException stillFailing) {
-                      scheduleKeyCheck(probe);
-                    }
-                  }
-                });
-  }
 
   /**
    * Registers branches that are about to be {@linkplain #fork forked}, and reads their heads. The
