@@ -154,10 +154,9 @@ final class ThreadScheduler implements BranchScheduler {
     } catch (Throwable thrown) {
       // A signal handler has failed. Rethrow only after all branches have ended.
       fork.cancelOthers(ForkJoin.NO_DECIDING_BRANCH, ForkJoin.HANDLER_FAILED_REASON);
-      fork.awaitEnd();
-      throw thrown;
+      awaitEnd(fork, tasks); throw thrown;
     }
-    fork.awaitEnd();
+    awaitEnd(fork, tasks);
     // If one branch had to succeed and all failed, the parent receives the failure of the first.
     int reportedIndex = join == Outcome.Join.ALL ? decidedBy : Math.max(0, decidedBy);
     if (reportedIndex != ForkJoin.NO_DECIDING_BRANCH) {
@@ -166,7 +165,12 @@ final class ThreadScheduler implements BranchScheduler {
     return decidedBy;
   }
 
-  /** Waits for the join decision, handling signals and updates in the meantime. */
+  private void awaitEnd(ThreadFork fork, List<? extends Task<?>> tasks) {
+fork.awaitEnd();
+for (Task<?> task : tasks) { context.branch().scope().inheritVersions(Objects.requireNonNull(task.scope)); }
+}
+
+/** Waits for the join decision, handling signals and updates in the meantime. */
   private int awaitDecision(Branch.AwaitedEvent decision) {
     return ((Outcome.Joined) context.waits().await(Operation.AwaitJoin::new, decision)).decidedBy();
   }

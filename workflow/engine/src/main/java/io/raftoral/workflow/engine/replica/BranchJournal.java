@@ -159,6 +159,11 @@ public final class BranchJournal {
    * before any later rollout completes.
    */
   public int chooseVersion(Operation.MarkVersion operation) {
+Integer earlier = earlierVersion(operation);
+if (earlier != null) {
+  warnIfOutdated(operation, earlier);
+  return Math.min(earlier, operation.newest());
+}
     int version =
         activeVersion(
             operation,
@@ -182,6 +187,8 @@ public final class BranchJournal {
    * the rollouts that it compares with.
    */
   private boolean isPastMarkerAtEnd(Operation.MarkVersion operation) {
+Integer earlier = earlierVersion(operation);
+if (earlier != null) { return earlier == 0 && nextPosition() <= position() + 1; }
     return nextPosition() <= position() + 1
         && !services.reader().isQueued(host.info())
         && activeVersion(
@@ -190,7 +197,12 @@ public final class BranchJournal {
             == 0;
   }
 
-  /** Warns if a repeated marker, as in a loop, keeps a run from taking a deployed change. */
+  /** The answer that another branch has received, which the owner repeats; or null. Each branch still records its own, so replay does not depend on this rule. */
+private @Nullable Integer earlierVersion(Operation.MarkVersion operation) {
+  return FormatFeature.RUN_WIDE_MARKERS.isIn(services.capabilities().format()) ? branch.scope().earlierVersion(operation.changeId()) : null;
+}
+
+/** Warns if a repeated marker, as in a loop, keeps a run from taking a deployed change. */
   public void warnIfOutdated(Operation.MarkVersion operation, int version) {
     if (version < operation.newest()
         && !outdatedChanges.contains(operation.changeId())

@@ -102,6 +102,12 @@ public final class BranchScope {
    */
   private Map<String, Integer> versions = Map.of();
 
+/** The scope that stores {@link #earlierVersions}. The branches of a cooperative run share one. */
+private final BranchScope versionHome;
+
+/** The versions that all code which precedes this branch's in every replay has received. */
+private Map<String, Integer> earlierVersions = Map.of();
+
   /**
    * The signals and updates that an ancestor handles. It continues to do so while it waits for this
    * branch.
@@ -219,7 +225,9 @@ public final class BranchScope {
       handledByAncestors = new TreeSet<>(parent.handledByAncestors);
       handledByAncestors.addAll(parent.handledNames());
     }
-    forkedByCompensation = parent != null && parent.isCompensating();
+    versionHome = parent != null && host.info().cooperative() ? parent.versionHome : this;
+if (parent != null && versionHome == this) { inheritVersions(parent); }
+forkedByCompensation = parent != null && parent.isCompensating();
     compensation = parent == null || kind == Kind.HANDLER ? null : parent.compensation;
     sagaSteps = parent == null || kind == Kind.HANDLER ? null : parent.sagaSteps;
     // In edition 2, a handler is not part of the cleanup during which its message arrives.
@@ -865,9 +873,24 @@ public final class BranchScope {
       home.versions = new HashMap<>();
     }
     home.versions.put(change, version);
-  }
+versionHome.addEarlierVersion(change, version); }
 
-  /** The run's version for a change ID, or null if this branch has not looked it up. */
+/** Takes over the versions of a parent at a fork, or of a branch at its join, with {@code THREADS}. */
+public void inheritVersions(BranchScope earlier) { earlier.earlierVersions.forEach(this::addEarlierVersion); }
+
+private void addEarlierVersion(String change, int version) {
+  if (earlierVersions.isEmpty()) { earlierVersions = new HashMap<>(); }
+  // Before format 8, a later branch could take a newer version.
+  earlierVersions.merge(change, version, Math::max);
+}
+
+/** The version that this or another branch has received for a change ID, or null. */
+@Nullable Integer earlierVersion(String change) { return versionHome.earlierVersions.get(change); }
+
+/** Whether the code has taken the new path at any marker. */
+public boolean hasTakenChange() { return versionHome.earlierVersions.values().stream().anyMatch(version -> version > 0); }
+
+  /** This branch's version for a change ID, or null if it has not looked it up. */
   public @Nullable Integer version(String change) {
     return home.versions.get(change);
   }
