@@ -5,6 +5,7 @@ import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
+import io.raftoral.workflow.wire.RunFeature;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -39,6 +40,7 @@ final class CooperativeFork<T extends @Nullable Object> {
   private long position;
   private int atOnce;
   private boolean cancelled;
+private boolean decidedBeforeParentCancel;
   private int decidedBy = ForkJoin.NO_DECIDING_BRANCH;
 
   /** The exception that the parent receives, or null. */
@@ -84,7 +86,10 @@ final class CooperativeFork<T extends @Nullable Object> {
     if (reported != null) {
       parent.scope().inheritCancel(reported);
     }
-    if (failure != null) {
+    if (decidedBeforeParentCancel && parent.scope().isOwnCancelPending() && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
+// The parent has lost a race of its own while it waited for the losers of this one.
+parent.scope().unsettledSteps().markOutlastedCancel(); }
+if (failure != null) {
       throw ForkJoin.toUnchecked(failure);
     }
     return join == Outcome.Join.ALL ? values : values.subList(decidedBy, decidedBy + 1);
@@ -165,6 +170,7 @@ final class CooperativeFork<T extends @Nullable Object> {
     }
     if (decides) {
       decidedBy = index;
+decidedBeforeParentCancel = !parent.scope().isOwnCancelPending();
       cancelOpenBranches(ForkJoin.LOST_RACE_REASON);
     }
     startBranches();

@@ -7,6 +7,7 @@ import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.base.InheritedVariables;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.BranchTurn;
 import io.raftoral.workflow.engine.replica.Incarnation;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
@@ -212,9 +213,13 @@ long finalDeadlineMs() { return finalDeadlineMs; }
       var _ = branch.scope().takeHandlerFailure(false);
       throw thrown;
     }
-    if (branch.journal().lastNotes().getOutlastedCancel()) {
-      branch.scope().unsettledSteps().markOutlastedCancel(options.name());
-    }
+    BranchTurn turn = branch.turn();
+if (branch.journal().lastNotes().getOutlastedCancel() || turn != null && turn.wasCancelledWhileDeferred() && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
+  branch.scope().unsettledSteps().addCancelled(options.name());
+  branch.scope().unsettledSteps().markOutlastedCancel();
+} else if (done.result() instanceof Result.Value && branch.scope().isOwnCancelPending()) {
+  branch.scope().unsettledSteps().addCancelled(options.name());
+}
     context.counts().add(done.counts());
     handling = done.handling();
     blockOnUnrecordedState();

@@ -57,6 +57,9 @@ final class EffectRetries<T extends @Nullable Object> {
                 options.name(), ended instanceof WorkflowCancelledException));
         if (isInDoubt) {
           scope.unsettledSteps().addFailed(options.name());
+if (ended instanceof WorkflowCancelledException || scope.isOwnCancelPending()) {
+  scope.unsettledSteps().addCancelled(options.name());
+}
         }
       }
       throw ended;
@@ -76,10 +79,7 @@ final class EffectRetries<T extends @Nullable Object> {
             .scope()
             .unsettledSteps()
             .addInterrupted(options.name(), options.finishOnCancel());
-        if (context.branch().scope().belongsToHandler()) {
-          // The main code may have compensated or returned already.
-          context.branch().scope().unsettledSteps().warnAboutEffects(context.incarnation::warn);
-        }
+        warnIfInHandler();
       }
       throw cancelled;
     }
@@ -88,7 +88,13 @@ final class EffectRetries<T extends @Nullable Object> {
     return result;
   }
 
-  private T runAttempts() {
+  /** Reports a handler's cancelled step at once: the main code may have compensated or returned. */
+private void warnIfInHandler() {
+  BranchScope scope = context.branch().scope();
+  if (scope.belongsToHandler()) { scope.unsettledSteps().warnAboutEffects(context.incarnation::warn); }
+}
+
+private T runAttempts() {
     EffectAttempt<T> attempt =
         new EffectAttempt<>(
             context,

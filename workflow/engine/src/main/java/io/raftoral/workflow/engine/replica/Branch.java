@@ -370,7 +370,7 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
       effectDepth = outerDepth;
       if (yielding != null) {
         effects.onAttemptEnded();
-        yielding.resume();
+        yielding.resumeAfterEffect();
       }
       currentOperation = outerOperation;
     }

@@ -427,7 +427,7 @@ forkedByCompensation = parent != null && parent.isCompensating();
    * Whether the branch itself was cancelled, and has yet to see that. Deterministic in a
    * cooperative run.
    */
-  boolean isOwnCancelPending() {
+  public boolean isOwnCancelPending() {
     return ownCancelReason != null && !ownCancelDelivered && shieldDepth == 0;
   }
 

@@ -62,6 +62,7 @@ public final class BranchTurn {
   private @Nullable BooleanSupplier condition;
   private long evaluatedAt;
   private boolean conditionMet;
+private boolean cancelledWhileDeferred;
 
   /** For a handler, the number of unfinished side effect calls in all its branches. */
   private int openEffects;
@@ -402,7 +403,16 @@ public final class BranchTurn {
     }
   }
 
-  /** Lets all branches run that can do so without another event. */
+  void resumeAfterEffect() {
+  boolean wasCancelled = branch.scope().isOwnCancelPending();
+  resume();
+  cancelledWhileDeferred = !wasCancelled && branch.scope().isOwnCancelPending();
+}
+
+/** Whether the branch was cancelled after its last attempt was recorded, but before it resumed. */
+public boolean wasCancelledWhileDeferred() { return cancelledWhileDeferred; }
+
+/** Lets all branches run that can do so without another event. */
   public void yieldToOthers() {
     turns.addDeferred(this);
     turns.passOn(this);

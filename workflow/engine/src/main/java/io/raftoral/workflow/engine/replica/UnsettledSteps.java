@@ -55,9 +55,11 @@ public final class UnsettledSteps {
     children.add(id);
   }
 
-  /** Records that an attempt was allowed to finish although its branch had been cancelled. */
-  public void markOutlastedCancel(String step) {
-    cancelledSteps.add(step);
+  /** Adds a step that may have taken effect although its branch was cancelled. */
+public void addCancelled(String step) { cancelledSteps.add(step); }
+
+/** Records that cancelled code has resumed without receiving its cancellation. */
+public void markOutlastedCancel() {
     outlastedCancel = true;
   }
 
@@ -96,7 +98,7 @@ public final class UnsettledSteps {
           "step "
               + step
               + " may have taken effect although its branch was cancelled, and the saga succeeded without"
-              + " compensating; check the outcome with its service. Put a saga inside the branch to undo it");
+              + " compensating; check the outcome with its service. Put a saga inside the branch to undo it, and set finishOnCancel");
     }
   }
 
