@@ -35,7 +35,10 @@ record AttemptFacts(Body body, boolean cancelled, boolean timedOut, @Nullable Fa
     VALUE,
     FAILURE,
 
-    /** The verifier's result, or else an unknown outcome. */
+    /** The verifier's result, or else the failure with a warning. */
+DOUBTFUL_FAILURE,
+
+/** The verifier's result, or else an unknown outcome. */
     UNKNOWN,
 
     /** A timeout that needs no verification. */
@@ -58,7 +61,8 @@ record AttemptFacts(Body body, boolean cancelled, boolean timedOut, @Nullable Fa
         if (!atMostOnce) {
           yield cancelled ? Verdict.CANCELLED_IN_FLIGHT : Verdict.FAILURE;
         }
-        yield failure == null || failure.isInterruption() ? Verdict.UNKNOWN : Verdict.FAILURE;
+        if (failure == null || failure.isInterruption()) { yield Verdict.UNKNOWN; }
+yield failure.isLostReply() ? Verdict.DOUBTFUL_FAILURE : Verdict.FAILURE;
       }
     };
   }

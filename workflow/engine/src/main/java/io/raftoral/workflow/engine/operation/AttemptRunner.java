@@ -125,7 +125,7 @@ final class AttemptRunner<T extends @Nullable Object> {
     Verdict verdict = facts.verdict(options.delivery());
     Result result = switch (verdict) {
       case VALUE -> toResult(execution.value());
-      case FAILURE, UNKNOWN -> toFailure(facts, Objects.requireNonNull(execution.thrown()));
+      case FAILURE, DOUBTFUL_FAILURE, UNKNOWN -> toFailure(facts, Objects.requireNonNull(execution.thrown()));
       case EXPIRED_BEFORE_START, CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> Result.UNKNOWN;
     };
     execution.recordLatency(classifyEnd(verdict, result, facts.timedOut()));
@@ -168,7 +168,8 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
     return switch (verdict) {
       case VALUE, FAILURE -> toOutcome(bodyResult);
-      case UNKNOWN -> toOutcome(verify());
+      case DOUBTFUL_FAILURE -> toOutcome(verifyFailure(bodyResult));
+case UNKNOWN -> toOutcome(verify());
       case EXPIRED_BEFORE_START -> timeOutBeforeStart();
       case CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
     };
@@ -177,7 +178,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   private static LatencyRecorder.EffectEnd classifyEnd(Verdict verdict, Result result, boolean timedOut) {
     return switch (verdict) {
       case VALUE -> result instanceof Result.Value ? LatencyRecorder.EffectEnd.COMPLETED : LatencyRecorder.EffectEnd.FAILED;
-      case FAILURE -> timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
+      case FAILURE, DOUBTFUL_FAILURE -> timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
       case UNKNOWN -> LatencyRecorder.EffectEnd.UNKNOWN;
       case EXPIRED_BEFORE_START -> LatencyRecorder.EffectEnd.TIMED_OUT;
       case CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> LatencyRecorder.EffectEnd.CANCELLED;
@@ -353,4 +354,17 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
   }
 
+
+/** Keeps the exception, which released programs catch, unless the verifier finds a result or allows a retry. */
+private Result verifyFailure(Result failure) {
+  Result verified = verify();
+  if (verified instanceof Result.Unknown) {
+    context.warn(RunWarning.OUTCOME_UNKNOWN, "step " + options.name() + " is at-most-once and received no reply, so it may have taken effect although it threw;"
+      + " check the outcome with its service. A verifier can determine such outcomes");
+    return failure;
+  }
+  boolean isRuledOut = verified instanceof Result.Failure other && other.type().equals(RetryRules.RULED_OUT);
+  boolean mayRetry = (attempt.number < options.retry().maxAttempts() || options.thenWait()) && !rules.factsOf((Result.Failure) failure).isRejection();
+  return isRuledOut && !mayRetry ? failure : verified;
+}
 }

@@ -3,8 +3,10 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.proto.v1.WorkflowProto.FailedCall;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.wire.Result;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.SocketException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.List;
 import java.util.concurrent.TimeoutException;
@@ -40,7 +42,16 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
             || (policy.maxAttempts() > 1 || thenWait) && !isRejection());
   }
 
-  /** Classifies the failure for restarts. */
+  /** Whether the request was probably sent, and then timed out or lost its connection. */
+boolean isLostReply() {
+  return !failure.isA(RetryRules.RETURNED) && !provesNotExecuted()
+      && causes().noneMatch(each -> each.type().endsWith("ConnectTimeoutException"))
+      && causes().anyMatch(each -> isTimeout(each) || INTERRUPTS.stream().anyMatch(each::isA)
+          // Its subclasses mean that no connection was established.
+          || each.type().equals(SocketException.class.getName()) || each.isA(EOFException.class.getName()));
+}
+
+/** Classifies the failure for restarts. */
   FailedCall.Kind kind(boolean atMostOnce, boolean isTask, boolean isFirstExecution) {
     // The engine's own failures say nothing about the service, even if the policy lists them.
     boolean fromService = !failure.isA(TimeoutException.class.getName()) && (isTask || !failure.isA(RetryRules.RETURNED));

@@ -49,6 +49,12 @@ class AttemptFactsTest {
           io.IOException,                   FAILURE, true,  KIND_UNCERTAIN
           net.SocketTimeoutException,       UNKNOWN, true,  KIND_UNCERTAIN
           util.concurrent.TimeoutException, UNKNOWN, true,  KIND_UNCERTAIN
+          net.http.HttpTimeoutException,                    DOUBTFUL_FAILURE, true, KIND_UNCERTAIN
+          lang.RuntimeException net.SocketTimeoutException, DOUBTFUL_FAILURE, true, KIND_UNCERTAIN
+          io.IOException net.SocketException,               DOUBTFUL_FAILURE, true, KIND_UNCERTAIN
+          io.IOException io.EOFException,                   DOUBTFUL_FAILURE, true, KIND_UNCERTAIN
+          io.IOException net.ConnectException,              FAILURE,          true, KIND_UNCERTAIN
+          net.http.HttpConnectTimeoutException,             FAILURE,          true, KIND_UNCERTAIN
           """)
   void anExceptionShowsWhetherTheStepMayHaveTakenEffect(String chain, Verdict atMostOnce, boolean mayTakeEffectLater, FailedCall.Kind kind) throws Exception {
     Throwable thrown = null;
