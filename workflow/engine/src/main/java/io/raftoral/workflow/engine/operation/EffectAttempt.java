@@ -20,6 +20,7 @@ import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.WarningCodec;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -209,11 +210,13 @@ long finalDeadlineMs() { return finalDeadlineMs; }
     try {
       done = (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);
     } catch (Throwable thrown) {
+branch.journal().blocker().blockIfPostponed();
       // A cancellation takes precedence over the exception of a handler.
       var _ = branch.scope().takeHandlerFailure(false);
       throw thrown;
     }
-    BranchTurn turn = branch.turn();
+    branch.journal().blocker().blockIfPostponed();
+BranchTurn turn = branch.turn();
 if (branch.journal().lastNotes().getOutlastedCancel() || turn != null && turn.wasCancelledWhileDeferred() && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
   branch.scope().unsettledSteps().addCancelled(options.name());
   branch.scope().unsettledSteps().markOutlastedCancel();
@@ -345,13 +348,14 @@ if (branch.journal().lastNotes().getOutlastedCancel() || turn != null && turn.wa
       boolean canHandleMessages =
           !signals.isEmpty()
               && !branch.scope().hasHandlerFailure(false)
-              && !branch.scope().isJournalFull();
+              && !branch.scope().isJournalFull() && !branch.journal().blocker().isPostponed();
       InboxEntry entry = canHandleMessages ? context.signals().claimNext(signals) : null;
       if (entry != null) {
-        Outcome.Received received =
-            context.signals().receivedOutcome(entry, context.signals().handlerArgumentType(entry));
-        branch.journal().produce(received);
-        handleSignal(received);
+        Supplier<Outcome.Received> read = () -> context.signals().receivedOutcome(entry, context.signals().handlerArgumentType(entry));
+Outcome.Received received = branch.journal().hasIntent() ? branch.journal().blocker().postponeBlock(read) : read.get();
+if (received != null) {
+branch.journal().produce(received);
+handleSignal(received); }
         if (branch.turn() != null) {
           branch.requireTurn().yieldTurn();
         }

@@ -10,6 +10,7 @@ import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.Outcome.JournalEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.wire.FormatFeature;
 import java.util.LinkedHashSet;
 import java.util.Objects;
 import java.util.Set;
@@ -567,6 +568,7 @@ public boolean wasCancelledWhileDeferred() { return cancelledWhileDeferred; }
 
   /** Lets another branch replay an entry that was recorded in the middle of this turn. */
   void replayOutOfTurn(JournalEntry entry) {
+letEffectCallerYield();
     BranchTurn target = turns.waitingBranch(entry);
     if (target == null) {
       throw branch.journal().blockOnUnexpectedBranch();
@@ -579,6 +581,11 @@ public boolean wasCancelledWhileDeferred() { return cancelledWhileDeferred; }
    * flight can be recorded before the replica blocks. Returns whether it did.
    */
   boolean haltIfHolder() {
+boolean isHolder;
+try (ShortLock _ = host.hold()) { isHolder = turns.holder() == this; }
+if (isHolder && branch.journal().hasBeenActive() && FormatFeature.BLOCKING_HANDLERS.isIn(branch.services().capabilities().format())) {
+  letEffectCallerYield();
+}
     try (ShortLock _ = host.hold()) {
       boolean halts = turns.holder() == this && branch.journal().hasBeenActive();
       if (halts) {
@@ -588,7 +595,16 @@ public boolean wasCancelledWhileDeferred() { return cancelledWhileDeferred; }
     }
   }
 
-  /** Requires the lock. */
+  /** If this handler has interrupted the wait for an at-most-once effect, lets the caller return to that wait, where it can record or replay the outcome. No workflow code runs meanwhile. */
+private void letEffectCallerYield() {
+  BranchTurn caller = lender;
+  if (caller != null && caller.branch.currentOperation() instanceof Operation.Effect effect && effect.recordsIntent()) {
+    lender = null;
+    lendTo(caller, Grant.READY);
+  }
+}
+
+/** Requires the lock. */
   private boolean isGranted() {
     return grant != null;
   }
