@@ -111,7 +111,7 @@ final class EffectAttempt<T extends @Nullable Object> {
     firstPosition = previous == null ? position : previous.firstPosition;
     inherited =
         previous == null
-            ? context.inheritedKeys().take(branch.path(), position)
+            ? context.inheritedKeys().take(branch, position, options.name())
             : previous.inherited;
     sinceMs = branch.journal().operationStartMs();
     signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();

@@ -50,6 +50,7 @@ final class EffectRetries<T extends @Nullable Object> {
     try {
       return runAttempts();
     } catch (RuntimeException ended) {
+context.inheritedKeys().dropOvertaken(context.branch());
       if (isFailing) {
         BranchScope scope = context.branch().scope();
         scope.setFailedStep(

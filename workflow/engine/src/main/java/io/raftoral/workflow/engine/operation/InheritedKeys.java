@@ -1,12 +1,17 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
+import io.raftoral.workflow.RunWarning;
+import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.payload.ArgumentFingerprints;
+import io.raftoral.workflow.wire.RunFeature;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +23,11 @@ final class InheritedKeys {
   private static final InheritedKeys NONE = new InheritedKeys(List.of());
 
   private final Map<BranchPath, InheritedKey> unused = new ConcurrentHashMap<>();
-  private final long restartPosition;
+  
+/** The branches whose unused key waits behind steps that a deployment has inserted. */
+private final NavigableSet<BranchPath> overtaken = new ConcurrentSkipListSet<>();
+
+private final long restartPosition;
 
   private InheritedKeys(List<InheritedKey> keys) {
     restartPosition = keys.isEmpty() ? 0 : keys.getFirst().getRestartPosition();
@@ -33,14 +42,28 @@ final class InheritedKeys {
   }
 
   /** Returns the key for a call that starts at this position, or null. */
-  @Nullable InheritedKey take(BranchPath branch, long position) {
+  @Nullable InheritedKey take(Branch branch, long position, String effect) {
     if (unused.isEmpty()) {
       return null;
     }
-    BranchPath path = branch.withoutPositionsAfter(restartPosition);
+    BranchPath path = branch.path().withoutPositionsAfter(restartPosition);
     InheritedKey key = unused.get(path);
-    return key == null || position < key.getFromPosition() ? null : unused.remove(path);
+    if (key == null || position < key.getFromPosition()) { return null; }
+if (!key.getEffect().equals(effect) && branch.scope().hasTakenChange() && branch.incarnation().host().info().has(RunFeature.KEYS_FOLLOW_INSERTED_STEPS)) {
+  overtaken.add(path);
+  return null;
+}
+return unused.remove(path); }
+
+/** Drops and reports the overtaken keys of a branch and its descendants. Called when the run ends, and when a step or saga fails: the code may then undo the call that used the key. */
+void dropOvertaken(Branch branch) {
+  for (BranchPath path : overtaken) {
+    InheritedKey key = path.label().startsWith(branch.path().withoutPositionsAfter(restartPosition).label()) ? unused.remove(path) : null;
+    if (key != null) {
+      branch.incarnation().warn(RunWarning.OUTCOME_UNKNOWN, "step " + key.getEffect() + " was not retried with its operation key, because the changed code took another path; check whether the call with key " + key.getKey() + " took effect");
+    }
   }
+}
 
   /** Returns the unused key of a step that has been moved into or out of a fork, or null. */
   @Nullable InheritedKey movedTo(BranchPath branch, String effect) {

@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.parallel.Execution;
 
 /**
  * The workflow code of a run, if this node has it. Executes it on the main branch and records the
@@ -181,7 +182,8 @@ public final class RunCode implements RunProgram {
       branch.parkUntil(() -> false);
     }
     if (branch.journal().replayNext(operation) == null) {
-      Outcome.Ended end = operation.end();
+      context.inheritedKeys().dropOvertaken(branch);
+Outcome.Ended end = operation.end();
       if (end.transfersChildren()
           && !FormatFeature.RUN_CHAINS.isIn(services.capabilities().format())) {
         end =

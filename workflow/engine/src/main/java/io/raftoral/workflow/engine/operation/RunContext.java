@@ -347,7 +347,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   @Override
   public <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E {
     Branch branch = branch();
-    return branch
+    try { return branch
         .scope()
         .<T, E>runSaga(
             saga -> {
@@ -362,7 +362,7 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
                 HandlerBranches.throwHandlerFailure(branch, true);
               }
               return result;
-            });
+            }); } catch (Exception failed) { inheritedKeys.dropOvertaken(branch); throw failed; }
   }
 
   @Override
