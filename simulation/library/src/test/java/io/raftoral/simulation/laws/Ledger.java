@@ -8,6 +8,7 @@ import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.annotation.SideEffect;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -49,7 +50,7 @@ public final class Ledger {
 
   /** Starts a new recording, and returns the list that receives it. */
   List<Call> startRecording(LongSupplier newClockMs) {
-    calls = new ArrayList<>();
+    calls = Collections.synchronizedList(new ArrayList<>());
     clockMs = newClockMs;
     failsNext = false;
     repaired = false;
