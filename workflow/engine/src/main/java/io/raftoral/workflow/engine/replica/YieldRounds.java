@@ -54,7 +54,9 @@ abstract sealed class YieldRounds {
     return currentMain == main && (main.turn() != null) == (this instanceof Cooperative);
   }
 
-  abstract boolean haveAllYielded();
+  boolean haveAllYielded() {
+// Not a virtual call, which the check of the run's lock could not follow.
+return switch (this) { case Cooperative cooperative -> cooperative.hasPaused(); case Threads threads -> threads.hasEachYielded(); }; }
 
   /** The message position of the handler that excluded all other code in this round, or 0. */
   long exclusiveHandler() {
@@ -104,8 +106,7 @@ abstract sealed class YieldRounds {
       super(main, includesForks);
     }
 
-    @Override
-    boolean haveAllYielded() {
+    private boolean hasPaused() {
       Turns turns = main.requireTurn().turns();
       if (needsRound) {
         countRound();
@@ -154,8 +155,7 @@ abstract sealed class YieldRounds {
       startRound();
     }
 
-    @Override
-    boolean haveAllYielded() {
+    private boolean hasEachYielded() {
       awaitedBranches.entrySet().removeIf(each -> hasYielded(each.getKey(), each.getValue()));
       // Checking the inbox restarts the rounds, so transfers are followed only after the first
       // check.
