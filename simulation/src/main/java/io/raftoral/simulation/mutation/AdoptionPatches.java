@@ -13,14 +13,14 @@ import java.util.function.Consumer;
  */
 final class AdoptionPatches {
   private static final String OPERATION = "io.raftoral.workflow.engine.operation.";
-private static final String ATTEMPT = OPERATION + "AttemptAdmission";
+  private static final String ATTEMPT = OPERATION + "AttemptAdmission";
   private static final String RESIDENCY = "io.raftoral.workflow.engine.replica.Residency";
 
   private AdoptionPatches() {}
 
   /**
    * Makes the new owner offer an at-most-once task again, ignoring its recorded intent, after the
-   * adopted execution was lost for this reason. 
+   * adopted execution was lost for this reason.
    */
   static Patch[] offersAgainAfter(String reason) {
     MethodTypeDesc contains =
@@ -36,15 +36,24 @@ private static final String ATTEMPT = OPERATION + "AttemptAdmission";
                   .invokevirtual(ConstantDescs.CD_String, "contains", contains)
                   .ifThenElse(
                       planted -> planted.pop2().aconst_null(), correct -> correct.with(call))),
-      answersOnceABodyHasRun("runWhenWorkerIsFree", "hasIntent", code -> code.pop().iconst_0()), answersOnceABodyHasRun("run", "acquireExecutionRight", code -> code.pop2().iconst_1())
+      answersOnceABodyHasRun("runWhenWorkerIsFree", "hasIntent", code -> code.pop().iconst_0()),
+      answersOnceABodyHasRun("run", "acquireExecutionRight", code -> code.pop2().iconst_1())
     };
   }
 
-  private static Patch answersOnceABodyHasRun(String method, String callee, Consumer<CodeBuilder> answer) {
+  private static Patch answersOnceABodyHasRun(
+      String method, String callee, Consumer<CodeBuilder> answer) {
     ClassDesc runner = ClassDesc.of(OPERATION + "AttemptRunner");
-    return new Patch.Rewrites(ATTEMPT, method, callee, (code, call) -> code.aload(0).getfield(ClassDesc.of(ATTEMPT), "runner", runner)
-      .invokevirtual(runner, "body", MethodTypeDesc.of(ClassDesc.of(OPERATION + "AttemptExecution")))
-      .ifThenElse(Opcode.IFNONNULL, answer::accept, correct -> correct.with(call)));
+    return new Patch.Rewrites(
+        ATTEMPT,
+        method,
+        callee,
+        (code, call) ->
+            code.aload(0)
+                .getfield(ClassDesc.of(ATTEMPT), "runner", runner)
+                .invokevirtual(
+                    runner, "body", MethodTypeDesc.of(ClassDesc.of(OPERATION + "AttemptExecution")))
+                .ifThenElse(Opcode.IFNONNULL, answer::accept, correct -> correct.with(call)));
   }
 
   static Patch noAlarmForEvictedTasks() {

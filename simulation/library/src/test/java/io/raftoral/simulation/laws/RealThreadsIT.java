@@ -85,17 +85,33 @@ class RealThreadsIT {
   @MethodSource("batches")
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void everyRunEndsAndReleasesItsResources(List<Long> seeds, @TempDir Path directory) {
-    List<WorkflowType<?, ?>> types = Builds.compile(seeds.stream().map(RealThreadsIT::source).toList(), directory).stream()
-        .<WorkflowType<?, ?>>map(type -> WorkflowType.of(type, ledger, new Ledger.Service(ledger))).toList();
+    List<WorkflowType<?, ?>> types =
+        Builds.compile(seeds.stream().map(RealThreadsIT::source).toList(), directory).stream()
+            .<WorkflowType<?, ?>>map(
+                type -> WorkflowType.of(type, ledger, new Ledger.Service(ledger)))
+            .toList();
     try {
-      startNodes(types, seeds.getFirst() / PROGRAMS_PER_CLUSTER % 2 == 0 ? Owners.EVERY_NODE : Owners.LEADER, directory);
+      startNodes(
+          types,
+          seeds.getFirst() / PROGRAMS_PER_CLUSTER % 2 == 0 ? Owners.EVERY_NODE : Owners.LEADER,
+          directory);
       RaftoralClient client = nodes.getFirst().client();
-      client.queues().put(QUEUE, QueueLimits.atMost(8).withKeptFor(Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS)));
+      client
+          .queues()
+          .put(
+              QUEUE,
+              QueueLimits.atMost(8).withKeptFor(Duration.ofSeconds(QueueLimits.MIN_KEPT_SECONDS)));
       try (Worker _ = client.worker().concurrency(400).handle(Ledger.TASK, this::work).start();
           ExecutorService users = Executors.newVirtualThreadPerTaskExecutor()) {
-        seeds.stream().map(seed -> CompletableFuture.runAsync(() -> use(client, seed), users)).toList().forEach(CompletableFuture::join);
-        eventually(() -> assertThat(client.stream(RunFilter.ALL).filter(run -> !run.status().ended()))
-            .as("stuck runs").isEmpty());
+        seeds.stream()
+            .map(seed -> CompletableFuture.runAsync(() -> use(client, seed), users))
+            .toList()
+            .forEach(CompletableFuture::join);
+        eventually(
+            () ->
+                assertThat(client.stream(RunFilter.ALL).filter(run -> !run.status().ended()))
+                    .as("stuck runs")
+                    .isEmpty());
       }
       assertCorrect(client);
       eventually(() -> assertNothingRemains(client));
@@ -108,30 +124,45 @@ class RealThreadsIT {
   private static String source(long seed) {
     Set<Construct> grammar = EnumSet.allOf(Construct.class);
     grammar.removeIf(Construct::isMistake);
-    Program program = Program.parse(Programs.of(seed, grammar, grammar).toString().replaceFirst("\\{", "{ALL{BOUNDED_ALL{TASK}}{TASK} "));
+    Program program =
+        Program.parse(
+            Programs.of(seed, grammar, grammar)
+                .toString()
+                .replaceFirst("\\{", "{ALL{BOUNDED_ALL{TASK}}{TASK} "));
     return ProgramSource.render(program, 2, null)
         .replaceAll("\"(generated|main|fixed\\d+)\"", "\"$1-" + seed + "\"")
         .replace("Duration.ofSeconds", "Duration.ofMillis")
         .replace("\"17s\"", "\"17ms\"")
         .replace("@SideEffect()", "@SideEffect(platformThread = " + (seed % 4 == 0) + ")")
-        .replace("@SideEffect(", "@SideEffect(timeout = \"2h\", heartbeatTimeout = \"1h\", limit = \"" + QUEUE + "\", ");
+        .replace(
+            "@SideEffect(",
+            "@SideEffect(timeout = \"2h\", heartbeatTimeout = \"1h\", limit = \"" + QUEUE + "\", ");
   }
 
   private void startNodes(List<WorkflowType<?, ?>> types, Owners owners, Path directory) {
     Map<String, String> peers = new TreeMap<>();
     FreePorts.find(3).forEach(port -> peers.put("n" + port, "127.0.0.1:" + port));
-    peers.forEach((name, address) -> {
-      NodeBuilder node = Raftoral.node(name).listen(address).peers(peers).dataDir(directory.resolve(name))
-          .owners(owners).clientTimeout(HANG).valueCodec(new SlowCodec()).interceptor(new ContextTracker());
-      types.forEach(node::register);
-      nodes.add(node.start());
-    });
+    peers.forEach(
+        (name, address) -> {
+          NodeBuilder node =
+              Raftoral.node(name)
+                  .listen(address)
+                  .peers(peers)
+                  .dataDir(directory.resolve(name))
+                  .owners(owners)
+                  .clientTimeout(HANG)
+                  .valueCodec(new SlowCodec())
+                  .interceptor(new ContextTracker());
+          types.forEach(node::register);
+          nodes.add(node.start());
+        });
   }
 
   private static void use(RaftoralClient client, long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     String id = "main-" + seed;
-    client.start("generated-" + seed, id, "\"run0\"", StartOptions.DEFAULT.withTimeout(Duration.ofDays(1)));
+    client.start(
+        "generated-" + seed, id, "\"run0\"", StartOptions.DEFAULT.withTimeout(Duration.ofDays(1)));
     try {
       for (int i = 0; i < 3; i++) {
         simulateLatency(random.nextInt(700));
@@ -159,12 +190,19 @@ class RealThreadsIT {
       RunDescription description = client.describe(run.workflowId(), run.run());
       assertThat(description.divergences()).as("%s", description).isEmpty();
       if (run.status() == RunStatus.FAILED) {
-        assertThat(description.failureType()).as("%s", description).matches(".*(Declined|(WorkflowFailed|OutcomeUnknown|Refused)Exception)");
+        assertThat(description.failureType())
+            .as("%s", description)
+            .matches(".*(Declined|(WorkflowFailed|OutcomeUnknown|Refused)Exception)");
       }
-      assertThat(client.history(run.workflowId(), run.run())).as(run.workflowId()).noneMatch(entry -> entry.value().startsWith("\"wrong "));
+      assertThat(client.history(run.workflowId(), run.run()))
+          .as(run.workflowId())
+          .noneMatch(entry -> entry.value().startsWith("\"wrong "));
     }
-    assertThat(List.copyOf(calls)).isNotEmpty().filteredOn(call -> call.tag().endsWith("at_most_once"))
-        .map(call -> call.run() + call.tag()).doesNotHaveDuplicates();
+    assertThat(List.copyOf(calls))
+        .isNotEmpty()
+        .filteredOn(call -> call.tag().endsWith("at_most_once"))
+        .map(call -> call.run() + call.tag())
+        .doesNotHaveDuplicates();
   }
 
   private void assertNothingRemains(RaftoralClient client) {
@@ -173,13 +211,20 @@ class RealThreadsIT {
     for (RaftoralNode node : nodes) {
       Measurements measured = ((MetricsSource) node).measurements();
       assertThat(measured.engine().memory().usedBytes()).as("charged memory").isZero();
-      assertThat(measured.engine().effectsInFlight() + measured.engine().leftEffects()).as("running effects").isZero();
+      assertThat(measured.engine().effectsInFlight() + measured.engine().leftEffects())
+          .as("running effects")
+          .isZero();
       assertThat(measured.tasks().tasks()).allMatch(task -> task.waiting() + task.running() == 0);
     }
     System.gc();
     assertThat(contexts).isNotEmpty();
-    assertThat(contexts.stream().map(WeakReference::get).filter(Objects::nonNull).map(WorkflowContext::workflowId))
-        .as("finished runs on the heap").isEmpty();
+    assertThat(
+            contexts.stream()
+                .map(WeakReference::get)
+                .filter(Objects::nonNull)
+                .map(WorkflowContext::workflowId))
+        .as("finished runs on the heap")
+        .isEmpty();
   }
 
   private static void eventually(Runnable assertion) {
@@ -192,7 +237,8 @@ class RealThreadsIT {
   }
 
   private static final class SlowCodec implements ValueCodec {
-    private final ValueCodec cipher = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
+    private final ValueCodec cipher =
+        AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
 
     @Override
     public Encoded encode(byte[] value) {
@@ -216,7 +262,8 @@ class RealThreadsIT {
 
   private final class ContextTracker implements WorkflowInterceptor {
     @Override
-    public <T extends @Nullable Object> T run(InterceptedRun run, Callable<T> code) throws Exception {
+    public <T extends @Nullable Object> T run(InterceptedRun run, Callable<T> code)
+        throws Exception {
       contexts.add(new WeakReference<>(Current.CONTEXT.get()));
       return code.call();
     }

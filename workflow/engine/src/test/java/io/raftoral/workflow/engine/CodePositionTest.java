@@ -61,17 +61,26 @@ class CodePositionTest {
    * @param auditAtMs when a handler starts a slow side effect, which defers all other code
    * @param variant selects among a feature's alternatives
    */
-  record Layout(int seed, List<CodePosition> position, List<CodePosition> other, long auditAtMs, int variant) {
+  record Layout(
+      int seed,
+      List<CodePosition> position,
+      List<CodePosition> other,
+      long auditAtMs,
+      int variant) {
     static Layout of(int seed) {
       if (seed < POSITIONS.size()) {
         return new Layout(seed, List.of(POSITIONS.get(seed)), List.of(), 500, seed);
       }
       SplittableRandom random = new SplittableRandom(seed);
-      return new Layout(seed, nested(random), nested(random), 250L * random.nextInt(12), random.nextInt(60));
+      return new Layout(
+          seed, nested(random), nested(random), 250L * random.nextInt(12), random.nextInt(60));
     }
 
     private static List<CodePosition> nested(SplittableRandom random) {
-      return random.ints(random.nextInt(1, 4), 0, POSITIONS.size()).mapToObj(POSITIONS::get).toList();
+      return random
+          .ints(random.nextInt(1, 4), 0, POSITIONS.size())
+          .mapToObj(POSITIONS::get)
+          .toList();
     }
 
     <T> T pick(List<T> alternatives) {
@@ -81,7 +90,8 @@ class CodePositionTest {
 
   static Stream<Layout> layouts() {
     return IntStream.iterate(Integer.getInteger("positions.seed", 0), seed -> seed + 1)
-        .limit(Integer.getInteger("positions.count", 12)).mapToObj(Layout::of);
+        .limit(Integer.getInteger("positions.count", 12))
+        .mapToObj(Layout::of);
   }
 
   @ParameterizedTest
@@ -96,8 +106,15 @@ class CodePositionTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"THREADS, MAIN, BRANCH", "THREADS, BRANCH, MAIN", "THREADS, BRANCH, BRANCH", "EDITION_1, BRANCH, MAIN", "EDITION_2, MAIN, BRANCH"})
-  void aMarkerAlsoHasOneAnswerInARunFromBeforeAnUpgrade(Rules older, CodePosition first, CodePosition second) {
+  @CsvSource({
+    "THREADS, MAIN, BRANCH",
+    "THREADS, BRANCH, MAIN",
+    "THREADS, BRANCH, BRANCH",
+    "EDITION_1, BRANCH, MAIN",
+    "EDITION_2, MAIN, BRANCH"
+  })
+  void aMarkerAlsoHasOneAnswerInARunFromBeforeAnUpgrade(
+      Rules older, CodePosition first, CodePosition second) {
     rules = older;
     format = Format.SEVENTH;
     aChargeThatOneMarkerMovesHappensOnce(new Layout(0, List.of(second), List.of(first), 0, 0));
@@ -123,30 +140,62 @@ class CodePositionTest {
     assertThat(ledger).containsExactly("charge", "charge");
   }
 
+  @Test
+  void codeThatFollowsItemsWithDifferentAnswersIsWarned() {
+    Function<Boolean, WorkflowType<String, String>> build =
+        hasMarker ->
+            type(
+                List.of(),
+                context -> {
+                  List<Boolean> items =
+                      context.all(
+                          List.of(1, 30),
+                          1,
+                          seconds -> {
+                            context.sleep(Duration.ofSeconds(seconds));
+                            return hasMarker && context.changed("fee");
+                          });
+                  return items + " " + (hasMarker && context.changed("fee"));
+                });
+    start(Layout.of(0), build.apply(false));
+    cluster().deployed.deploy(build.apply(true));
+
+    assertThat(finish()).isEqualTo("[false, true] true");
+    assertThat(cluster().warnings("w")).singleElement().asString().contains("different paths");
+  }
+
   private WorkflowType<String, String> movedCharge(Layout layout, boolean hasMarker) {
     boolean movesLater = layout.pick(List.of(true, false));
-    return type(List.of(), context -> {
-      Function<Boolean, String> chargeIf = onNewPath ->
-          (hasMarker && context.changed("move")) == onNewPath ? call(context, "charge", 0).call() : "";
-      var _ = CodePosition.runAt(layout.other, context, () -> chargeIf.apply(!movesLater));
-      context.sleep(Duration.ofSeconds(30));
-      return CodePosition.runAt(layout.position, context, () -> chargeIf.apply(movesLater));
-    });
+    return type(
+        List.of(),
+        context -> {
+          Function<Boolean, String> chargeIf =
+              onNewPath ->
+                  (hasMarker && context.changed("move")) == onNewPath
+                      ? call(context, "charge", 0).call()
+                      : "";
+          var _ = CodePosition.runAt(layout.other, context, () -> chargeIf.apply(!movesLater));
+          context.sleep(Duration.ofSeconds(30));
+          return CodePosition.runAt(layout.position, context, () -> chargeIf.apply(movesLater));
+        });
   }
 
   @ParameterizedTest
   @MethodSource("layouts")
   void onlyTheWinnerOfARaceStaysBooked(Layout layout) {
-    String winner = run(layout, context -> raceBookings(layout, context, Effect::withFinishOnCancel));
+    String winner =
+        run(layout, context -> raceBookings(layout, context, Effect::withFinishOnCancel));
 
-    assertThat(ledger).containsExactlyInAnyOrder("a", "b", winner.equals("a") ? "undo b" : "undo a");
+    assertThat(ledger)
+        .containsExactlyInAnyOrder("a", "b", winner.equals("a") ? "undo b" : "undo a");
     assertThat(cluster().warningKinds()).isEmpty();
   }
 
   @ParameterizedTest
   @MethodSource("layouts")
   void anInterruptibleBookingThatLosesARaceIsUndoneOrReported(Layout layout) {
-    String loser = run(layout, context -> raceBookings(layout, context, step -> step)).equals("a") ? "b" : "a";
+    String loser =
+        run(layout, context -> raceBookings(layout, context, step -> step)).equals("a") ? "b" : "a";
 
     if (ledger.indexOf("undo " + loser) < ledger.indexOf(loser)) {
       assertReported(loser);
@@ -166,32 +215,54 @@ class CodePositionTest {
     assertReported("b");
   }
 
-  private String raceBookings(Layout layout, WorkflowContext context, UnaryOperator<Effect<String>> options) {
-    List<CodePosition> insideSaga = layout.other.stream()
-        .filter(Set.of(CodePosition.BRANCH, CodePosition.SAGA, CodePosition.RACE_WINNER)::contains).toList();
-    BiFunction<String, Integer, Callable<String>> book = (hotel, ms) -> () -> context.saga(saga -> {
-      saga.compensateWith(call(context, "undo " + hotel, 0)::call);
-      return CodePosition.runAt(insideSaga, context, () -> options.apply(call(context, hotel, ms)).call());
-    });
-    return context.race(List.of(book.apply("a", 1_000), book.apply("b", layout.pick(List.of(1_500, 1_000, 750)))));
+  private String raceBookings(
+      Layout layout, WorkflowContext context, UnaryOperator<Effect<String>> options) {
+    List<CodePosition> insideSaga =
+        layout.other.stream()
+            .filter(
+                Set.of(CodePosition.BRANCH, CodePosition.SAGA, CodePosition.RACE_WINNER)::contains)
+            .toList();
+    BiFunction<String, Integer, Callable<String>> book =
+        (hotel, ms) ->
+            () ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(call(context, "undo " + hotel, 0)::call);
+                      return CodePosition.runAt(
+                          insideSaga,
+                          context,
+                          () -> options.apply(call(context, hotel, ms)).call());
+                    });
+    return context.race(
+        List.of(book.apply("a", 1_000), book.apply("b", layout.pick(List.of(1_500, 1_000, 750)))));
   }
 
   @ParameterizedTest
   @MethodSource("layouts")
   void aChargeWithoutAReplyThatLosesARaceIsReported(Layout layout) {
-    String result = run(layout, context -> {
-      Effect<String> charge = layout.pick(List.of(
-          failingCharge(context, new IOException("no reply")).withRetry(RetryPolicy.exponential(2, Duration.ofSeconds(9))),
-          call(context, "charge", 9_000).withDelivery(Delivery.AT_MOST_ONCE),
-          call(context, "charge", 9_000)));
-      return context.saga(saga -> {
-        saga.compensateWith(call(context, "refund", 0)::call);
-        return context.race(List.<Callable<String>>of(charge::call, () -> {
-          context.sleep(SECOND);
-          return "expired";
-        }));
-      });
-    });
+    String result =
+        run(
+            layout,
+            context -> {
+              Effect<String> charge =
+                  layout.pick(
+                      List.of(
+                          failingCharge(context, new IOException("no reply"))
+                              .withRetry(RetryPolicy.exponential(2, Duration.ofSeconds(9))),
+                          call(context, "charge", 9_000).withDelivery(Delivery.AT_MOST_ONCE),
+                          call(context, "charge", 9_000)));
+              return context.saga(
+                  saga -> {
+                    saga.compensateWith(call(context, "refund", 0)::call);
+                    return context.race(
+                        List.<Callable<String>>of(
+                            charge::call,
+                            () -> {
+                              context.sleep(SECOND);
+                              return "expired";
+                            }));
+                  });
+            });
 
     assertThat(result).isEqualTo("expired");
     assertThat(ledger).containsExactly("charge");
@@ -201,28 +272,35 @@ class CodePositionTest {
   @ParameterizedTest
   @MethodSource("layouts")
   void anAtMostOnceChargeWithoutAReplyIsVerifiedOrReported(Layout layout) {
-    Exception lostReply = layout.pick(List.of(
-        new HttpTimeoutException("request timed out"),
-        new IllegalStateException(new SocketTimeoutException("Read timed out")),
-        new IOException(new SocketException("Connection reset"))));
+    Exception lostReply =
+        layout.pick(
+            List.of(
+                new HttpTimeoutException("request timed out"),
+                new IllegalStateException(new SocketTimeoutException("Read timed out")),
+                new IOException(new SocketException("Connection reset"))));
     String verifier = layout.pick(List.of("happened", "none", "unknown", "ruled out"));
 
-    String result = run(layout, context -> {
-      Effect<String> charge = failingCharge(context, lostReply).withDelivery(Delivery.AT_MOST_ONCE);
-      try {
-        return switch (verifier) {
-          case "happened" -> charge.withVerify(_ -> Verified.happened("receipt")).call();
-          case "unknown" -> charge.withVerify(_ -> Verified.unknown()).call();
-          case "ruled out" -> charge.withVerify(_ -> Verified.ruledOut()).call();
-          default -> charge.call();
-        };
-      } catch (SideEffectFailedException failed) {
-        return failed.failureType();
-      }
-    });
+    String result =
+        run(
+            layout,
+            context -> {
+              Effect<String> charge =
+                  failingCharge(context, lostReply).withDelivery(Delivery.AT_MOST_ONCE);
+              try {
+                return switch (verifier) {
+                  case "happened" -> charge.withVerify(_ -> Verified.happened("receipt")).call();
+                  case "unknown" -> charge.withVerify(_ -> Verified.unknown()).call();
+                  case "ruled out" -> charge.withVerify(_ -> Verified.ruledOut()).call();
+                  default -> charge.call();
+                };
+              } catch (SideEffectFailedException failed) {
+                return failed.failureType();
+              }
+            });
 
     assertThat(ledger).containsExactly("charge");
-    assertThat(result).isEqualTo(verifier.equals("happened") ? "receipt" : lostReply.getClass().getName());
+    assertThat(result)
+        .isEqualTo(verifier.equals("happened") ? "receipt" : lostReply.getClass().getName());
     if (verifier.equals("none") || verifier.equals("unknown")) {
       assertReported("charge");
     } else {
@@ -233,22 +311,38 @@ class CodePositionTest {
   @ParameterizedTest
   @MethodSource("layouts")
   void aSuspendingHandlerKeepsTheResultOfAnAtMostOnceStep(Layout layout) {
-    Function<Boolean, WorkflowType<String, String>> build = fixed -> type(layout.position, context -> {
-      List<String> notes = new ArrayList<>();
-      context.onSignal("note", String.class, _ -> {
-        if (layout.pick(List.of(false, true))) {
-          var _ = context.now();
-        }
-        if (!fixed) {
-          throw new ArithmeticException("a bug");
-        }
-        notes.add(layout.pick(List.<Supplier<String>>of(
-            () -> context.compute("note", String.class, () -> "note"), () -> "note", () -> call(context, "note", 0).call())).get());
-      });
-      String receipt = call(context, "charge", 9_000).withDelivery(Delivery.AT_MOST_ONCE).call();
-      context.await(() -> !notes.isEmpty());
-      return receipt + notes;
-    }).withSuspendOn(List.of(ArithmeticException.class));
+    Function<Boolean, WorkflowType<String, String>> build =
+        fixed ->
+            type(
+                    layout.position,
+                    context -> {
+                      List<String> notes = new ArrayList<>();
+                      context.onSignal(
+                          "note",
+                          String.class,
+                          _ -> {
+                            if (layout.pick(List.of(false, true))) {
+                              var _ = context.now();
+                            }
+                            if (!fixed) {
+                              throw new ArithmeticException("a bug");
+                            }
+                            notes.add(
+                                layout
+                                    .pick(
+                                        List.<Supplier<String>>of(
+                                            () ->
+                                                context.compute("note", String.class, () -> "note"),
+                                            () -> "note",
+                                            () -> call(context, "note", 0).call()))
+                                    .get());
+                          });
+                      String receipt =
+                          call(context, "charge", 9_000).withDelivery(Delivery.AT_MOST_ONCE).call();
+                      context.await(() -> !notes.isEmpty());
+                      return receipt + notes;
+                    })
+                .withSuspendOn(List.of(ArithmeticException.class));
     start(layout, build.apply(false));
 
     cluster().signal("note", "");
@@ -264,12 +358,23 @@ class CodePositionTest {
   @ParameterizedTest
   @MethodSource("layouts")
   void aRetryKeepsItsKeyAndItsProgress(Layout layout) {
-    String result = run(layout, context -> context.sideEffect("copy", String.class, effect -> {
-      ledger.add(effect.operationKey());
-      Optional<String> saved = effect.progress().last(String.class);
-      effect.progress().report("page 7");
-      return saved.orElseThrow();
-    }).withHeartbeatTimeout(SECOND).withRetry(RetryPolicy.exponential(2, SECOND)).call());
+    String result =
+        run(
+            layout,
+            context ->
+                context
+                    .sideEffect(
+                        "copy",
+                        String.class,
+                        effect -> {
+                          ledger.add(effect.operationKey());
+                          Optional<String> saved = effect.progress().last(String.class);
+                          effect.progress().report("page 7");
+                          return saved.orElseThrow();
+                        })
+                    .withHeartbeatTimeout(SECOND)
+                    .withRetry(RetryPolicy.exponential(2, SECOND))
+                    .call());
 
     assertThat(result).isEqualTo("page 7");
     assertThat(ledger).hasSize(2).containsOnly(ledger.getFirst());
@@ -278,19 +383,28 @@ class CodePositionTest {
   @ParameterizedTest
   @MethodSource("layouts")
   void aFailedSagaUndoesItsStepsInReverseOrder(Layout layout) {
-    String result = run(layout, context -> {
-      try {
-        return context.saga(saga -> {
-          for (String step : List.of("a", "b")) {
-            saga.compensateWith(() -> CodePosition.runAt(layout.other, context, () -> call(context, "undo " + step, 500).call()));
-            call(context, step, 500).call();
-          }
-          return RacingCluster.call(context, ledger, "fail");
-        });
-      } catch (SideEffectFailedException failed) {
-        return failed.failureMessage();
-      }
-    });
+    String result =
+        run(
+            layout,
+            context -> {
+              try {
+                return context.saga(
+                    saga -> {
+                      for (String step : List.of("a", "b")) {
+                        saga.compensateWith(
+                            () ->
+                                CodePosition.runAt(
+                                    layout.other,
+                                    context,
+                                    () -> call(context, "undo " + step, 500).call()));
+                        call(context, step, 500).call();
+                      }
+                      return RacingCluster.call(context, ledger, "fail");
+                    });
+              } catch (SideEffectFailedException failed) {
+                return failed.failureMessage();
+              }
+            });
 
     assertThat(result).isEqualTo("fail");
     assertThat(ledger).containsExactly("a", "b", "fail", "undo b", "undo a");
@@ -298,10 +412,13 @@ class CodePositionTest {
   }
 
   private Effect<String> failingCharge(WorkflowContext context, Exception failure) {
-    return context.<String>sideEffect("charge", String.class, _ -> {
-      ledger.add("charge");
-      throw failure;
-    });
+    return context.<String>sideEffect(
+        "charge",
+        String.class,
+        _ -> {
+          ledger.add("charge");
+          throw failure;
+        });
   }
 
   private Effect<String> call(WorkflowContext context, String name, long ms) {
@@ -310,38 +427,50 @@ class CodePositionTest {
 
   /** A call that its service books after {@code ms}, even if the caller is interrupted. */
   private Effect<String> call(WorkflowContext context, String name, long ms, List<String> booked) {
-    return context.sideEffect(name, String.class, _ -> {
-      SteppedRuntime runtime = cluster().nodes.runtime;
-      var caller = runtime.current();
-      long dueMs = runtime.nowMs() + ms;
-      runtime.schedule(ms, () -> {
-        booked.add(name);
-        caller.wake();
-      });
-      try {
-        do {
-          runtime.block();
-        } while (runtime.nowMs() < dueMs);
-      } catch (InterruptedException interrupted) {
-        // A reply can arrive together with the interrupt.
-        if (runtime.nowMs() < dueMs) {
-          throw interrupted;
-        }
-      }
-      return name;
-    }).withTimeout(Duration.ofMinutes(1));
+    return context
+        .sideEffect(
+            name,
+            String.class,
+            _ -> {
+              SteppedRuntime runtime = cluster().nodes.runtime;
+              var caller = runtime.current();
+              long dueMs = runtime.nowMs() + ms;
+              runtime.schedule(
+                  ms,
+                  () -> {
+                    booked.add(name);
+                    caller.wake();
+                  });
+              try {
+                do {
+                  runtime.block();
+                } while (runtime.nowMs() < dueMs);
+              } catch (InterruptedException interrupted) {
+                // A reply can arrive together with the interrupt.
+                if (runtime.nowMs() < dueMs) {
+                  throw interrupted;
+                }
+              }
+              return name;
+            })
+        .withTimeout(Duration.ofMinutes(1));
   }
 
-  private WorkflowType<String, String> type(List<CodePosition> position, Function<WorkflowContext, String> feature) {
-    return rules.type((context, _) -> {
-      context.onSignal("audit", String.class, _ -> {
-        if (rules != Rules.THREADS) {
-          call(context, "audit", 2_000, new ArrayList<>()).call();
-        }
-      });
-      String result = CodePosition.runAt(position, context, () -> feature.apply(context));
-      return result + context.receive("end", String.class);
-    });
+  private WorkflowType<String, String> type(
+      List<CodePosition> position, Function<WorkflowContext, String> feature) {
+    return rules.type(
+        (context, _) -> {
+          context.onSignal(
+              "audit",
+              String.class,
+              _ -> {
+                if (rules != Rules.THREADS) {
+                  call(context, "audit", 2_000, new ArrayList<>()).call();
+                }
+              });
+          String result = CodePosition.runAt(position, context, () -> feature.apply(context));
+          return result + context.receive("end", String.class);
+        });
   }
 
   private String run(Layout layout, Function<WorkflowContext, String> feature) {
@@ -368,8 +497,11 @@ class CodePositionTest {
   }
 
   private void assertReported(String step) {
-    assertThat(cluster().warnings("w")).anyMatch(warning ->
-        warning.kind().equals(RunWarning.OUTCOME_UNKNOWN) && warning.message().startsWith("step " + step + " "));
+    assertThat(cluster().warnings("w"))
+        .anyMatch(
+            warning ->
+                warning.kind().equals(RunWarning.OUTCOME_UNKNOWN)
+                    && warning.message().startsWith("step " + step + " "));
   }
 
   private RacingCluster cluster() {

@@ -270,9 +270,13 @@ class MarkerSearchTest {
                 String.class,
                 String.class,
                 (context, input) -> {
-                  var _ = context.all(List.of(() -> changedStep.apply(context), () -> "x"));
-                  context.receive("go", String.class);
-                  var _ = context.all(List.of(() -> changedStep.apply(context), () -> "y"));
+                  var _ =
+                      context.all(
+                          List.of(
+                              () -> changedStep.apply(context),
+                              () ->
+                                  context.receive("go", String.class) + changedStep.apply(context)),
+                          1);
                   context.receive("end", String.class);
                   return "";
                 });

@@ -34,21 +34,27 @@ class StepResourcesTest {
   private final List<String> ledger = new ArrayList<>();
 
   private Effect<String> step(WorkflowContext context) {
-    return context.sideEffect("step", String.class, _ -> {
-      ledger.add("step");
-      return "done";
-    });
+    return context.sideEffect(
+        "step",
+        String.class,
+        _ -> {
+          ledger.add("step");
+          return "done";
+        });
   }
 
   @Test
   void aFinishedStepLeavesNoTimer() {
     Duration hour = Duration.ofHours(1);
-    RacingCluster run = RacingCluster.running(Rules.EDITION_2.type((context, _) -> {
-      for (int i = 0; i < 200; i++) {
-        step(context).withHeartbeatTimeout(hour).withTimeout(hour).call();
-      }
-      return "done";
-    }));
+    RacingCluster run =
+        RacingCluster.running(
+            Rules.EDITION_2.type(
+                (context, _) -> {
+                  for (int i = 0; i < 200; i++) {
+                    step(context).withHeartbeatTimeout(hour).withTimeout(hour).call();
+                  }
+                  return "done";
+                }));
 
     run.assertResult("done");
     assertThat(run.nodes.runtime.alarms()).isLessThan(100);
@@ -77,7 +83,10 @@ class StepResourcesTest {
   }
 
   private RacingCluster startWithoutLease(UnaryOperator<Effect<String>> options) {
-    RacingCluster run = new RacingCluster(Format.NEWEST, Rules.EDITION_2.type((context, _) -> options.apply(step(context)).call()));
+    RacingCluster run =
+        new RacingCluster(
+            Format.NEWEST,
+            Rules.EDITION_2.type((context, _) -> options.apply(step(context)).call()));
     run.deployed.execute(new Request.PutQueue("bank", QueueLimits.atMost(1), false, "put"));
     run.nodes.node(1).group.lease(Long.MIN_VALUE);
     run.start().nodes.advance(2_000);
@@ -93,32 +102,44 @@ class StepResourcesTest {
     List<Thread> callers = new ArrayList<>();
     AtomicBoolean down = new AtomicBoolean();
     ValueCodec cipher = AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[32]));
-    ValueCodec codec = new ValueCodec() {
-      @Override
-      public Encoded encode(byte[] value) {
-        callers.add(Thread.currentThread());
-        return cipher.encode(value);
-      }
+    ValueCodec codec =
+        new ValueCodec() {
+          @Override
+          public Encoded encode(byte[] value) {
+            callers.add(Thread.currentThread());
+            return cipher.encode(value);
+          }
 
-      @Override
-      public byte[] decode(Encoded value) {
-        callers.add(Thread.currentThread());
-        if (down.get()) {
-          throw new IllegalStateException("the key service is down");
-        }
-        return cipher.decode(value);
-      }
-    };
+          @Override
+          public byte[] decode(Encoded value) {
+            callers.add(Thread.currentThread());
+            if (down.get()) {
+              throw new IllegalStateException("the key service is down");
+            }
+            return cipher.decode(value);
+          }
+        };
     List<SteppedRuntime> runtime = new ArrayList<>();
-    TestCluster nodes = start(config -> config.withEnvelopes(Envelopes.of(codec)), (context, _) -> {
-      context.sleep(SECOND);
-      step(context).call();
-      return codecFails ? context.receive("never", String.class) : context.<String>sideEffect("stuck", String.class, _ -> {
-        while (true) {
-          runtime.getFirst().park();
-        }
-      }).withTimeout(SECOND).call();
-    });
+    TestCluster nodes =
+        start(
+            config -> config.withEnvelopes(Envelopes.of(codec)),
+            (context, _) -> {
+              context.sleep(SECOND);
+              step(context).call();
+              return codecFails
+                  ? context.receive("never", String.class)
+                  : context
+                      .<String>sideEffect(
+                          "stuck",
+                          String.class,
+                          _ -> {
+                            while (true) {
+                              runtime.getFirst().park();
+                            }
+                          })
+                      .withTimeout(SECOND)
+                      .call();
+            });
     runtime.add(nodes.runtime);
     callers.clear();
 
@@ -130,18 +151,22 @@ class StepResourcesTest {
     assertThat(callers).isNotEmpty().doesNotContain(timerThread);
     assertThat(nodes.node(2).blocked).hasSize(codecFails ? 1 : 0);
     assertThat(nodes.describe(2, "w").problem()).isNull();
-    assertThat(nodes.describe(2, "w").summary().status()).isEqualTo(codecFails ? RunStatus.RUNNING : RunStatus.FAILED);
+    assertThat(nodes.describe(2, "w").summary().status())
+        .isEqualTo(codecFails ? RunStatus.RUNNING : RunStatus.FAILED);
   }
 
   @Test
   void aPagingLoopThatOutgrowsTheBudgetIsNotReplayedForEachPage() {
-    TestCluster nodes = start(config -> config.withLimits(config.limits().withMaxRunMemoryBytes(400_000)), (context, _) -> {
-      for (int page = 0; page < 30; page++) {
-        context.sideEffect("page", String.class, _ -> "x".repeat(20_000)).call();
-        context.sleep(Duration.ofMillis(200));
-      }
-      return context.receive("never", String.class);
-    });
+    TestCluster nodes =
+        start(
+            config -> config.withLimits(config.limits().withMaxRunMemoryBytes(400_000)),
+            (context, _) -> {
+              for (int page = 0; page < 30; page++) {
+                context.sideEffect("page", String.class, _ -> "x".repeat(20_000)).call();
+                context.sleep(Duration.ofMillis(200));
+              }
+              return context.receive("never", String.class);
+            });
 
     nodes.advance(5_900);
     assertThat(nodes.engine(1).status().memory().evictions()).isZero();
@@ -154,8 +179,10 @@ class StepResourcesTest {
   @Test
   void anUnreadableSignalBlocksTheRunOnlyAfterItsAtMostOnceStep() {
     List<World> world = new ArrayList<>();
-    var first = Rules.EDITION_2.type((context, _) -> chargeWithHandler(context, String.class, world));
-    var incompatible = Rules.EDITION_2.type((context, _) -> chargeWithHandler(context, Integer.class, world));
+    var first =
+        Rules.EDITION_2.type((context, _) -> chargeWithHandler(context, String.class, world));
+    var incompatible =
+        Rules.EDITION_2.type((context, _) -> chargeWithHandler(context, Integer.class, world));
     RacingCluster run = RacingCluster.running(first);
     world.add(run.nodes.world);
     run.nodes.world.block();
@@ -163,8 +190,19 @@ class StepResourcesTest {
     run.signal("go", "");
 
     // As validated by a node that still had the first build.
-Command note = new Command.Signal(run.nodes.runtime.nowMs(), "w", "note", "note", DeployedCluster.json("'text'"), false, 0, false, "", true);
-run.nodes.append(run.nodes.leader(), CommandCodec.encode(note), ProposalListener.IGNORE);
+    Command note =
+        new Command.Signal(
+            run.nodes.runtime.nowMs(),
+            "w",
+            "note",
+            "note",
+            DeployedCluster.json("'text'"),
+            false,
+            0,
+            false,
+            "",
+            true);
+    run.nodes.append(run.nodes.leader(), CommandCodec.encode(note), ProposalListener.IGNORE);
     run.nodes.advance(1_000);
     run.nodes.world.unblock();
     run.nodes.advance(1_000);
@@ -174,16 +212,24 @@ run.nodes.append(run.nodes.leader(), CommandCodec.encode(note), ProposalListener
     assertThat(run.run().result()).isEqualTo("\"receipt\"");
   }
 
-  private static <T> String chargeWithHandler(WorkflowContext context, Class<T> noteType, List<World> world) {
+  private static <T> String chargeWithHandler(
+      WorkflowContext context, Class<T> noteType, List<World> world) {
     context.onSignal("note", noteType, _ -> {});
     context.receive("go", String.class);
-    return context.sideEffect("charge", String.class, effect -> {
-      world.getFirst().call(effect);
-      return "receipt";
-    }).withDelivery(Delivery.AT_MOST_ONCE).call();
+    return context
+        .sideEffect(
+            "charge",
+            String.class,
+            effect -> {
+              world.getFirst().call(effect);
+              return "receipt";
+            })
+        .withDelivery(Delivery.AT_MOST_ONCE)
+        .call();
   }
 
-  private static TestCluster start(UnaryOperator<EngineConfig> config, WorkflowCode<String, String> code) {
+  private static TestCluster start(
+      UnaryOperator<EngineConfig> config, WorkflowCode<String, String> code) {
     TestCluster nodes = TestCluster.of(2, config, Rules.EDITION_2.type(code));
     nodes.elect(1);
     nodes.settle();

@@ -21,23 +21,35 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Takes an {@link EffectAttempt} through the waits that precede its body: for a slot move, a queue permit, a thread or a worker, the commit of earlier outcomes, and the <i>intent</i> of an at-most-once effect. Confined to the branch's thread.
+ * Takes an {@link EffectAttempt} through the waits that precede its body: for a slot move, a queue
+ * permit, a thread or a worker, the commit of earlier outcomes, and the <i>intent</i> of an
+ * at-most-once effect. Confined to the branch's thread.
  */
 final class AttemptAdmission<T extends @Nullable Object> {
   private static final long MOVE_POLL_MS = 20;
 
   private static final Logger LOG = QueuedLog.of(AttemptRunner.class);
 
-private final RunContext context;
+  private final RunContext context;
   private final EffectOptions<T> options;
   private final EffectAttempt<T> attempt;
   private final Branch branch;
-private final AttemptRunner<T> runner;
+  private final AttemptRunner<T> runner;
 
   /** The body of a task, once the attempt has been offered to workers. */
   private @Nullable RemoteBody<T> remote;
 
-  AttemptAdmission(RunContext context, EffectOptions<T> options, EffectAttempt<T> attempt, AttemptRunner<T> runner) { this.runner = runner; this.context = context; this.options = options; this.attempt = attempt; branch = context.branch();}
+  AttemptAdmission(
+      RunContext context,
+      EffectOptions<T> options,
+      EffectAttempt<T> attempt,
+      AttemptRunner<T> runner) {
+    this.runner = runner;
+    this.context = context;
+    this.options = options;
+    this.attempt = attempt;
+    branch = context.branch();
+  }
 
   /** Runs the attempt and returns the outcome to record. */
   Outcome run() {
@@ -106,7 +118,9 @@ private final AttemptRunner<T> runner;
     TaskTimeout timeout =
         new TaskTimeout(context.services(), options.timeoutMs(), record.deadlineMs());
     try (RemoteBody<T> body = new RemoteBody<>(context, call.type(), offer, record, timeout)) {
-      AttemptExecution<T> execution = runner.execute(body,
+      AttemptExecution<T> execution =
+          runner.execute(
+              body,
               record.deadlineMs() == RunHead.NEVER
                   ? options.timeoutMs()
                   : Math.max(1, record.deadlineMs() - record.startedMs()),
@@ -122,7 +136,10 @@ private final AttemptRunner<T> runner;
 
   private @Nullable Outcome onAdoptedWorkerLost(String reason) {
     LOG.warn(
-        "{} of {} has lost its adopted execution: {}", attempt.description(), context.workflowId(), reason);
+        "{} of {} has lost its adopted execution: {}",
+        attempt.description(),
+        context.workflowId(),
+        reason);
     // Verifying needs no permit, and the execution record's permit is still retained.
     return options.delivery() == Delivery.AT_MOST_ONCE ? runner.conclude(AttemptFacts.LOST) : null;
   }
@@ -215,11 +232,13 @@ private final AttemptRunner<T> runner;
             call.type().inputType(),
             call.input());
     if (!(encoded instanceof Result.Value json)) {
-      return runner.toOutcome(RetryRules.markNonRetryable((Result.Failure) encoded, "; the task was not run"));
+      return runner.toOutcome(
+          RetryRules.markNonRetryable((Result.Failure) encoded, "; the task was not run"));
     }
     // The queue has already ordered the attempts that hold its permits.
     long waitingSinceMs = request == null ? attempt.sinceMs : context.services().clock().nowMs();
-    TaskTimeout timeout = new TaskTimeout(context.services(), options.timeoutMs(), attempt.finalDeadlineMs());
+    TaskTimeout timeout =
+        new TaskTimeout(context.services(), options.timeoutMs(), attempt.finalDeadlineMs());
     ExecutionRecorder recorder =
         new ExecutionRecorder(context, options.name(), attempt.position, request);
     try (RemoteBody<T> remoteBody =
@@ -272,9 +291,9 @@ private final AttemptRunner<T> runner;
         && !branch.effects().acquireExecutionRight(options.name())) {
       return runner.conclude(AttemptFacts.LOST);
     }
-    return runner.run(Objects.requireNonNull(options.body() == null ? remote : options.body()), permitRequest);
+    return runner.run(
+        Objects.requireNonNull(options.body() == null ? remote : options.body()), permitRequest);
   }
-
 
   private boolean isReleasedByBody(EffectPermits.PermitRequest request) {
     AttemptExecution<T> body = runner.body();

@@ -22,20 +22,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One execution of a side effect's body or verifier, under the owner lease and the attempt's timeouts. It observes how that code ends, and leaves the conclusion to {@link AttemptFacts}.
+ * One execution of a side effect's body or verifier, under the owner lease and the attempt's
+ * timeouts. It observes how that code ends, and leaves the conclusion to {@link AttemptFacts}.
  */
 final class AttemptExecution<R extends @Nullable Object> {
   /** What is executed. A verifier is not cancellable: a cancelled run must know what to undo. */
-  enum Role { BODY, VERIFIER }
+  enum Role {
+    BODY,
+    VERIFIER
+  }
 
   /** How the code ended. After a timeout, {@code thrown} is the engine's exception. */
   private record End<V>(@Nullable V value, @Nullable Throwable thrown, boolean timedOut) {}
 
-private final RunContext context;
+  private final RunContext context;
   private final EffectOptions<?> options;
   private final EffectAttempt<?> attempt;
   private final Branch branch;
-private final boolean isBody;
+  private final boolean isBody;
   private final EffectBody<R> code;
   private final long limitMs;
   private final EffectPermits.@Nullable PermitRequest permit;
@@ -51,7 +55,9 @@ private final boolean isBody;
   /** The attempt as the slow-node detector sees it; null unless the body runs on this node. */
   private volatile EffectStats.@Nullable Attempt observed;
 
-  /** Whether it was cancelled, or its total timeout passed, while it waited for a lease or thread. */
+  /**
+   * Whether it was cancelled, or its total timeout passed, while it waited for a lease or thread.
+   */
   private volatile boolean skipped;
 
   /** What the code's thread has seen. An abandoned body still writes it. */
@@ -61,11 +67,28 @@ private final boolean isBody;
   private End<R> end = codeEnd;
   private boolean begun;
 
-  AttemptExecution(RunContext context, EffectOptions<?> options, EffectAttempt<?> attempt, Role role, EffectBody<R> code, long limitMs, EffectPermits.@Nullable PermitRequest permit) {
-    this.code = code; this.limitMs = limitMs; this.permit = permit; this.context = context; this.options = options; this.attempt = attempt; branch = context.branch();
+  AttemptExecution(
+      RunContext context,
+      EffectOptions<?> options,
+      EffectAttempt<?> attempt,
+      Role role,
+      EffectBody<R> code,
+      long limitMs,
+      EffectPermits.@Nullable PermitRequest permit) {
+    this.code = code;
+    this.limitMs = limitMs;
+    this.permit = permit;
+    this.context = context;
+    this.options = options;
+    this.attempt = attempt;
+    branch = context.branch();
     isBody = role == Role.BODY;
-    running = new BranchEffects.RunningEffect(attempt.description(), isBody, limitMs, options.cancellationWaitMs(), permit);
-    progress = new ProgressReporter(context, branch, running, branch.effects().epoch(), attempt.firstPosition);
+    running =
+        new BranchEffects.RunningEffect(
+            attempt.description(), isBody, limitMs, options.cancellationWaitMs(), permit);
+    progress =
+        new ProgressReporter(
+            context, branch, running, branch.effects().epoch(), attempt.firstPosition);
     counts = context.counts().new AttemptCounts();
   }
 
@@ -85,7 +108,10 @@ private final boolean isBody;
       startTimer();
     }
     boolean platform = options.platformThread() && isBody;
-    if (platform || !attempt.signals.isEmpty() || !branch.path().equals(BranchPath.MAIN) || !isBody) {
+    if (platform
+        || !attempt.signals.isEmpty()
+        || !branch.path().equals(BranchPath.MAIN)
+        || !isBody) {
       // A stuck body on the branch's thread forces a rebuild of the run. That must not affect
       // other branches or restart a verifier.
       runOnSeparateThread(platform, () -> runCode(effect));
@@ -93,7 +119,10 @@ private final boolean isBody;
       runCode(effect);
     }
     branch.effects().end();
-    end = running.isAbandoned() ? new End<>(null, new InterruptedException("it was cancelled, and did not end"), false) : codeEnd;
+    end =
+        running.isAbandoned()
+            ? new End<>(null, new InterruptedException("it was cancelled, and did not end"), false)
+            : codeEnd;
     // Reporting a timeout for a transaction that has committed would hide its rows from the
     // workflow.
     if (running.timedOut() && !(running.committedInTime() && end.thrown == null)) {
@@ -101,64 +130,91 @@ private final boolean isBody;
     }
   }
 
-  @Nullable R value() { return end.value; }
+  @Nullable R value() {
+    return end.value;
+  }
 
-  @Nullable Throwable thrown() { return end.thrown; }
+  @Nullable Throwable thrown() {
+    return end.thrown;
+  }
 
-  boolean timedOut() { return end.timedOut; }
+  boolean timedOut() {
+    return end.timedOut;
+  }
 
-  boolean cancelled() { return running.cancelled(); }
+  boolean cancelled() {
+    return running.cancelled();
+  }
 
-  boolean wasSkipped() { return skipped; }
+  boolean wasSkipped() {
+    return skipped;
+  }
 
-  Map<String, Long> counts() { return counts.own(); }
+  Map<String, Long> counts() {
+    return counts.own();
+  }
 
   /** Whether this execution has taken over a permit, and releases it when the body returns. */
-  boolean releases(EffectPermits.PermitRequest request) { return begun && request.equals(permit); }
+  boolean releases(EffectPermits.PermitRequest request) {
+    return begun && request.equals(permit);
+  }
 
   TimeoutException timeoutException() {
     String lost = code instanceof RemoteBody<?> task ? task.timeoutReason() : null;
-    return new TimeoutException(lost != null ? lost : progress.heartbeatTimedOut() ? "no progress" : "no outcome within " + Duration.ofMillis(limitMs));
+    return new TimeoutException(
+        lost != null
+            ? lost
+            : progress.heartbeatTimedOut()
+                ? "no progress"
+                : "no outcome within " + Duration.ofMillis(limitMs));
   }
 
   private EffectContext newEffectContext() {
     String key = attempt.key();
     return new EffectContext(
-            context.workflowId(),
-            options.name(),
-            attempt.number,
-            key,
-            attempt.firstPosition == attempt.position && !attempt.inheritsKey()
-                ? key
-                : attempt.operationKey(),
-            running.token(),
-            context.services().config().node(),
-            progress,
-            context.workflowType(),
-            context.headers(),
-            attempt.number > 1 || !attempt.isFirstExecution(),
-            counts);
+        context.workflowId(),
+        options.name(),
+        attempt.number,
+        key,
+        attempt.firstPosition == attempt.position && !attempt.inheritsKey()
+            ? key
+            : attempt.operationKey(),
+        running.token(),
+        context.services().config().node(),
+        progress,
+        context.workflowType(),
+        context.headers(),
+        attempt.number > 1 || !attempt.isFirstExecution(),
+        counts);
   }
 
   private void runCode(EffectContext effect) {
     EngineRuntime runtime = context.services().runtime();
-    EngineRuntime.EffectRun effectRun = new EngineRuntime.EffectRun(options.name(), context.info().run(), branch.path().label(), attempt.position);
+    EngineRuntime.EffectRun effectRun =
+        new EngineRuntime.EffectRun(
+            options.name(), context.info().run(), branch.path().label(), attempt.position);
     Runnable onTimeout = () -> branch.effects().onTimeout(running);
     EngineRuntime.@Nullable Cancellable timeoutTimer = startTimeout(onTimeout);
     progress.watchHeartbeat(options.heartbeatTimeoutMs(), onTimeout);
     if (isBody) {
       runtime.onEffectBoundary(effectRun, false);
     }
-    runtime.runApplicationCode(() -> {
-      try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
-        if (isBody && options.task() == null) {
-          admitBody();
-        }
-        codeEnd = new End<>(ScopedValue.where(Current.EFFECT, effect).call(() -> invoke(effect)), null, false);
-      } catch (Throwable any) {
-        codeEnd = new End<>(null, any, false);
-      }
-    });
+    runtime.runApplicationCode(
+        () -> {
+          try (WorkflowLog.MdcScope _ =
+              WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
+            if (isBody && options.task() == null) {
+              admitBody();
+            }
+            codeEnd =
+                new End<>(
+                    ScopedValue.where(Current.EFFECT, effect).call(() -> invoke(effect)),
+                    null,
+                    false);
+          } catch (Throwable any) {
+            codeEnd = new End<>(null, any, false);
+          }
+        });
     if (isBody) {
       runtime.onEffectBoundary(effectRun, true);
     }
@@ -166,8 +222,11 @@ private final boolean isBody;
       timeoutTimer.cancel();
     }
     progress.end();
-    boolean failedAfterStart = codeEnd.thrown != null && !skipped && !(code instanceof RemoteBody<?> task && task.withdrawUnstarted());
-branch.effects().onBodyReturned(running, failedAfterStart);
+    boolean failedAfterStart =
+        codeEnd.thrown != null
+            && !skipped
+            && !(code instanceof RemoteBody<?> task && task.withdrawUnstarted());
+    branch.effects().onBodyReturned(running, failedAfterStart);
   }
 
   /** Throws if a local body may no longer start. */
@@ -181,8 +240,7 @@ branch.effects().onBodyReturned(running, failedAfterStart);
     }
   }
 
-  private EngineRuntime.@Nullable Cancellable startTimeout(
-       Runnable onTimeout) {
+  private EngineRuntime.@Nullable Cancellable startTimeout(Runnable onTimeout) {
     if (code instanceof RemoteBody<?> task) {
       return task.startTimeout(onTimeout);
     }
@@ -191,8 +249,7 @@ branch.effects().onBodyReturned(running, failedAfterStart);
         : context.services().runtime().schedule(limitMs, onTimeout);
   }
 
-  private  R invoke(
-      EffectContext effect) throws Exception {
+  private R invoke(EffectContext effect) throws Exception {
     boolean started = code instanceof RemoteBody<?> task && task.isAdopted();
     return isBody
         ? Interception.runEffect(context.services(), effect, () -> code.run(effect), !started)
@@ -200,8 +257,7 @@ branch.effects().onBodyReturned(running, failedAfterStart);
   }
 
   /** Runs {@code work} on a separate thread while this thread handles signals and updates. */
-  private void runOnSeparateThread(
-       boolean platform, Runnable work) {
+  private void runOnSeparateThread(boolean platform, Runnable work) {
     InheritedVariables inherited = attempt.variables();
     branch
         .effects()
@@ -245,5 +301,4 @@ branch.effects().onBodyReturned(running, failedAfterStart);
           .effectEnded(context.workflowType(), options.name(), endKind, durationNanos);
     }
   }
-
 }

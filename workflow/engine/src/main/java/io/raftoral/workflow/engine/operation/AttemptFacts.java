@@ -8,11 +8,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cancelled whether a cancellation has stopped the attempt
  * @param timedOut whether one of the engine's timeouts has stopped it
- * @param failure what the body threw of its own accord, or null. An exception after the engine's interrupt proves nothing
+ * @param failure what the body threw of its own accord, or null. An exception after the engine's
+ *     interrupt proves nothing
  */
-record AttemptFacts(Body body, boolean cancelled, boolean timedOut, @Nullable FailureFacts failure) {
-  static final AttemptFacts CANCELLED_WHILE_WAITING = new AttemptFacts(Body.NOT_STARTED, true, false, null);
-  static final AttemptFacts EXPIRED_WHILE_WAITING = new AttemptFacts(Body.NOT_STARTED, false, true, null);
+record AttemptFacts(
+    Body body, boolean cancelled, boolean timedOut, @Nullable FailureFacts failure) {
+  static final AttemptFacts CANCELLED_WHILE_WAITING =
+      new AttemptFacts(Body.NOT_STARTED, true, false, null);
+  static final AttemptFacts EXPIRED_WHILE_WAITING =
+      new AttemptFacts(Body.NOT_STARTED, false, true, null);
   static final AttemptFacts LOST = new AttemptFacts(Body.LOST, false, false, null);
 
   /** How far the body got. */
@@ -36,9 +40,9 @@ record AttemptFacts(Body body, boolean cancelled, boolean timedOut, @Nullable Fa
     FAILURE,
 
     /** The verifier's result, or else the failure with a warning. */
-DOUBTFUL_FAILURE,
+    DOUBTFUL_FAILURE,
 
-/** The verifier's result, or else an unknown outcome. */
+    /** The verifier's result, or else an unknown outcome. */
     UNKNOWN,
 
     /** A timeout that needs no verification. */
@@ -61,8 +65,10 @@ DOUBTFUL_FAILURE,
         if (!atMostOnce) {
           yield cancelled ? Verdict.CANCELLED_IN_FLIGHT : Verdict.FAILURE;
         }
-        if (failure == null || failure.isInterruption()) { yield Verdict.UNKNOWN; }
-yield failure.isLostReply() ? Verdict.DOUBTFUL_FAILURE : Verdict.FAILURE;
+        if (failure == null || failure.isInterruption()) {
+          yield Verdict.UNKNOWN;
+        }
+        yield failure.isLostReply() ? Verdict.DOUBTFUL_FAILURE : Verdict.FAILURE;
       }
     };
   }

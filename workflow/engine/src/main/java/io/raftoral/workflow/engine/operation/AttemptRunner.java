@@ -30,15 +30,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs an {@linkplain AttemptAdmission admitted} attempt, and builds the outcome that {@link AttemptFacts} selects. If that is unknown, the effect's {@link EffectVerifier} determines what happened.
+ * Runs an {@linkplain AttemptAdmission admitted} attempt, and builds the outcome that {@link
+ * AttemptFacts} selects. If that is unknown, the effect's {@link EffectVerifier} determines what
+ * happened.
  */
 final class AttemptRunner<T extends @Nullable Object> {
   /** The maximum number of calls to a verifier that keeps failing. */
   static final int MAX_VERIFY_ATTEMPTS = 5;
 
   static final long VERIFY_RETRY_DELAY_MS = 1_000;
-
-  
 
   private static final Logger LOG = QueuedLog.of(AttemptRunner.class);
 
@@ -65,14 +65,15 @@ final class AttemptRunner<T extends @Nullable Object> {
     branch = context.branch();
   }
 
-
   void recordInput() {
     if (attempt.number == 1 && options.input() != null) {
       recordedInputJson = options.input().json(context, options.name());
     }
   }
 
-  @Nullable AttemptExecution<T> body() { return body; }
+  @Nullable AttemptExecution<T> body() {
+    return body;
+  }
 
   /** Runs the body, and returns the outcome to record. */
   Outcome run(EffectBody<T> code, EffectPermits.@Nullable PermitRequest permit) {
@@ -95,12 +96,16 @@ final class AttemptRunner<T extends @Nullable Object> {
     }
   }
 
-  AttemptExecution<T> execute(EffectBody<T> code, long limitMs, EffectPermits.@Nullable PermitRequest permit) {
-    AttemptExecution<T> execution = new AttemptExecution<>(context, options, attempt, AttemptExecution.Role.BODY, code, limitMs, permit);
+  AttemptExecution<T> execute(
+      EffectBody<T> code, long limitMs, EffectPermits.@Nullable PermitRequest permit) {
+    AttemptExecution<T> execution =
+        new AttemptExecution<>(
+            context, options, attempt, AttemptExecution.Role.BODY, code, limitMs, permit);
     body = execution;
     remote = code instanceof RemoteBody<T> task ? task : null;
     try {
-      execution.run(options.delivery() == Delivery.AT_LEAST_ONCE ? () -> concludeStuck(execution) : null);
+      execution.run(
+          options.delivery() == Delivery.AT_LEAST_ONCE ? () -> concludeStuck(execution) : null);
       return execution;
     } catch (Incarnation.ThreadDiscarded discarded) {
       execution.recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
@@ -123,15 +128,19 @@ final class AttemptRunner<T extends @Nullable Object> {
   Outcome conclude(AttemptExecution<T> execution) {
     AttemptFacts facts = collectFacts(execution);
     Verdict verdict = facts.verdict(options.delivery());
-    Result result = switch (verdict) {
-      case VALUE -> toResult(execution.value());
-      case FAILURE, DOUBTFUL_FAILURE, UNKNOWN -> toFailure(facts, Objects.requireNonNull(execution.thrown()));
-      case EXPIRED_BEFORE_START, CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> Result.UNKNOWN;
-    };
+    Result result =
+        switch (verdict) {
+          case VALUE -> toResult(execution.value());
+          case FAILURE, DOUBTFUL_FAILURE, UNKNOWN ->
+              toFailure(facts, Objects.requireNonNull(execution.thrown()));
+          case EXPIRED_BEFORE_START, CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> Result.UNKNOWN;
+        };
     execution.recordLatency(classifyEnd(verdict, result, facts.timedOut()));
     if (verdict == Verdict.VALUE) {
       execution.report(EffectStats.Attempt::succeeded);
-    } else if (result instanceof Result.Failure failure && !facts.cancelled() && (verdict == Verdict.UNKNOWN || !rules.factsOf(failure).isRejection())) {
+    } else if (result instanceof Result.Failure failure
+        && !facts.cancelled()
+        && (verdict == Verdict.UNKNOWN || !rules.factsOf(failure).isRejection())) {
       execution.report(EffectStats.Attempt::failed);
     }
     return buildOutcome(verdict, result);
@@ -142,7 +151,8 @@ final class AttemptRunner<T extends @Nullable Object> {
     AttemptFacts facts = new AttemptFacts(Body.FAILED, false, true, null);
     execution.recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
     execution.report(EffectStats.Attempt::failed);
-    return buildOutcome(facts.verdict(options.delivery()), toFailure(facts, execution.timeoutException()));
+    return buildOutcome(
+        facts.verdict(options.delivery()), toFailure(facts, execution.timeoutException()));
   }
 
   /** Also tells a task's board whether the worker's result is used. */
@@ -154,12 +164,18 @@ final class AttemptRunner<T extends @Nullable Object> {
       return cancelled ? AttemptFacts.CANCELLED_WHILE_WAITING : AttemptFacts.EXPIRED_WHILE_WAITING;
     }
     if (thrown != null && (cancelled || execution.timedOut())) {
-      return new AttemptFacts(task != null && task.withdrawUnstarted() ? Body.WITHDRAWN : Body.FAILED, cancelled, execution.timedOut(), null);
+      return new AttemptFacts(
+          task != null && task.withdrawUnstarted() ? Body.WITHDRAWN : Body.FAILED,
+          cancelled,
+          execution.timedOut(),
+          null);
     }
     if (task != null) {
       task.markResultUsed();
     }
-    return thrown == null ? new AttemptFacts(Body.RETURNED, cancelled, false, null) : new AttemptFacts(Body.FAILED, false, false, rules.factsOf(logFailure(thrown)));
+    return thrown == null
+        ? new AttemptFacts(Body.RETURNED, cancelled, false, null)
+        : new AttemptFacts(Body.FAILED, false, false, rules.factsOf(logFailure(thrown)));
   }
 
   private Outcome buildOutcome(Verdict verdict, Result bodyResult) {
@@ -169,16 +185,22 @@ final class AttemptRunner<T extends @Nullable Object> {
     return switch (verdict) {
       case VALUE, FAILURE -> toOutcome(bodyResult);
       case DOUBTFUL_FAILURE -> toOutcome(verifyFailure(bodyResult));
-case UNKNOWN -> toOutcome(verify());
+      case UNKNOWN -> toOutcome(verify());
       case EXPIRED_BEFORE_START -> timeOutBeforeStart();
-      case CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
+      case CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT ->
+          new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
     };
   }
 
-  private static LatencyRecorder.EffectEnd classifyEnd(Verdict verdict, Result result, boolean timedOut) {
+  private static LatencyRecorder.EffectEnd classifyEnd(
+      Verdict verdict, Result result, boolean timedOut) {
     return switch (verdict) {
-      case VALUE -> result instanceof Result.Value ? LatencyRecorder.EffectEnd.COMPLETED : LatencyRecorder.EffectEnd.FAILED;
-      case FAILURE, DOUBTFUL_FAILURE -> timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
+      case VALUE ->
+          result instanceof Result.Value
+              ? LatencyRecorder.EffectEnd.COMPLETED
+              : LatencyRecorder.EffectEnd.FAILED;
+      case FAILURE, DOUBTFUL_FAILURE ->
+          timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
       case UNKNOWN -> LatencyRecorder.EffectEnd.UNKNOWN;
       case EXPIRED_BEFORE_START -> LatencyRecorder.EffectEnd.TIMED_OUT;
       case CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> LatencyRecorder.EffectEnd.CANCELLED;
@@ -192,7 +214,8 @@ case UNKNOWN -> toOutcome(verify());
     return facts.timedOut() ? logTimeout(thrown, true) : logFailure(thrown);
   }
 
-  private Result toResult(@Nullable T value) { RemoteBody<T> remoteBody = remote;
+  private Result toResult(@Nullable T value) {
+    RemoteBody<T> remoteBody = remote;
     Result verified = remoteBody == null ? null : remoteBody.verifiedResult();
     if (verified != null) {
       attempt.codec.setVerified(verified, value);
@@ -324,7 +347,16 @@ case UNKNOWN -> toOutcome(verify());
       return Result.UNKNOWN;
     }
     for (int verifyAttempt = 1; ; verifyAttempt++) {
-      AttemptExecution<Verified<T>> execution = new AttemptExecution<>(context, options, attempt, AttemptExecution.Role.VERIFIER, effectVerifier::verify, options.timeoutMs(), null); execution.run(null);
+      AttemptExecution<Verified<T>> execution =
+          new AttemptExecution<>(
+              context,
+              options,
+              attempt,
+              AttemptExecution.Role.VERIFIER,
+              effectVerifier::verify,
+              options.timeoutMs(),
+              null);
+      execution.run(null);
       Throwable thrown = execution.thrown();
       Verified<T> verification = execution.value();
       if (verification != null) {
@@ -354,17 +386,26 @@ case UNKNOWN -> toOutcome(verify());
     }
   }
 
-
-/** Keeps the exception, which released programs catch, unless the verifier finds a result or allows a retry. */
-private Result verifyFailure(Result failure) {
-  Result verified = verify();
-  if (verified instanceof Result.Unknown) {
-    context.warn(RunWarning.OUTCOME_UNKNOWN, "step " + options.name() + " is at-most-once and received no reply, so it may have taken effect although it threw;"
-      + " check the outcome with its service. A verifier can determine such outcomes");
-    return failure;
+  /**
+   * Keeps the exception, which released programs catch, unless the verifier finds a result or
+   * allows a retry.
+   */
+  private Result verifyFailure(Result failure) {
+    Result verified = verify();
+    if (verified instanceof Result.Unknown) {
+      context.warn(
+          RunWarning.OUTCOME_UNKNOWN,
+          "step "
+              + options.name()
+              + " is at-most-once and received no reply, so it may have taken effect although it threw;"
+              + " check the outcome with its service. A verifier can determine such outcomes");
+      return failure;
+    }
+    boolean isRuledOut =
+        verified instanceof Result.Failure other && other.type().equals(RetryRules.RULED_OUT);
+    boolean mayRetry =
+        (attempt.number < options.retry().maxAttempts() || options.thenWait())
+            && !rules.factsOf((Result.Failure) failure).isRejection();
+    return isRuledOut && !mayRetry ? failure : verified;
   }
-  boolean isRuledOut = verified instanceof Result.Failure other && other.type().equals(RetryRules.RULED_OUT);
-  boolean mayRetry = (attempt.number < options.retry().maxAttempts() || options.thenWait()) && !rules.factsOf((Result.Failure) failure).isRejection();
-  return isRuledOut && !mayRetry ? failure : verified;
-}
 }

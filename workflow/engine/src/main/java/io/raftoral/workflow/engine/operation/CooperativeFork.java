@@ -3,6 +3,7 @@ package io.raftoral.workflow.engine.operation;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
+import io.raftoral.workflow.engine.replica.MarkerAnswers;
 import io.raftoral.workflow.engine.replica.Operation;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.wire.RunFeature;
@@ -37,10 +38,12 @@ final class CooperativeFork<T extends @Nullable Object> {
   /** The results of the branches that have started. */
   private final List<@Nullable T> values = new ArrayList<>();
 
+  private final MarkerAnswers itemAnswers = new MarkerAnswers();
+
   private long position;
   private int atOnce;
   private boolean cancelled;
-private boolean decidedBeforeParentCancel;
+  private boolean decidedBeforeParentCancel;
   private int decidedBy = ForkJoin.NO_DECIDING_BRANCH;
 
   /** The exception that the parent receives, or null. */
@@ -86,10 +89,13 @@ private boolean decidedBeforeParentCancel;
     if (reported != null) {
       parent.scope().inheritCancel(reported);
     }
-    if (decidedBeforeParentCancel && parent.scope().isOwnCancelPending() && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
-// The parent has lost a race of its own while it waited for the losers of this one.
-parent.scope().unsettledSteps().markOutlastedCancel(); }
-if (failure != null) {
+    if (decidedBeforeParentCancel
+        && parent.scope().isOwnCancelPending()
+        && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
+      // The parent has lost a race of its own while it waited for the losers of this one.
+      parent.scope().unsettledSteps().markOutlastedCancel();
+    }
+    if (failure != null) {
       throw ForkJoin.toUnchecked(failure);
     }
     return join == Outcome.Join.ALL ? values : values.subList(decidedBy, decidedBy + 1);
@@ -153,10 +159,12 @@ if (failure != null) {
     }
     ForkJoin.recordEnd(branch, thrown == null ? ForkJoin.DONE : context.toFailure(thrown));
     open.remove(index);
+    itemAnswers.addAll(branch.scope().markerAnswers());
     if (!cancelled) {
       onBranchEnded(index, branch, thrown);
     }
     if (open.isEmpty()) {
+      parent.scope().markerAnswers().addAll(itemAnswers);
       parent.requireTurn().interruptWait();
     }
   }
@@ -170,7 +178,7 @@ if (failure != null) {
     }
     if (decides) {
       decidedBy = index;
-decidedBeforeParentCancel = !parent.scope().isOwnCancelPending();
+      decidedBeforeParentCancel = !parent.scope().isOwnCancelPending();
       cancelOpenBranches(ForkJoin.LOST_RACE_REASON);
     }
     startBranches();

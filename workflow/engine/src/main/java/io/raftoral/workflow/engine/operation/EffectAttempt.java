@@ -153,13 +153,12 @@ final class EffectAttempt<T extends @Nullable Object> {
     return branch.journal().position() >= position && branch.effects().wasInFlight(position);
   }
 
-    String description() {
+  String description() {
     return "attempt " + number + " of effect " + options.name();
   }
 
   void extendDeadline(long waitedMs) {
-    finalDeadlineMs =
-        deadlineMs == EffectCall.NO_LIMIT ? RunHead.NEVER : deadlineMs + waitedMs;
+    finalDeadlineMs = deadlineMs == EffectCall.NO_LIMIT ? RunHead.NEVER : deadlineMs + waitedMs;
   }
 
   boolean isPastFinalDeadline() {
@@ -176,9 +175,11 @@ final class EffectAttempt<T extends @Nullable Object> {
     return Math.min(options.timeoutMs(), remainingMs);
   }
 
-long finalDeadlineMs() { return finalDeadlineMs; }
+  long finalDeadlineMs() {
+    return finalDeadlineMs;
+  }
 
-/** Whether this incarnation produced the outcome. */
+  /** Whether this incarnation produced the outcome. */
   boolean ranHere() {
     return ranHere;
   }
@@ -210,19 +211,22 @@ long finalDeadlineMs() { return finalDeadlineMs; }
     try {
       done = (Outcome.EffectDone) branch.perform(operation, this::execute, this::handleSignal);
     } catch (Throwable thrown) {
-branch.journal().blocker().blockIfPostponed();
+      branch.journal().blocker().blockIfPostponed();
       // A cancellation takes precedence over the exception of a handler.
       var _ = branch.scope().takeHandlerFailure(false);
       throw thrown;
     }
     branch.journal().blocker().blockIfPostponed();
-BranchTurn turn = branch.turn();
-if (branch.journal().lastNotes().getOutlastedCancel() || turn != null && turn.wasCancelledWhileDeferred() && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
-  branch.scope().unsettledSteps().addCancelled(options.name());
-  branch.scope().unsettledSteps().markOutlastedCancel();
-} else if (done.result() instanceof Result.Value && branch.scope().isOwnCancelPending()) {
-  branch.scope().unsettledSteps().addCancelled(options.name());
-}
+    BranchTurn turn = branch.turn();
+    if (branch.journal().lastNotes().getOutlastedCancel()
+        || turn != null
+            && turn.wasCancelledWhileDeferred()
+            && context.has(RunFeature.LATE_LOSERS_COMPENSATE)) {
+      branch.scope().unsettledSteps().addCancelled(options.name());
+      branch.scope().unsettledSteps().markOutlastedCancel();
+    } else if (done.result() instanceof Result.Value && branch.scope().isOwnCancelPending()) {
+      branch.scope().unsettledSteps().addCancelled(options.name());
+    }
     context.counts().add(done.counts());
     handling = done.handling();
     blockOnUnrecordedState();
@@ -348,14 +352,23 @@ if (branch.journal().lastNotes().getOutlastedCancel() || turn != null && turn.wa
       boolean canHandleMessages =
           !signals.isEmpty()
               && !branch.scope().hasHandlerFailure(false)
-              && !branch.scope().isJournalFull() && !branch.journal().blocker().isPostponed();
+              && !branch.scope().isJournalFull()
+              && !branch.journal().blocker().isPostponed();
       InboxEntry entry = canHandleMessages ? context.signals().claimNext(signals) : null;
       if (entry != null) {
-        Supplier<Outcome.Received> read = () -> context.signals().receivedOutcome(entry, context.signals().handlerArgumentType(entry));
-Outcome.Received received = branch.journal().hasIntent() ? branch.journal().blocker().postponeBlock(read) : read.get();
-if (received != null) {
-branch.journal().produce(received);
-handleSignal(received); }
+        Supplier<Outcome.Received> read =
+            () ->
+                context
+                    .signals()
+                    .receivedOutcome(entry, context.signals().handlerArgumentType(entry));
+        Outcome.Received received =
+            branch.journal().hasIntent()
+                ? branch.journal().blocker().postponeBlock(read)
+                : read.get();
+        if (received != null) {
+          branch.journal().produce(received);
+          handleSignal(received);
+        }
         if (branch.turn() != null) {
           branch.requireTurn().yieldTurn();
         }

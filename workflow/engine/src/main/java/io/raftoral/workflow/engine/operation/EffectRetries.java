@@ -50,7 +50,7 @@ final class EffectRetries<T extends @Nullable Object> {
     try {
       return runAttempts();
     } catch (RuntimeException ended) {
-context.inheritedKeys().dropOvertaken(context.branch());
+      context.inheritedKeys().dropOvertaken(context.branch());
       if (isFailing) {
         BranchScope scope = context.branch().scope();
         scope.setFailedStep(
@@ -58,9 +58,9 @@ context.inheritedKeys().dropOvertaken(context.branch());
                 options.name(), ended instanceof WorkflowCancelledException));
         if (isInDoubt) {
           scope.unsettledSteps().addFailed(options.name());
-if (ended instanceof WorkflowCancelledException || scope.isOwnCancelPending()) {
-  scope.unsettledSteps().addCancelled(options.name());
-}
+          if (ended instanceof WorkflowCancelledException || scope.isOwnCancelPending()) {
+            scope.unsettledSteps().addCancelled(options.name());
+          }
         }
       }
       throw ended;
@@ -85,17 +85,22 @@ if (ended instanceof WorkflowCancelledException || scope.isOwnCancelPending()) {
       throw cancelled;
     }
     isFailing = !(result instanceof Result.Value);
-    isInDoubt |= result instanceof Result.Failure failure ? rules.factsOf(failure).mayTakeEffectLater(options.thenWait()) : result instanceof Result.Unknown;
+    isInDoubt |=
+        result instanceof Result.Failure failure
+            ? rules.factsOf(failure).mayTakeEffectLater(options.thenWait())
+            : result instanceof Result.Unknown;
     return result;
   }
 
   /** Reports a handler's cancelled step at once: the main code may have compensated or returned. */
-private void warnIfInHandler() {
-  BranchScope scope = context.branch().scope();
-  if (scope.belongsToHandler()) { scope.unsettledSteps().warnAboutEffects(context.incarnation::warn); }
-}
+  private void warnIfInHandler() {
+    BranchScope scope = context.branch().scope();
+    if (scope.belongsToHandler()) {
+      scope.unsettledSteps().warnAboutEffects(context.incarnation::warn);
+    }
+  }
 
-private T runAttempts() {
+  private T runAttempts() {
     EffectAttempt<T> attempt =
         new EffectAttempt<>(
             context,

@@ -13,14 +13,21 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Stream;
 
 /**
- * What a failure reveals about whether its attempt took effect. Retries, verifiers and warnings read these facts, and restarts read the {@link #kind} that the journal records. Pure.
+ * What a failure reveals about whether its attempt took effect. Retries, verifiers and warnings
+ * read these facts, and restarts read the {@link #kind} that the journal records. Pure.
  */
 record FailureFacts(Result.Failure failure, RetryPolicy policy) {
-  private static final List<String> INTERRUPTS = List.of(InterruptedException.class.getName(), TimeoutException.class.getName(), InterruptedIOException.class.getName(), ClosedByInterruptException.class.getName());
+  private static final List<String> INTERRUPTS =
+      List.of(
+          InterruptedException.class.getName(),
+          TimeoutException.class.getName(),
+          InterruptedIOException.class.getName(),
+          ClosedByInterruptException.class.getName());
 
   /** Whether the policy or a verifier rules out that the attempt took effect. */
   boolean provesNotExecuted() {
-    return failure.type().equals(RetryRules.RULED_OUT) || policy.notExecuted().stream().anyMatch(failure::isA);
+    return failure.type().equals(RetryRules.RULED_OUT)
+        || policy.notExecuted().stream().anyMatch(failure::isA);
   }
 
   /** Whether the policy lists the failure as final, so that another node would fail too. */
@@ -34,27 +41,37 @@ record FailureFacts(Result.Failure failure, RetryPolicy policy) {
   }
 
   /**
-   * Whether the called service may still be processing the attempt. That is assumed after an I/O error or timeout, and after any failure that the retry policy treats as temporary.
+   * Whether the called service may still be processing the attempt. That is assumed after an I/O
+   * error or timeout, and after any failure that the retry policy treats as temporary.
    */
   boolean mayTakeEffectLater(boolean thenWait) {
-    return !failure.isA(RetryRules.RETURNED) && !provesNotExecuted()
+    return !failure.isA(RetryRules.RETURNED)
+        && !provesNotExecuted()
         && (causes().anyMatch(each -> each.isA(IOException.class.getName()) || isTimeout(each))
             || (policy.maxAttempts() > 1 || thenWait) && !isRejection());
   }
 
   /** Whether the request was probably sent, and then timed out or lost its connection. */
-boolean isLostReply() {
-  return !failure.isA(RetryRules.RETURNED) && !provesNotExecuted()
-      && causes().noneMatch(each -> each.type().endsWith("ConnectTimeoutException"))
-      && causes().anyMatch(each -> isTimeout(each) || INTERRUPTS.stream().anyMatch(each::isA)
-          // Its subclasses mean that no connection was established.
-          || each.type().equals(SocketException.class.getName()) || each.isA(EOFException.class.getName()));
-}
+  boolean isLostReply() {
+    return !failure.isA(RetryRules.RETURNED)
+        && !provesNotExecuted()
+        && causes().noneMatch(each -> each.type().endsWith("ConnectTimeoutException"))
+        && causes()
+            .anyMatch(
+                each ->
+                    isTimeout(each)
+                        || INTERRUPTS.stream().anyMatch(each::isA)
+                        // Its subclasses mean that no connection was established.
+                        || each.type().equals(SocketException.class.getName())
+                        || each.isA(EOFException.class.getName()));
+  }
 
-/** Classifies the failure for restarts. */
+  /** Classifies the failure for restarts. */
   FailedCall.Kind kind(boolean atMostOnce, boolean isTask, boolean isFirstExecution) {
     // The engine's own failures say nothing about the service, even if the policy lists them.
-    boolean fromService = !failure.isA(TimeoutException.class.getName()) && (isTask || !failure.isA(RetryRules.RETURNED));
+    boolean fromService =
+        !failure.isA(TimeoutException.class.getName())
+            && (isTask || !failure.isA(RetryRules.RETURNED));
     // A refused connection does not rule out an earlier owner's execution of the same attempt.
     if (fromService && (isRejection() || provesNotExecuted() && (atMostOnce || isFirstExecution))) {
       return FailedCall.Kind.KIND_REJECTED;

@@ -23,11 +23,11 @@ final class InheritedKeys {
   private static final InheritedKeys NONE = new InheritedKeys(List.of());
 
   private final Map<BranchPath, InheritedKey> unused = new ConcurrentHashMap<>();
-  
-/** The branches whose unused key waits behind steps that a deployment has inserted. */
-private final NavigableSet<BranchPath> overtaken = new ConcurrentSkipListSet<>();
 
-private final long restartPosition;
+  /** The branches whose unused key waits behind steps that a deployment has inserted. */
+  private final NavigableSet<BranchPath> overtaken = new ConcurrentSkipListSet<>();
+
+  private final long restartPosition;
 
   private InheritedKeys(List<InheritedKey> keys) {
     restartPosition = keys.isEmpty() ? 0 : keys.getFirst().getRestartPosition();
@@ -48,22 +48,41 @@ private final long restartPosition;
     }
     BranchPath path = branch.path().withoutPositionsAfter(restartPosition);
     InheritedKey key = unused.get(path);
-    if (key == null || position < key.getFromPosition()) { return null; }
-if (!key.getEffect().equals(effect) && branch.scope().hasTakenChange() && branch.incarnation().host().info().has(RunFeature.KEYS_FOLLOW_INSERTED_STEPS)) {
-  overtaken.add(path);
-  return null;
-}
-return unused.remove(path); }
+    if (key == null || position < key.getFromPosition()) {
+      return null;
+    }
+    if (!key.getEffect().equals(effect)
+        && branch.scope().markerAnswers().hasTakenChange()
+        && branch.incarnation().host().info().has(RunFeature.KEYS_FOLLOW_INSERTED_STEPS)) {
+      overtaken.add(path);
+      return null;
+    }
+    return unused.remove(path);
+  }
 
-/** Drops and reports the overtaken keys of a branch and its descendants. Called when the run ends, and when a step or saga fails: the code may then undo the call that used the key. */
-void dropOvertaken(Branch branch) {
-  for (BranchPath path : overtaken) {
-    InheritedKey key = path.label().startsWith(branch.path().withoutPositionsAfter(restartPosition).label()) ? unused.remove(path) : null;
-    if (key != null) {
-      branch.incarnation().warn(RunWarning.OUTCOME_UNKNOWN, "step " + key.getEffect() + " was not retried with its operation key, because the changed code took another path; check whether the call with key " + key.getKey() + " took effect");
+  /**
+   * Drops and reports the overtaken keys of a branch and its descendants. Called when the run ends,
+   * and when a step or saga fails: the code may then undo the call that used the key.
+   */
+  void dropOvertaken(Branch branch) {
+    for (BranchPath path : overtaken) {
+      InheritedKey key =
+          path.label().startsWith(branch.path().withoutPositionsAfter(restartPosition).label())
+              ? unused.remove(path)
+              : null;
+      if (key != null) {
+        branch
+            .incarnation()
+            .warn(
+                RunWarning.OUTCOME_UNKNOWN,
+                "step "
+                    + key.getEffect()
+                    + " was not retried with its operation key, because the changed code took another path; check whether the call with key "
+                    + key.getKey()
+                    + " took effect");
+      }
     }
   }
-}
 
   /** Returns the unused key of a step that has been moved into or out of a fork, or null. */
   @Nullable InheritedKey movedTo(BranchPath branch, String effect) {

@@ -45,7 +45,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   private boolean finished;
   private long reportedNanos;
   private boolean heartbeatPaused;
-private EngineRuntime.@Nullable Cancellable heartbeatTimer;
+  private EngineRuntime.@Nullable Cancellable heartbeatTimer;
 
   /** Whether a report could not be encoded. The warning is logged only once. */
   private boolean dropLogged;
@@ -77,9 +77,9 @@ private EngineRuntime.@Nullable Cancellable heartbeatTimer;
     this.running = running;
     this.epoch = epoch;
     this.firstAttemptPosition = firstAttemptPosition;
-    }
+  }
 
-private EngineRuntime runtime() {
+  private EngineRuntime runtime() {
     return context.services().runtime();
   }
 
@@ -252,16 +252,16 @@ private EngineRuntime runtime() {
   }
 
   /** Calls {@code onTimeout} if no progress is reported for {@code timeoutMs}, counted from now. */
-void watchHeartbeat(long timeoutMs, Runnable onTimeout) {
-  if (timeoutMs != FailureHandling.NO_DEADLINE) {
-    setHeartbeatPaused(false);
-    checkHeartbeat(timeoutMs, onTimeout);
+  void watchHeartbeat(long timeoutMs, Runnable onTimeout) {
+    if (timeoutMs != FailureHandling.NO_DEADLINE) {
+      setHeartbeatPaused(false);
+      checkHeartbeat(timeoutMs, onTimeout);
+    }
   }
-}
 
-private void checkHeartbeat(long timeoutMs, Runnable onTimeout) {
-  try (ShortLock _ = lock.hold()) {
-    if (finished) {
+  private void checkHeartbeat(long timeoutMs, Runnable onTimeout) {
+    try (ShortLock _ = lock.hold()) {
+      if (finished) {
         return;
       }
       long elapsedMs = heartbeatPaused ? 0 : (runtime().nanoTime() - reportedNanos) / NANOS_PER_MS;
@@ -269,7 +269,8 @@ private void checkHeartbeat(long timeoutMs, Runnable onTimeout) {
         heartbeatTimedOut = true;
         onTimeout.run();
       } else {
-        heartbeatTimer = runtime().schedule(timeoutMs - elapsedMs, () -> checkHeartbeat(timeoutMs, onTimeout));
+        heartbeatTimer =
+            runtime().schedule(timeoutMs - elapsedMs, () -> checkHeartbeat(timeoutMs, onTimeout));
       }
     }
   }
@@ -295,9 +296,10 @@ private void checkHeartbeat(long timeoutMs, Runnable onTimeout) {
   void end() {
     try (ShortLock _ = lock.hold()) {
       finished = true;
-if (heartbeatTimer != null) {
-// The timer would keep the whole run in memory.
-heartbeatTimer.cancel(); }
+      if (heartbeatTimer != null) {
+        // The timer would keep the whole run in memory.
+        heartbeatTimer.cancel();
+      }
     }
     send();
   }

@@ -54,8 +54,6 @@ final class RemoteBody<T extends @Nullable Object> implements EffectBody<T>, Aut
     Result.Failure failure() {
       return failure;
     }
-
-    
   }
 
   private final RunEnvironment context;

@@ -41,7 +41,12 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     FailedCall call =
         FormatFeature.STEP_RETRIES.isIn(context.services().capabilities().format())
             ? FailedCall.newBuilder()
-                .setKind(factsOf(failure).kind(options.delivery() == Delivery.AT_MOST_ONCE, options.task() != null, failed.isFirstExecution()))
+                .setKind(
+                    factsOf(failure)
+                        .kind(
+                            options.delivery() == Delivery.AT_MOST_ONCE,
+                            options.task() != null,
+                            failed.isFirstExecution()))
                 .setOperationKey(failed.operationKey())
                 .setFirstPosition(failed.firstPosition)
                 .setDeadlineMs(failed.deadlineMs == EffectCall.NO_LIMIT ? 0 : failed.deadlineMs)
@@ -77,8 +82,6 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     return new FailureHandling(
         Math.max(backoffMs, requestedDelayMs(failure)), failed.deadlineMs, rebuildable, call);
   }
-
-
 
   /** Whether this build can recreate the exception for the workflow code. */
   boolean canRebuild(Result.Failure failure) {
@@ -123,11 +126,10 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     if (failure.isA(RETURNED) && context.has(RunFeature.FINAL_RESULT_FAILURES)) {
       return false;
     }
-    FailureFacts facts = factsOf(failure); return !facts.isRejection() && (options.delivery() == Delivery.AT_LEAST_ONCE || facts.provesNotExecuted());
+    FailureFacts facts = factsOf(failure);
+    return !facts.isRejection()
+        && (options.delivery() == Delivery.AT_LEAST_ONCE || facts.provesNotExecuted());
   }
-
-
-
 
   /** Marks a failure so that no retry policy runs the effect again. */
   static Result.Failure markNonRetryable(Result.Failure failure, String consequence) {
@@ -137,7 +139,7 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
         failure.type(), failure.message() + consequence, supertypes, failure.origin());
   }
 
-
-
-FailureFacts factsOf(Result.Failure failure) { return new FailureFacts(failure, options.retry()); }
+  FailureFacts factsOf(Result.Failure failure) {
+    return new FailureFacts(failure, options.retry());
+  }
 }

@@ -183,7 +183,7 @@ public final class RunCode implements RunProgram {
     }
     if (branch.journal().replayNext(operation) == null) {
       context.inheritedKeys().dropOvertaken(branch);
-Outcome.Ended end = operation.end();
+      Outcome.Ended end = operation.end();
       if (end.transfersChildren()
           && !FormatFeature.RUN_CHAINS.isIn(services.capabilities().format())) {
         end =

@@ -347,22 +347,27 @@ public final class RunContext extends RunEnvironment implements RunOfFormat, Bul
   @Override
   public <T extends @Nullable Object, E extends Exception> T saga(Saga.Steps<T, E> steps) throws E {
     Branch branch = branch();
-    try { return branch
-        .scope()
-        .<T, E>runSaga(
-            saga -> {
-              T result = steps.run(saga);
-              if (branch.scope().unsettledSteps().hasOutlastedCancel()
-                  && !branch.scope().hasObservedCancel()) {
-                // Receives the cancellation that the saga's last step has deferred.
-                sleep(Duration.ZERO);
-              }
-              branch.scope().rethrowSwallowedCancel();
-              if (has(RunFeature.DEFERRED_HANDLER_FAILURES)) {
-                HandlerBranches.throwHandlerFailure(branch, true);
-              }
-              return result;
-            }); } catch (Exception failed) { inheritedKeys.dropOvertaken(branch); throw failed; }
+    try {
+      return branch
+          .scope()
+          .<T, E>runSaga(
+              saga -> {
+                T result = steps.run(saga);
+                if (branch.scope().unsettledSteps().hasOutlastedCancel()
+                    && !branch.scope().hasObservedCancel()) {
+                  // Receives the cancellation that the saga's last step has deferred.
+                  sleep(Duration.ZERO);
+                }
+                branch.scope().rethrowSwallowedCancel();
+                if (has(RunFeature.DEFERRED_HANDLER_FAILURES)) {
+                  HandlerBranches.throwHandlerFailure(branch, true);
+                }
+                return result;
+              });
+    } catch (Exception failed) {
+      inheritedKeys.dropOvertaken(branch);
+      throw failed;
+    }
   }
 
   @Override

@@ -154,7 +154,8 @@ final class ThreadScheduler implements BranchScheduler {
     } catch (Throwable thrown) {
       // A signal handler has failed. Rethrow only after all branches have ended.
       fork.cancelOthers(ForkJoin.NO_DECIDING_BRANCH, ForkJoin.HANDLER_FAILED_REASON);
-      awaitEnd(fork, tasks); throw thrown;
+      awaitEnd(fork, tasks);
+      throw thrown;
     }
     awaitEnd(fork, tasks);
     // If one branch had to succeed and all failed, the parent receives the failure of the first.
@@ -166,11 +167,17 @@ final class ThreadScheduler implements BranchScheduler {
   }
 
   private void awaitEnd(ThreadFork fork, List<? extends Task<?>> tasks) {
-fork.awaitEnd();
-for (Task<?> task : tasks) { context.branch().scope().inheritVersions(Objects.requireNonNull(task.scope)); }
-}
+    fork.awaitEnd();
+    for (Task<?> task : tasks) {
+      context
+          .branch()
+          .scope()
+          .markerAnswers()
+          .addAll(Objects.requireNonNull(task.scope).markerAnswers());
+    }
+  }
 
-/** Waits for the join decision, handling signals and updates in the meantime. */
+  /** Waits for the join decision, handling signals and updates in the meantime. */
   private int awaitDecision(Branch.AwaitedEvent decision) {
     return ((Outcome.Joined) context.waits().await(Operation.AwaitJoin::new, decision)).decidedBy();
   }

@@ -33,8 +33,8 @@ public final class BranchBlocker {
 
   private volatile boolean blocking;
 
-private boolean postpones;
-private @Nullable RunProblem postponedProblem;
+  private boolean postpones;
+  private @Nullable RunProblem postponedProblem;
 
   BranchBlocker(Branch branch) {
     this.branch = branch;
@@ -47,9 +47,10 @@ private @Nullable RunProblem postponedProblem;
    */
   public Incarnation.ThreadDiscarded block(RunProblem problem) {
     if (postpones) {
-postponedProblem = problem;
-return new Incarnation.ThreadDiscarded(problem.message()); }
-blocking = true;
+      postponedProblem = problem;
+      return new Incarnation.ThreadDiscarded(problem.message());
+    }
+    blocking = true;
     Incarnation incarnation = branch.incarnation();
     BranchTurn turn = branch.turn();
     Turns haltedTurns = turn != null && turn.haltIfHolder() ? turn.turns() : null;
@@ -68,27 +69,36 @@ blocking = true;
     }
   }
 
-  /** Runs a check during the branch's own at-most-once effect, for which {@link #block} would wait forever. Returns null instead of blocking; the caller then owes {@link #blockIfPostponed}. */
-public <T> @Nullable T postponeBlock(Supplier<T> check) {
-  postpones = true;
-  try {
-    return check.get();
-  } catch (Incarnation.ThreadDiscarded discarded) {
-    if (postponedProblem == null) { throw discarded; }
-    return null;
-  } finally {
-    postpones = false;
+  /**
+   * Runs a check during the branch's own at-most-once effect, for which {@link #block} would wait
+   * forever. Returns null instead of blocking; the caller then owes {@link #blockIfPostponed}.
+   */
+  public <T> @Nullable T postponeBlock(Supplier<T> check) {
+    postpones = true;
+    try {
+      return check.get();
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      if (postponedProblem == null) {
+        throw discarded;
+      }
+      return null;
+    } finally {
+      postpones = false;
+    }
   }
-}
 
-public boolean isPostponed() { return postponedProblem != null; }
+  public boolean isPostponed() {
+    return postponedProblem != null;
+  }
 
-/** Called once the effect's outcome is in the journal. */
-public void blockIfPostponed() {
-  if (postponedProblem != null) { throw block(postponedProblem); }
-}
+  /** Called once the effect's outcome is in the journal. */
+  public void blockIfPostponed() {
+    if (postponedProblem != null) {
+      throw block(postponedProblem);
+    }
+  }
 
-/**
+  /**
    * Lets the code continue only along recorded steps. The replica blocks before the branch starts
    * an effect or writes an entry, unless a recorded step matches first. Signal handling does not
    * count, because it matches on any path.

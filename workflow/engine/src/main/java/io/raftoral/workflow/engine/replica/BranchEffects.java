@@ -36,7 +36,7 @@ public final class BranchEffects {
 
   private static final String STUCK_REASON = "an effect did not return after an interrupt";
 
-private static final Logger LOG = QueuedLog.of(BranchEffects.class);
+  private static final Logger LOG = QueuedLog.of(BranchEffects.class);
 
   private final RunHost host;
   private final RunServices services;
@@ -458,8 +458,8 @@ private static final Logger LOG = QueuedLog.of(BranchEffects.class);
   /**
    * Records that the body has returned, and releases its queue permit. Any thread.
    *
-   * @param failed whether the body started and threw; after an interrupt, the remote service may still be
-   *     processing the call
+   * @param failed whether the body started and threw; after an interrupt, the remote service may
+   *     still be processing the call
    */
   public void onBodyReturned(RunningEffect effect, boolean failed) {
     boolean failedAfterInterrupt;
@@ -712,12 +712,15 @@ private static final Logger LOG = QueuedLog.of(BranchEffects.class);
         // The body keeps the branch's thread. Rebuild the run on a new thread, which replays the
         // journal.
         Supplier<Outcome> outcome = effect.timedOut() ? effect.timeoutOutcome : null;
-if (outcome == null) {
-  host.discardAndRebuild(STUCK_REASON);
-} else {
-  // The codec may be slow, so it runs neither on the timer thread nor under the lock.
-  var _ = services.runtime().spawn(id + "/timeout", () -> recordTimeoutAndRebuild(effect, outcome));
-}
+        if (outcome == null) {
+          host.discardAndRebuild(STUCK_REASON);
+        } else {
+          // The codec may be slow, so it runs neither on the timer thread nor under the lock.
+          var _ =
+              services
+                  .runtime()
+                  .spawn(id + "/timeout", () -> recordTimeoutAndRebuild(effect, outcome));
+        }
       } else {
         effect.finished = true;
         branch.wakeUp();
@@ -726,25 +729,26 @@ if (outcome == null) {
   }
 
   private void recordTimeoutAndRebuild(RunningEffect effect, Supplier<Outcome> outcome) {
-  Outcome sealed = null;
-  try {
-    sealed = services.seal(outcome.get());
-  } catch (PayloadException withoutKey) {
-    LOG.warn("{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());
-  }
-  try (ShortLock _ = host.hold()) {
-    // A body that has returned in the meantime records its timeout itself.
-    if (effect.returned || !host.isCurrent(branch.incarnation())) {
-      return;
+    Outcome sealed = null;
+    try {
+      sealed = services.seal(outcome.get());
+    } catch (PayloadException withoutKey) {
+      LOG.warn(
+          "{}; {} resumes as after a failover", withoutKey.getMessage(), host.info().workflowId());
     }
-    if (sealed != null) {
-      Outcome.EntryTag tag = Outcome.EntryTag.NONE.withNotes(branch.journal().takeNotes());
-      branch.journal().writer().addToBatch(OutcomeCodec.encode(sealed, tag));
-      branch.journal().writer().flush();
+    try (ShortLock _ = host.hold()) {
+      // A body that has returned in the meantime records its timeout itself.
+      if (effect.returned || !host.isCurrent(branch.incarnation())) {
+        return;
+      }
+      if (sealed != null) {
+        Outcome.EntryTag tag = Outcome.EntryTag.NONE.withNotes(branch.journal().takeNotes());
+        branch.journal().writer().addToBatch(OutcomeCodec.encode(sealed, tag));
+        branch.journal().writer().flush();
+      }
+      host.discardAndRebuild(STUCK_REASON);
     }
-    host.discardAndRebuild(STUCK_REASON);
   }
-}
 
   private void markAbandoned(RunningEffect effect) {
     if (!effect.abandoned && !effect.returned) {

@@ -159,11 +159,20 @@ public final class BranchJournal {
    * before any later rollout completes.
    */
   public int chooseVersion(Operation.MarkVersion operation) {
-Integer earlier = earlierVersion(operation);
-if (earlier != null) {
-  warnIfOutdated(operation, earlier);
-  return Math.min(earlier, operation.newest());
-}
+    MarkerAnswers.Range earlier = earlierVersion(operation);
+    if (earlier != null) {
+      if (earlier.oldest() != earlier.newest()) {
+        branch
+            .incarnation()
+            .warn(
+                RunWarning.CODE,
+                "earlier branches took different paths at change \""
+                    + operation.changeId()
+                    + "\", and later code takes the newer one; check that no step was repeated or skipped. A marker before the fork gives all branches one answer");
+      }
+      warnIfOutdated(operation, earlier.newest());
+      return Math.min(earlier.newest(), operation.newest());
+    }
     int version =
         activeVersion(
             operation,
@@ -187,8 +196,10 @@ if (earlier != null) {
    * the rollouts that it compares with.
    */
   private boolean isPastMarkerAtEnd(Operation.MarkVersion operation) {
-Integer earlier = earlierVersion(operation);
-if (earlier != null) { return earlier == 0 && nextPosition() <= position() + 1; }
+    MarkerAnswers.Range earlier = earlierVersion(operation);
+    if (earlier != null) {
+      return earlier.newest() == 0 && nextPosition() <= position() + 1;
+    }
     return nextPosition() <= position() + 1
         && !services.reader().isQueued(host.info())
         && activeVersion(
@@ -197,12 +208,17 @@ if (earlier != null) { return earlier == 0 && nextPosition() <= position() + 1; 
             == 0;
   }
 
-  /** The answer that another branch has received, which the owner repeats; or null. Each branch still records its own, so replay does not depend on this rule. */
-private @Nullable Integer earlierVersion(Operation.MarkVersion operation) {
-  return FormatFeature.RUN_WIDE_MARKERS.isIn(services.capabilities().format()) ? branch.scope().earlierVersion(operation.changeId()) : null;
-}
+  /**
+   * The answer that another branch has received, which the owner repeats; or null. Each branch
+   * still records its own, so replay does not depend on this rule.
+   */
+  private MarkerAnswers.@Nullable Range earlierVersion(Operation.MarkVersion operation) {
+    return FormatFeature.RUN_WIDE_MARKERS.isIn(services.capabilities().format())
+        ? branch.scope().markerAnswers().find(operation.changeId())
+        : null;
+  }
 
-/** Warns if a repeated marker, as in a loop, keeps a run from taking a deployed change. */
+  /** Warns if a repeated marker, as in a loop, keeps a run from taking a deployed change. */
   public void warnIfOutdated(Operation.MarkVersion operation, int version) {
     if (version < operation.newest()
         && !outdatedChanges.contains(operation.changeId())

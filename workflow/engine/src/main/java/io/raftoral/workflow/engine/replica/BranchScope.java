@@ -102,11 +102,7 @@ public final class BranchScope {
    */
   private Map<String, Integer> versions = Map.of();
 
-/** The scope that stores {@link #earlierVersions}. The branches of a cooperative run share one. */
-private final BranchScope versionHome;
-
-/** The versions that all code which precedes this branch's in every replay has received. */
-private Map<String, Integer> earlierVersions = Map.of();
+  private final MarkerAnswers markerAnswers;
 
   /**
    * The signals and updates that an ancestor handles. It continues to do so while it waits for this
@@ -225,9 +221,15 @@ private Map<String, Integer> earlierVersions = Map.of();
       handledByAncestors = new TreeSet<>(parent.handledByAncestors);
       handledByAncestors.addAll(parent.handledNames());
     }
-    versionHome = parent != null && host.info().cooperative() ? parent.versionHome : this;
-if (parent != null && versionHome == this) { inheritVersions(parent); }
-forkedByCompensation = parent != null && parent.isCompensating();
+    if (parent != null && host.info().cooperative() && kind != Kind.ITEM) {
+      markerAnswers = parent.markerAnswers;
+    } else {
+      markerAnswers = new MarkerAnswers();
+      if (parent != null) {
+        markerAnswers.addAll(parent.markerAnswers);
+      }
+    }
+    forkedByCompensation = parent != null && parent.isCompensating();
     compensation = parent == null || kind == Kind.HANDLER ? null : parent.compensation;
     sagaSteps = parent == null || kind == Kind.HANDLER ? null : parent.sagaSteps;
     // In edition 2, a handler is not part of the cleanup during which its message arrives.
@@ -873,22 +875,12 @@ forkedByCompensation = parent != null && parent.isCompensating();
       home.versions = new HashMap<>();
     }
     home.versions.put(change, version);
-versionHome.addEarlierVersion(change, version); }
+    markerAnswers.add(change, new MarkerAnswers.Range(version, version));
+  }
 
-/** Takes over the versions of a parent at a fork, or of a branch at its join, with {@code THREADS}. */
-public void inheritVersions(BranchScope earlier) { earlier.earlierVersions.forEach(this::addEarlierVersion); }
-
-private void addEarlierVersion(String change, int version) {
-  if (earlierVersions.isEmpty()) { earlierVersions = new HashMap<>(); }
-  // Before format 8, a later branch could take a newer version.
-  earlierVersions.merge(change, version, Math::max);
-}
-
-/** The version that this or another branch has received for a change ID, or null. */
-@Nullable Integer earlierVersion(String change) { return versionHome.earlierVersions.get(change); }
-
-/** Whether the code has taken the new path at any marker. */
-public boolean hasTakenChange() { return versionHome.earlierVersions.values().stream().anyMatch(version -> version > 0); }
+  public MarkerAnswers markerAnswers() {
+    return markerAnswers;
+  }
 
   /** This branch's version for a change ID, or null if it has not looked it up. */
   public @Nullable Integer version(String change) {

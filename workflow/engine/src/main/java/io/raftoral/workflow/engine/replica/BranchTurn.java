@@ -63,7 +63,7 @@ public final class BranchTurn {
   private @Nullable BooleanSupplier condition;
   private long evaluatedAt;
   private boolean conditionMet;
-private boolean cancelledWhileDeferred;
+  private boolean cancelledWhileDeferred;
 
   /** For a handler, the number of unfinished side effect calls in all its branches. */
   private int openEffects;
@@ -405,15 +405,19 @@ private boolean cancelledWhileDeferred;
   }
 
   void resumeAfterEffect() {
-  boolean wasCancelled = branch.scope().isOwnCancelPending();
-  resume();
-  cancelledWhileDeferred = !wasCancelled && branch.scope().isOwnCancelPending();
-}
+    boolean wasCancelled = branch.scope().isOwnCancelPending();
+    resume();
+    cancelledWhileDeferred = !wasCancelled && branch.scope().isOwnCancelPending();
+  }
 
-/** Whether the branch was cancelled after its last attempt was recorded, but before it resumed. */
-public boolean wasCancelledWhileDeferred() { return cancelledWhileDeferred; }
+  /**
+   * Whether the branch was cancelled after its last attempt was recorded, but before it resumed.
+   */
+  public boolean wasCancelledWhileDeferred() {
+    return cancelledWhileDeferred;
+  }
 
-/** Lets all branches run that can do so without another event. */
+  /** Lets all branches run that can do so without another event. */
   public void yieldToOthers() {
     turns.addDeferred(this);
     turns.passOn(this);
@@ -568,7 +572,7 @@ public boolean wasCancelledWhileDeferred() { return cancelledWhileDeferred; }
 
   /** Lets another branch replay an entry that was recorded in the middle of this turn. */
   void replayOutOfTurn(JournalEntry entry) {
-letEffectCallerYield();
+    letEffectCallerYield();
     BranchTurn target = turns.waitingBranch(entry);
     if (target == null) {
       throw branch.journal().blockOnUnexpectedBranch();
@@ -581,11 +585,15 @@ letEffectCallerYield();
    * flight can be recorded before the replica blocks. Returns whether it did.
    */
   boolean haltIfHolder() {
-boolean isHolder;
-try (ShortLock _ = host.hold()) { isHolder = turns.holder() == this; }
-if (isHolder && branch.journal().hasBeenActive() && FormatFeature.BLOCKING_HANDLERS.isIn(branch.services().capabilities().format())) {
-  letEffectCallerYield();
-}
+    boolean isHolder;
+    try (ShortLock _ = host.hold()) {
+      isHolder = turns.holder() == this;
+    }
+    if (isHolder
+        && branch.journal().hasBeenActive()
+        && FormatFeature.BLOCKING_HANDLERS.isIn(branch.services().capabilities().format())) {
+      letEffectCallerYield();
+    }
     try (ShortLock _ = host.hold()) {
       boolean halts = turns.holder() == this && branch.journal().hasBeenActive();
       if (halts) {
@@ -595,16 +603,21 @@ if (isHolder && branch.journal().hasBeenActive() && FormatFeature.BLOCKING_HANDL
     }
   }
 
-  /** If this handler has interrupted the wait for an at-most-once effect, lets the caller return to that wait, where it can record or replay the outcome. No workflow code runs meanwhile. */
-private void letEffectCallerYield() {
-  BranchTurn caller = lender;
-  if (caller != null && caller.branch.currentOperation() instanceof Operation.Effect effect && effect.recordsIntent()) {
-    lender = null;
-    lendTo(caller, Grant.READY);
+  /**
+   * If this handler has interrupted the wait for an at-most-once effect, lets the caller return to
+   * that wait, where it can record or replay the outcome. No workflow code runs meanwhile.
+   */
+  private void letEffectCallerYield() {
+    BranchTurn caller = lender;
+    if (caller != null
+        && caller.branch.currentOperation() instanceof Operation.Effect effect
+        && effect.recordsIntent()) {
+      lender = null;
+      lendTo(caller, Grant.READY);
+    }
   }
-}
 
-/** Requires the lock. */
+  /** Requires the lock. */
   private boolean isGranted() {
     return grant != null;
   }

@@ -363,11 +363,14 @@ public final class Incarnation {
           cause.getMessage() + "; the workflow resumes on this node once that is fixed";
       host.block(RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, message));
     }
-    if (downloadBytes == 0 || !host.isProbe()) { schedulePayloadCheck(probe, downloadBytes, KEY_CHECK_MS);
+    if (downloadBytes == 0 || !host.isProbe()) {
+      schedulePayloadCheck(probe, downloadBytes, KEY_CHECK_MS);
     }
   }
 
-  /** Retries the codec or download later, on a thread that may block, and within the memory budget. */
+  /**
+   * Retries the codec or download later, on a thread that may block, and within the memory budget.
+   */
   private void schedulePayloadCheck(Supplier<?> probe, int bytes, long delayMs) {
     Runnable check = () -> checkPayload(probe, bytes);
     var _ =
@@ -409,7 +412,6 @@ public final class Incarnation {
     }
     return host.isCurrent(this);
   }
-
 
   /**
    * Registers branches that are about to be {@linkplain #fork forked}, and reads their heads. The

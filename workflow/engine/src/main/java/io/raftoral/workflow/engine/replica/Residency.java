@@ -320,11 +320,13 @@ public final class Residency implements RunMemory.Resident {
     if (waiting.untilMs() <= services.clock().nowMs()) {
       return false;
     }
-    if (waiting.untilMs() - services.clock().nowMs() < services.config().sleep().idleMs() && account != null && account.isOnlyLargeRun()) {
-  // It would take the same memory again in a moment, after replaying its whole journal.
-  return false;
-}
-List<TaskBoard.Offer> tasks =
+    if (waiting.untilMs() - services.clock().nowMs() < services.config().sleep().idleMs()
+        && account != null
+        && account.isOnlyLargeRun()) {
+      // It would take the same memory again in a moment, after replaying its whole journal.
+      return false;
+    }
+    List<TaskBoard.Offer> tasks =
         incarnation.branches().stream()
             .map(branch -> branch.effects().awaitedWorker())
             .filter(Objects::nonNull)

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.replica;
 
-import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.runtime.EngineRuntime;
@@ -8,6 +7,7 @@ import io.raftoral.workflow.engine.runtime.ShortLock;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.RunFeature;
@@ -182,9 +182,13 @@ final class RunDeadline {
 
   private void check(Epoch scheduledEpoch) {
     boolean mayHaveWarned;
-try (ShortLock _ = host.hold()) { mayHaveWarned = !host.isClosed() && services.clock().nowMs() >= warningDueMs(); }
-if (mayHaveWarned) {
-      hasOverdueWarning = services.reader().warnings(info).stream().anyMatch(each -> each.kind().equals(RunWarning.CLEANUP_OVERDUE));
+    try (ShortLock _ = host.hold()) {
+      mayHaveWarned = !host.isClosed() && services.clock().nowMs() >= warningDueMs();
+    }
+    if (mayHaveWarned) {
+      hasOverdueWarning =
+          services.reader().warnings(info).stream()
+              .anyMatch(each -> each.kind().equals(RunWarning.CLEANUP_OVERDUE));
     }
     long childrenDelayedUntilMs =
         ChildRetries.delayedUntilMs(
@@ -206,9 +210,9 @@ if (mayHaveWarned) {
       case BLOCKED -> awaitWorkingCode(nowMs);
       case EXPIRED -> endRun(nowMs);
       case COMPENSATING -> {
- warnIfOverdue(nowMs);
-          scheduleCheckAt(Math.min(nowMs + OVERDUE_CHECK_MS, facts.compensationEndMs()));
-}
+        warnIfOverdue(nowMs);
+        scheduleCheckAt(Math.min(nowMs + OVERDUE_CHECK_MS, facts.compensationEndMs()));
+      }
       case QUEUED -> scheduleCheckIn(RETRY_MS);
       case DUE -> timeOutAfterReplay(nowMs);
     }
@@ -216,8 +220,11 @@ if (mayHaveWarned) {
 
   /** When a run that is still cleaning up needs a warning. It must not sleep past that time. */
   long warningDueMs() {
-    return host.isTimedOut() && !hasOverdueWarning && FormatFeature.OVERDUE_CLEANUP_WARNINGS.isIn(services.capabilities().format())
-        ? host.requests().compensationStartMs(info.origin().deadlineMs()) + DeadlineFacts.COMPENSATION_TIMEOUT_MS
+    return host.isTimedOut()
+            && !hasOverdueWarning
+            && FormatFeature.OVERDUE_CLEANUP_WARNINGS.isIn(services.capabilities().format())
+        ? host.requests().compensationStartMs(info.origin().deadlineMs())
+            + DeadlineFacts.COMPENSATION_TIMEOUT_MS
         : RunHead.NEVER;
   }
 
@@ -230,7 +237,8 @@ if (mayHaveWarned) {
                   + " what it waits for. Repair that service, or give up on the step",
               1);
       services.propose(
-          new Command.Expire(nowMs, info.run(), info.slot(), true, host.activeEpoch(), false, List.of(warning)));
+          new Command.Expire(
+              nowMs, info.run(), info.slot(), true, host.activeEpoch(), false, List.of(warning)));
     }
   }
 

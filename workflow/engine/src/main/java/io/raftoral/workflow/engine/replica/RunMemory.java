@@ -296,13 +296,15 @@ public final class RunMemory {
     }
 
     /** Whether this run alone makes memory short, and no other run waits for it. */
-boolean isOnlyLargeRun() {
-  try (ShortLock _ = lock.hold()) {
-    return queuedRuns == 0 && loadedBytes > capacityBytes() && loadedBytes - bytes <= capacityBytes() / 2;
-  }
-}
+    boolean isOnlyLargeRun() {
+      try (ShortLock _ = lock.hold()) {
+        return queuedRuns == 0
+            && loadedBytes > capacityBytes()
+            && loadedBytes - bytes <= capacityBytes() / 2;
+      }
+    }
 
-/** Charges a download of this run, unless it has to wait for memory. */
+    /** Charges a download of this run, unless it has to wait for memory. */
     boolean tryReserveDownload(Transfer transfer, int jsonBytes) {
       try (ShortLock _ = lock.hold()) {
         if (!fitsDownload(jsonBytes)) {

@@ -56,10 +56,12 @@ public final class UnsettledSteps {
   }
 
   /** Adds a step that may have taken effect although its branch was cancelled. */
-public void addCancelled(String step) { cancelledSteps.add(step); }
+  public void addCancelled(String step) {
+    cancelledSteps.add(step);
+  }
 
-/** Records that cancelled code has resumed without receiving its cancellation. */
-public void markOutlastedCancel() {
+  /** Records that cancelled code has resumed without receiving its cancellation. */
+  public void markOutlastedCancel() {
     outlastedCancel = true;
   }
 

@@ -55,8 +55,12 @@ abstract sealed class YieldRounds {
   }
 
   boolean haveAllYielded() {
-// Not a virtual call, which the check of the run's lock could not follow.
-return switch (this) { case Cooperative cooperative -> cooperative.hasPaused(); case Threads threads -> threads.hasEachYielded(); }; }
+    // Not a virtual call, which the check of the run's lock could not follow.
+    return switch (this) {
+      case Cooperative cooperative -> cooperative.hasPaused();
+      case Threads threads -> threads.hasEachYielded();
+    };
+  }
 
   /** The message position of the handler that excluded all other code in this round, or 0. */
   long exclusiveHandler() {

@@ -9,17 +9,21 @@ import io.raftoral.workflow.engine.operation.AttemptFacts.Body;
 import io.raftoral.workflow.engine.operation.AttemptFacts.Verdict;
 import io.raftoral.workflow.wire.Result;
 import java.net.ConnectException;
-import java.net.SocketTimeoutException;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class AttemptFactsTest {
-  private static final RetryPolicy POLICY = RetryPolicy.NONE.notOn(List.of(IllegalArgumentException.class)).notExecutedOn(List.of(ConnectException.class));
+  private static final RetryPolicy POLICY =
+      RetryPolicy.NONE
+          .notOn(List.of(IllegalArgumentException.class))
+          .notExecutedOn(List.of(ConnectException.class));
 
   @ParameterizedTest
-  @CsvSource(textBlock = """
+  @CsvSource(
+      textBlock =
+          """
           # body,      cancelled, timed out, at least once, at most once
           NOT_STARTED, true,  false, CANCELLED_BEFORE_START, CANCELLED_BEFORE_START
           NOT_STARTED, false, true,  EXPIRED_BEFORE_START,   EXPIRED_BEFORE_START
@@ -33,7 +37,8 @@ class AttemptFactsTest {
           RETURNED,    false, false, VALUE,                  VALUE
           RETURNED,    true,  false, VALUE,                  VALUE
           """)
-  void theEndOfTheBodyDecidesTheOutcome(Body body, boolean cancelled, boolean timedOut, Verdict atLeastOnce, Verdict atMostOnce) {
+  void theEndOfTheBodyDecidesTheOutcome(
+      Body body, boolean cancelled, boolean timedOut, Verdict atLeastOnce, Verdict atMostOnce) {
     AttemptFacts facts = new AttemptFacts(body, cancelled, timedOut, null);
 
     assertThat(facts.verdict(Delivery.AT_LEAST_ONCE)).isEqualTo(atLeastOnce);
@@ -41,7 +46,9 @@ class AttemptFactsTest {
   }
 
   @ParameterizedTest
-  @CsvSource(textBlock = """
+  @CsvSource(
+      textBlock =
+          """
           # exception and its causes, at most once, may take effect later, for restarts
           lang.IllegalStateException,       FAILURE, false, KIND_UNCERTAIN
           lang.IllegalArgumentException,    FAILURE, false, KIND_REJECTED
@@ -56,12 +63,20 @@ class AttemptFactsTest {
           io.IOException net.ConnectException,              FAILURE,          true, KIND_UNCERTAIN
           net.http.HttpConnectTimeoutException,             FAILURE,          true, KIND_UNCERTAIN
           """)
-  void anExceptionShowsWhetherTheStepMayHaveTakenEffect(String chain, Verdict atMostOnce, boolean mayTakeEffectLater, FailedCall.Kind kind) throws Exception {
+  void anExceptionShowsWhetherTheStepMayHaveTakenEffect(
+      String chain, Verdict atMostOnce, boolean mayTakeEffectLater, FailedCall.Kind kind)
+      throws Exception {
     Throwable thrown = null;
     for (String name : List.of(chain.split(" ")).reversed()) {
-      thrown = Class.forName("java." + name).asSubclass(Throwable.class).getConstructor(String.class).newInstance("failed").initCause(thrown);
+      thrown =
+          Class.forName("java." + name)
+              .asSubclass(Throwable.class)
+              .getConstructor(String.class)
+              .newInstance("failed")
+              .initCause(thrown);
     }
-    FailureFacts failure = new FailureFacts(Result.Failure.of(Objects.requireNonNull(thrown)), POLICY);
+    FailureFacts failure =
+        new FailureFacts(Result.Failure.of(Objects.requireNonNull(thrown)), POLICY);
     AttemptFacts facts = new AttemptFacts(Body.FAILED, false, false, failure);
 
     assertThat(facts.verdict(Delivery.AT_LEAST_ONCE)).isEqualTo(Verdict.FAILURE);
