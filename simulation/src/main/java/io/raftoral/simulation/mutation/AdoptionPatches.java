@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  */
 final class AdoptionPatches {
   private static final String OPERATION = "io.raftoral.workflow.engine.operation.";
-  private static final String ATTEMPT = OPERATION + "AttemptAdmission";
+  private static final String ATTEMPT = OPERATION + "AttemptRunner";
   private static final String RESIDENCY = "io.raftoral.workflow.engine.replica.Residency";
 
   private AdoptionPatches() {}
@@ -43,16 +43,18 @@ final class AdoptionPatches {
 
   private static Patch answersOnceABodyHasRun(
       String method, String callee, Consumer<CodeBuilder> answer) {
-    ClassDesc runner = ClassDesc.of(OPERATION + "AttemptRunner");
+    ClassDesc outcomes = ClassDesc.of(OPERATION + "AttemptOutcomes");
     return new Patch.Rewrites(
         ATTEMPT,
         method,
         callee,
         (code, call) ->
             code.aload(0)
-                .getfield(ClassDesc.of(ATTEMPT), "runner", runner)
+                .getfield(ClassDesc.of(ATTEMPT), "outcomes", outcomes)
                 .invokevirtual(
-                    runner, "body", MethodTypeDesc.of(ClassDesc.of(OPERATION + "AttemptExecution")))
+                    outcomes,
+                    "body",
+                    MethodTypeDesc.of(ClassDesc.of(OPERATION + "AttemptExecution")))
                 .ifThenElse(Opcode.IFNONNULL, answer::accept, correct -> correct.with(call)));
   }
 

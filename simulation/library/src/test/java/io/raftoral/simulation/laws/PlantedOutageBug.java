@@ -39,7 +39,7 @@ public enum PlantedOutageBug {
       returning(0, "engine.replica.RunHost", "awaitOverdueAncestors", "mustWait")),
   ATTEMPT_STARTS_AFTER_THE_TOTAL_TIMEOUT(
       "TOTAL_TIMEOUT BLACKOUT|=RESTORE",
-      returning(0, "engine.operation.AttemptAdmission", "", "isPastFinalDeadline"),
+      returning(0, "engine.operation.AttemptRunner", "", "isPastFinalDeadline"),
       returning(0, "engine.operation.AttemptExecution", "", "isPastFinalDeadline")),
   CANCELLATION_INTERRUPTS_A_FINISHING_EFFECT(
       "^(?!PLAIN) SAGA =SLOW =CANCEL",

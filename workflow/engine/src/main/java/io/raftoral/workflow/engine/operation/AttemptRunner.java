@@ -2,410 +2,303 @@ package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.Delivery;
-import io.raftoral.workflow.EffectBody;
-import io.raftoral.workflow.EffectVerifier;
-import io.raftoral.workflow.LimitExceededException;
-import io.raftoral.workflow.PayloadException;
-import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.Verified;
-import io.raftoral.workflow.engine.cluster.LatencyRecorder;
+import io.raftoral.workflow.QueueEntry;
+import io.raftoral.workflow.engine.cluster.GroupClock;
 import io.raftoral.workflow.engine.limiter.EffectPermits;
-import io.raftoral.workflow.engine.operation.AttemptFacts.Body;
-import io.raftoral.workflow.engine.operation.AttemptFacts.Verdict;
-import io.raftoral.workflow.engine.owners.EffectStats;
 import io.raftoral.workflow.engine.replica.Branch;
+import io.raftoral.workflow.engine.replica.HandoffBarrier;
 import io.raftoral.workflow.engine.replica.Incarnation;
-import io.raftoral.workflow.engine.replica.WorkflowLog;
+import io.raftoral.workflow.engine.replica.RunHost;
+import io.raftoral.workflow.engine.runtime.EngineRuntime;
+import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
-import io.raftoral.workflow.payload.ArgumentFingerprints;
-import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.engine.state.model.RunHead;
+import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Runs an {@linkplain AttemptAdmission admitted} attempt, and builds the outcome that {@link
- * AttemptFacts} selects. If that is unknown, the effect's {@link EffectVerifier} determines what
- * happened.
+ * Takes an {@link EffectAttempt} through the waits that precede its body: for a slot move, a queue
+ * permit, a thread or a worker, the commit of earlier outcomes, and the <i>intent</i> of an
+ * at-most-once effect. Confined to the branch's thread.
  */
 final class AttemptRunner<T extends @Nullable Object> {
-  /** The maximum number of calls to a verifier that keeps failing. */
-  static final int MAX_VERIFY_ATTEMPTS = 5;
-
-  static final long VERIFY_RETRY_DELAY_MS = 1_000;
+  private static final long MOVE_POLL_MS = 20;
 
   private static final Logger LOG = QueuedLog.of(AttemptRunner.class);
 
   private final RunContext context;
   private final EffectOptions<T> options;
-  private final RetryRules rules;
   private final EffectAttempt<T> attempt;
   private final Branch branch;
+  private final AttemptOutcomes<T> outcomes;
 
-  /** The latest execution of the body; null if there is none. */
-  private volatile @Nullable AttemptExecution<T> body;
+  /** The body of a task, once the attempt has been offered to workers. */
+  private @Nullable RemoteBody<T> remote;
 
-  /** The body of that execution, if it is a task. */
-  private volatile @Nullable RemoteBody<T> remote;
-
-  /** The input shown to operators. Set before the body starts. */
-  private volatile byte[] recordedInputJson = Outcome.EffectDone.NO_INPUT;
-
-  AttemptRunner(RunContext context, EffectOptions<T> options, EffectAttempt<T> attempt) {
+  AttemptRunner(
+      RunContext context,
+      EffectOptions<T> options,
+      EffectAttempt<T> attempt,
+      AttemptOutcomes<T> outcomes) {
+    this.outcomes = outcomes;
     this.context = context;
     this.options = options;
-    rules = new RetryRules(context, options);
     this.attempt = attempt;
     branch = context.branch();
   }
 
-  void recordInput() {
-    if (attempt.number == 1 && options.input() != null) {
-      recordedInputJson = options.input().json(context, options.name());
+  /** Runs the attempt and returns the outcome to record. */
+  Outcome run() {
+    outcomes.recordInput();
+    Outcome adopted = options.task() == null ? null : adopt(options.task());
+    if (adopted != null) {
+      return adopted;
     }
+    if (mayMove() && !awaitMove()) {
+      return cancelBeforeStart();
+    }
+    return options.queueEntry() == null
+        ? runWhenThreadIsFree(null, 0)
+        : runInQueue(options.queueEntry());
   }
 
-  @Nullable AttemptExecution<T> body() {
-    return body;
+  private boolean mayMove() {
+    return attempt.number > 1
+        && attempt.number <= 1 + HandoffBarrier.MOVED_RETRIES
+        && options.task() == null
+        && context.services().capabilities().avoidsSlowNodes();
   }
 
-  /** Runs the body, and returns the outcome to record. */
-  Outcome run(EffectBody<T> code, EffectPermits.@Nullable PermitRequest permit) {
-    String unreadable = context.checkedPayloads().unreadable(options.type());
-    if (unreadable != null) {
-      String message =
-          "effect "
-              + options.name()
-              + " was not run because its return type cannot be deserialized: "
-              + unreadable;
-      return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
+  /**
+   * Delays a retry while its slot is about to move to another node, for at most half of what is
+   * left of the total timeout. The move discards this thread.
+   *
+   * @return false if the branch was cancelled
+   */
+  private boolean awaitMove() {
+    GroupClock clock = context.services().clock();
+    BooleanSupplier cancelled = () -> branch.scope().pendingCancel() != null;
+    long nowMs = clock.nowMs();
+    long untilMs =
+        nowMs + Math.min(HandoffBarrier.MAX_RETRY_DELAY_MS, (attempt.deadlineMs - nowMs) / 2);
+    // The move is requested when the failure is applied.
+    branch.journal().awaitOutputCommit();
+    while (context.services().handoffBarrier().holdsRetries(branch.ownerSlot())
+        && clock.nowMs() < untilMs
+        && !cancelled.getAsBoolean()) {
+      attempt.handleSignalsUntil(cancelled, Math.min(untilMs, clock.nowMs() + MOVE_POLL_MS), false);
     }
-    try {
-      return conclude(execute(code, attempt.effectiveTimeoutMs(), permit));
-    } finally {
-      if (body != null) {
-        // Has no effect if the attempt has succeeded or failed.
-        body.report(EffectStats.Attempt::ignore);
+    return !cancelled.getAsBoolean();
+  }
+
+  /**
+   * Adopts an execution of this task that a worker is already running, and waits for its result.
+   * Such an execution has an {@link ExecutionRecord}, and already has its permit, its intent and
+   * its input.
+   *
+   * @return null if there is none or its worker is lost, so that the attempt continues as after any
+   *     failover
+   */
+  private @Nullable Outcome adopt(RemoteBody.Call call) {
+    TaskBoard board = context.services().tasks();
+    ExecutionRecord record =
+        board.findRecord(context.info().run(), branch.path(), attempt.position);
+    if (record == null || !record.task().equals(options.name())) {
+      return null;
+    }
+    branch.journal().awaitOutputCommit();
+    TaskBoard.Offer offer = branch.effects().adopt(record);
+    if (offer == null) {
+      return null;
+    }
+    TaskTimeout timeout =
+        new TaskTimeout(context.services(), options.timeoutMs(), record.deadlineMs());
+    try (RemoteBody<T> body = new RemoteBody<>(context, call.type(), offer, record, timeout)) {
+      AttemptExecution<T> execution =
+          outcomes.execute(
+              body,
+              record.deadlineMs() == RunHead.NEVER
+                  ? options.timeoutMs()
+                  : Math.max(1, record.deadlineMs() - record.startedMs()),
+              null);
+      String lost = body.timeoutReason();
+      if (lost == null || execution.cancelled()) {
+        return outcomes.conclude(execution);
       }
+      outcomes.onWorkerLost(execution);
+      return onAdoptedWorkerLost(lost);
     }
   }
 
-  AttemptExecution<T> execute(
-      EffectBody<T> code, long limitMs, EffectPermits.@Nullable PermitRequest permit) {
-    AttemptExecution<T> execution =
-        new AttemptExecution<>(
-            context, options, attempt, AttemptExecution.Role.BODY, code, limitMs, permit);
-    body = execution;
-    remote = code instanceof RemoteBody<T> task ? task : null;
-    try {
-      execution.run(
-          options.delivery() == Delivery.AT_LEAST_ONCE ? () -> concludeStuck(execution) : null);
-      return execution;
-    } catch (Incarnation.ThreadDiscarded discarded) {
-      execution.recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
-      throw discarded;
-    }
-  }
-
-  /** Drops an adopted execution that will have no result. */
-  void onWorkerLost(AttemptExecution<T> execution) {
-    execution.recordLatency(LatencyRecorder.EffectEnd.INTERRUPTED);
-    remote = null;
-  }
-
-  /** Returns the outcome of an attempt whose body has not run here. */
-  Outcome conclude(AttemptFacts facts) {
-    return buildOutcome(facts.verdict(options.delivery()), Result.UNKNOWN);
-  }
-
-  /** Returns the outcome of an attempt whose body has ended. */
-  Outcome conclude(AttemptExecution<T> execution) {
-    AttemptFacts facts = collectFacts(execution);
-    Verdict verdict = facts.verdict(options.delivery());
-    Result result =
-        switch (verdict) {
-          case VALUE -> toResult(execution.value());
-          case FAILURE, DOUBTFUL_FAILURE, UNKNOWN ->
-              toFailure(facts, Objects.requireNonNull(execution.thrown()));
-          case EXPIRED_BEFORE_START, CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> Result.UNKNOWN;
-        };
-    execution.recordLatency(classifyEnd(verdict, result, facts.timedOut()));
-    if (verdict == Verdict.VALUE) {
-      execution.report(EffectStats.Attempt::succeeded);
-    } else if (result instanceof Result.Failure failure
-        && !facts.cancelled()
-        && (verdict == Verdict.UNKNOWN || !rules.factsOf(failure).isRejection())) {
-      execution.report(EffectStats.Attempt::failed);
-    }
-    return buildOutcome(verdict, result);
-  }
-
-  /** Returns the outcome of a timeout while the body still occupies the branch's thread. */
-  private Outcome concludeStuck(AttemptExecution<T> execution) {
-    AttemptFacts facts = new AttemptFacts(Body.FAILED, false, true, null);
-    execution.recordLatency(LatencyRecorder.EffectEnd.TIMED_OUT);
-    execution.report(EffectStats.Attempt::failed);
-    return buildOutcome(
-        facts.verdict(options.delivery()), toFailure(facts, execution.timeoutException()));
-  }
-
-  /** Also tells a task's board whether the worker's result is used. */
-  private AttemptFacts collectFacts(AttemptExecution<T> execution) {
-    RemoteBody<T> task = remote;
-    Throwable thrown = execution.thrown();
-    boolean cancelled = execution.cancelled();
-    if (execution.wasSkipped()) {
-      return cancelled ? AttemptFacts.CANCELLED_WHILE_WAITING : AttemptFacts.EXPIRED_WHILE_WAITING;
-    }
-    if (thrown != null && (cancelled || execution.timedOut())) {
-      return new AttemptFacts(
-          task != null && task.withdrawUnstarted() ? Body.WITHDRAWN : Body.FAILED,
-          cancelled,
-          execution.timedOut(),
-          null);
-    }
-    if (task != null) {
-      task.markResultUsed();
-    }
-    return thrown == null
-        ? new AttemptFacts(Body.RETURNED, cancelled, false, null)
-        : new AttemptFacts(Body.FAILED, false, false, rules.factsOf(logFailure(thrown)));
-  }
-
-  private Outcome buildOutcome(Verdict verdict, Result bodyResult) {
-    if (verdict == Verdict.CANCELLED_IN_FLIGHT) {
-      branch.journal().noteEffectInFlight();
-    }
-    return switch (verdict) {
-      case VALUE, FAILURE -> toOutcome(bodyResult);
-      case DOUBTFUL_FAILURE -> toOutcome(verifyFailure(bodyResult));
-      case UNKNOWN -> toOutcome(verify());
-      case EXPIRED_BEFORE_START -> timeOutBeforeStart();
-      case CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT ->
-          new Outcome.Cancelled(String.valueOf(branch.scope().pendingCancel()));
-    };
-  }
-
-  private static LatencyRecorder.EffectEnd classifyEnd(
-      Verdict verdict, Result result, boolean timedOut) {
-    return switch (verdict) {
-      case VALUE ->
-          result instanceof Result.Value
-              ? LatencyRecorder.EffectEnd.COMPLETED
-              : LatencyRecorder.EffectEnd.FAILED;
-      case FAILURE, DOUBTFUL_FAILURE ->
-          timedOut ? LatencyRecorder.EffectEnd.TIMED_OUT : LatencyRecorder.EffectEnd.FAILED;
-      case UNKNOWN -> LatencyRecorder.EffectEnd.UNKNOWN;
-      case EXPIRED_BEFORE_START -> LatencyRecorder.EffectEnd.TIMED_OUT;
-      case CANCELLED_BEFORE_START, CANCELLED_IN_FLIGHT -> LatencyRecorder.EffectEnd.CANCELLED;
-    };
-  }
-
-  private Result.Failure toFailure(AttemptFacts facts, Throwable thrown) {
-    if (facts.failure() != null) {
-      return facts.failure().failure();
-    }
-    return facts.timedOut() ? logTimeout(thrown, true) : logFailure(thrown);
-  }
-
-  private Result toResult(@Nullable T value) {
-    RemoteBody<T> remoteBody = remote;
-    Result verified = remoteBody == null ? null : remoteBody.verifiedResult();
-    if (verified != null) {
-      attempt.codec.setVerified(verified, value);
-      return verified;
-    }
-    Result result = encodeResult("what effect " + options.name() + " returned", value);
-    return remoteBody == null ? result : remoteBody.withUnknownProperties(result);
-  }
-
-  /**
-   * Fails an attempt that timed out before it started. Even an at-most-once effect then needs no
-   * verification.
-   */
-  private Outcome timeOutBeforeStart() {
-    boolean mayHaveRun =
-        options.delivery() == Delivery.AT_LEAST_ONCE
-            && !branch.journal().followsOwnOutcome(attempt.position);
-    return toOutcome(
-        logTimeout(
-            new TimeoutException(
-                options.task() == null
-                    ? "the total timeout expired before attempt "
-                        + attempt.number
-                        + (attempt.isFirstExecution()
-                            ? " could start"
-                            : " could start here; it may have run before a failover")
-                    : "the timeout expired while the task waited for a worker. Since release 0.5.0 a total"
-                        + " timeout includes that wait: to allow for it, raise withTotalTimeout, and limit each"
-                        + " attempt with withTimeout"),
-            mayHaveRun));
-  }
-
-  /** Logs an exception and converts it to the form that the journal stores. */
-  private Result.Failure logFailure(Throwable thrown) {
-    try (WorkflowLog.MdcScope _ =
-        WorkflowLog.MdcScope.open(context.info(), options.name(), attempt.number)) {
-      return context.logFailure(attempt.description(), thrown);
-    }
-  }
-
-  /**
-   * Like {@link #logFailure}. Under a total timeout, the last other error becomes the cause. It is
-   * only suppressed if an attempt may have run since, because code may conclude from a cause such
-   * as a refused connection that nothing has happened.
-   */
-  private Result.Failure logTimeout(Throwable thrown, boolean mayHaveRun) {
-    Result.Failure timeout = logFailure(thrown);
-    Result.Failure previous = attempt.previousFailure;
-    if (previous == null || attempt.deadlineMs == EffectCall.NO_LIMIT) {
-      return timeout;
-    }
-    boolean timedOutBefore = previous.type().equals(timeout.type());
-    Result.Failure cause = timedOutBefore ? previous.origin().cause() : previous;
-    List<Result.Failure> suppressed = timedOutBefore ? previous.origin().suppressed() : List.of();
-    Result.Origin origin =
-        mayHaveRun && cause != null
-            ? new Result.Origin(timeout.origin().lines(), null, List.of(cause))
-            : new Result.Origin(timeout.origin().lines(), cause, suppressed);
-    return new Result.Failure(timeout.type(), timeout.message(), timeout.supertypes(), origin)
-        .keptIn(context.info().format());
-  }
-
-  Outcome toOutcome(Result result) {
-    ArgumentFingerprints fingerprints = attempt.number == 1 ? options.argumentFingerprints() : null;
-    AttemptExecution<T> execution = body;
-    Map<String, Long> counterValues =
-        execution == null
-                || !FormatFeature.RUN_COUNTERS.isIn(context.services().capabilities().format())
-            ? Map.of()
-            : execution.counts();
-    FailureHandling handling =
-        result instanceof Result.Failure failure
-                && FormatFeature.RETRY_DECISIONS.isIn(context.services().capabilities().format())
-            ? rules.applyRetryPolicy(attempt, failure, rules.canRebuild(failure))
-            : null;
-    RemoteBody<T> task = remote;
-    return new Outcome.EffectDone(
-        options.name(),
-        attempt.number,
-        result,
-        fingerprints == null ? ArgumentFingerprints.UNKNOWN : fingerprints.prints(),
-        recordedInputJson,
-        counterValues,
-        handling,
-        task == null
-                || !FormatFeature.EXECUTION_RECORDS.isIn(context.services().capabilities().format())
-            ? ""
-            : task.worker());
-  }
-
-  /**
-   * Encodes a value for the journal. If that fails, returns a failure stating that the effect has
-   * happened.
-   */
-  private Result encodeResult(String what, @Nullable T value) {
-    Result result = attempt.codec.encode(what, value);
-    String loss = context.has(RunFeature.UNRECORDED_STATE_BLOCKS) ? findLoss(value, result) : null;
-    if (loss != null) {
-      attempt.reportUnrecordedState(
-          RunWarning.CODE, what + " does not survive a JSON round trip: " + loss);
-    }
-    return result instanceof Result.Failure lost
-        ? RetryRules.markNonRetryable(lost, "; the effect was carried out, and is not run again")
-        : result;
-  }
-
-  /** Returns why a result is not the value that the body returned, except for a size limit. */
-  private @Nullable String findLoss(@Nullable T value, Result result) {
-    if (result instanceof Result.Failure failure
-        && !failure.type().equals(LimitExceededException.class.getName())) {
-      // The message may quote the value, and warnings are not encrypted.
-      return context.services().config().envelopes().areSecret()
-          ? "the run's history has the reason"
-          : failure.message();
-    }
-    return result instanceof Result.Value encoded
-        ? context.payloads().findLoss(options.type(), value, encoded.json())
+  private @Nullable Outcome onAdoptedWorkerLost(String reason) {
+    LOG.warn(
+        "{} of {} has lost its adopted execution: {}",
+        attempt.description(),
+        context.workflowId(),
+        reason);
+    // Verifying needs no permit, and the execution record's permit is still retained.
+    return options.delivery() == Delivery.AT_MOST_ONCE
+        ? outcomes.conclude(AttemptFacts.LOST)
         : null;
   }
 
-  /**
-   * Asks the verifier for the result of an attempt whose outcome was lost. The effect can run again
-   * only if the verifier rules the attempt out. It is not enough that the called service has no
-   * record of the attempt, because a request may still be in flight.
-   */
-  private Result verify() {
-    EffectVerifier<T> effectVerifier = options.verifier();
-    if (effectVerifier == null) {
-      return Result.UNKNOWN;
+  /** Waits for a queue permit, then runs the attempt. */
+  private Outcome runInQueue(QueueEntry entry) {
+    EffectPermits permits = context.services().permits();
+    RunHost host = branch.incarnation().host();
+    boolean claimsPosition =
+        host.hasRetainedQueuePositions() && !branch.journal().followsOwnOutcome(attempt.position);
+    // A run that is slow to replay must not be suspended again: it would miss every permit that
+    // wakes it.
+    boolean late = claimsPosition && host.ageMs() > EffectPermits.LATE_CLAIM_MS;
+    if (!claimsPosition && permits.isLikelyCached(entry)) {
+      // A permit request can overlap with this commit, but a cached permit would be held unused
+      // during it.
+      branch.journal().awaitOutputCommit();
+      if (branch.scope().pendingCancel() != null) {
+        return cancelBeforeStart();
+      }
     }
-    for (int verifyAttempt = 1; ; verifyAttempt++) {
-      AttemptExecution<Verified<T>> execution =
-          new AttemptExecution<>(
-              context,
-              options,
-              attempt,
-              AttemptExecution.Role.VERIFIER,
-              effectVerifier::verify,
-              options.timeoutMs(),
-              null);
-      execution.run(null);
-      Throwable thrown = execution.thrown();
-      Verified<T> verification = execution.value();
-      if (verification != null) {
-        return switch (verification) {
-          case Verified.Happened<T> happened ->
-              encodeResult(
-                  "what the verification of effect " + options.name() + " returned",
-                  happened.value());
-          case Verified.RuledOut<T> _ ->
-              new Result.Failure(
-                  RetryRules.RULED_OUT,
-                  "it was begun, did not happen, and cannot happen any more",
-                  List.of());
-          case Verified.Unknown<T> _ -> Result.UNKNOWN;
-        };
+    EffectPermits.PermitRequest request =
+        permits.request(
+            entry,
+            context.info(),
+            options.name(),
+            branch.path(),
+            attempt.position,
+            claimsPosition,
+            branch::wakeUp);
+    try {
+      branch.effects().setAwaitedPermit(request);
+      attempt.handleSignalsUntil(
+          () -> request.isGranted() || branch.scope().pendingCancel() != null, !late);
+      branch.effects().setAwaitedPermit(null);
+      return request.isGranted() || branch.scope().pendingCancel() == null
+          // Includes the time for which a previous owner may have waited.
+          ? runWhenThreadIsFree(request, context.services().clock().nowMs() - attempt.sinceMs)
+          : cancelBeforeStart();
+    } catch (Incarnation.ThreadDiscarded discarded) {
+      if (!isReleasedByBody(request)) {
+        request.detach();
       }
-      LOG.warn(
-          "effect {} of {} cannot be verified (attempt {})",
-          options.name(),
-          context.workflowId(),
-          verifyAttempt,
-          thrown == null ? null : context.services().redact(thrown));
-      if (verifyAttempt == MAX_VERIFY_ATTEMPTS) {
-        return Result.UNKNOWN;
+      throw discarded;
+    } finally {
+      if (!isReleasedByBody(request)) {
+        branch.effects().setAwaitedPermit(null);
+        request.release();
       }
-      branch.pause(VERIFY_RETRY_DELAY_MS);
     }
   }
 
   /**
-   * Keeps the exception, which released programs catch, unless the verifier finds a result or
-   * allows a retry.
+   * Runs the attempt, first waiting for a platform thread if it needs one. Timeouts exclude that
+   * wait.
    */
-  private Result verifyFailure(Result failure) {
-    Result verified = verify();
-    if (verified instanceof Result.Unknown) {
-      context.warn(
-          RunWarning.OUTCOME_UNKNOWN,
-          "step "
-              + options.name()
-              + " is at-most-once and received no reply, so it may have taken effect although it threw;"
-              + " check the outcome with its service. A verifier can determine such outcomes");
-      return failure;
+  private Outcome runWhenThreadIsFree(
+      EffectPermits.@Nullable PermitRequest request, long waitedMs) {
+    attempt.extendDeadline(waitedMs);
+    if (options.task() != null) {
+      return runWhenWorkerIsFree(options.task(), request);
     }
-    boolean isRuledOut =
-        verified instanceof Result.Failure other && other.type().equals(RetryRules.RULED_OUT);
-    boolean mayRetry =
-        (attempt.number < options.retry().maxAttempts() || options.thenWait())
-            && !rules.factsOf((Result.Failure) failure).isRejection();
-    return isRuledOut && !mayRetry ? failure : verified;
+    if (!options.platformThread()) {
+      return run(request);
+    }
+    long requestedMs = context.services().clock().nowMs();
+    try (EngineRuntime.PlatformPermit permit =
+        context.services().runtime().requestPlatformPermit(branch::wakeUp)) {
+      attempt.handleSignalsUntil(
+          () -> permit.isGranted() || branch.scope().pendingCancel() != null, false);
+      attempt.extendDeadline(waitedMs + context.services().clock().nowMs() - requestedMs);
+      return branch.scope().pendingCancel() == null ? run(request) : cancelBeforeStart();
+    }
+  }
+
+  /**
+   * Runs the attempt of a task, first waiting for a worker. Only the total timeout includes that
+   * wait.
+   */
+  private Outcome runWhenWorkerIsFree(
+      RemoteBody.Call call, EffectPermits.@Nullable PermitRequest request) {
+    if (options.delivery() == Delivery.AT_MOST_ONCE && branch.journal().hasIntent()) {
+      // An earlier owner has started the task, so its outcome can only be verified.
+      return cancelBeforeStart();
+    }
+    Result encoded =
+        context.encodeResult(
+            context.checkedPayloads(),
+            "the input of task " + options.name(),
+            call.type().inputType(),
+            call.input());
+    if (!(encoded instanceof Result.Value json)) {
+      return outcomes.toOutcome(
+          RetryRules.markNonRetryable((Result.Failure) encoded, "; the task was not run"));
+    }
+    // The queue has already ordered the attempts that hold its permits.
+    long waitingSinceMs = request == null ? attempt.sinceMs : context.services().clock().nowMs();
+    TaskTimeout timeout =
+        new TaskTimeout(context.services(), options.timeoutMs(), attempt.finalDeadlineMs());
+    ExecutionRecorder recorder =
+        new ExecutionRecorder(context, options.name(), attempt.position, request);
+    try (RemoteBody<T> remoteBody =
+        new RemoteBody<>(context, call.type(), json.json(), waitingSinceMs, timeout, recorder)) {
+      remote = remoteBody;
+      // An evicted run would lose its permit.
+      awaitWorker(remoteBody, attempt.finalDeadlineMs(), request == null);
+      if (branch.scope().pendingCancel() != null) {
+        return cancelBeforeStart();
+      }
+      return run(request);
+    }
+  }
+
+  private void awaitWorker(RemoteBody<T> remoteBody, long deadlineMs, boolean mayEvict) {
+    attempt.handleSignalsUntil(
+        () -> remoteBody.hasWorker() || branch.scope().pendingCancel() != null,
+        deadlineMs,
+        mayEvict);
+  }
+
+  /**
+   * Returns the outcome of an attempt that was cancelled while waiting. If its intent is recorded,
+   * it may have run on another node, so it is verified first; that needs no permit.
+   */
+  private Outcome cancelBeforeStart() {
+    if (!branch.journal().hasIntent()) {
+      return outcomes.conclude(AttemptFacts.CANCELLED_WHILE_WAITING);
+    }
+    branch.journal().awaitOutputCommit();
+    return outcomes.conclude(AttemptFacts.LOST);
+  }
+
+  /**
+   * Runs the attempt on this node.
+   *
+   * @param permitRequest the permit to release when the body returns; null if none is needed
+   */
+  private Outcome run(EffectPermits.@Nullable PermitRequest permitRequest) {
+    branch.journal().awaitOutputCommit();
+    if (branch.turn() != null && branch.scope().pendingCancel() != null) {
+      // A branch that took its turn in the meantime may have decided the join, which cancels this
+      // branch.
+      return cancelBeforeStart();
+    }
+    if (attempt.isPastFinalDeadline() && !branch.journal().hasIntent()) {
+      return outcomes.conclude(AttemptFacts.EXPIRED_WHILE_WAITING);
+    }
+    if (options.delivery() == Delivery.AT_MOST_ONCE
+        && !branch.effects().acquireExecutionRight(options.name())) {
+      return outcomes.conclude(AttemptFacts.LOST);
+    }
+    return outcomes.run(
+        Objects.requireNonNull(options.body() == null ? remote : options.body()), permitRequest);
+  }
+
+  private boolean isReleasedByBody(EffectPermits.PermitRequest request) {
+    AttemptExecution<T> body = outcomes.body();
+    return body != null && body.releases(request);
   }
 }

@@ -275,16 +275,16 @@ final class EffectAttempt<T extends @Nullable Object> {
 
   private Outcome execute() {
     ranHere = true;
-    AttemptRunner<T> runner = new AttemptRunner<>(context, options, this);
+    AttemptOutcomes<T> outcomes = new AttemptOutcomes<>(context, options, this);
     if (inheritsKey() && options.delivery() == Delivery.AT_MOST_ONCE) {
       // Older formats do not record the delivery, so the request to retry could not be refused.
-      return runner.toOutcome(Result.UNKNOWN);
+      return outcomes.toOutcome(Result.UNKNOWN);
     }
     // A body that has returned is never run again.
     Outcome outcome =
         previousFailure != null && previousFailure.isA(RetryRules.RETURNED)
-            ? runner.toOutcome(previousFailure)
-            : new AttemptAdmission<>(context, options, this, runner).run();
+            ? outcomes.toOutcome(previousFailure)
+            : new AttemptRunner<>(context, options, this, outcomes).run();
 
     if (inheritsKey()) {
       branch

@@ -126,9 +126,12 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
     if (failure.isA(RETURNED) && context.has(RunFeature.FINAL_RESULT_FAILURES)) {
       return false;
     }
-    FailureFacts facts = factsOf(failure);
-    return !facts.isRejection()
-        && (options.delivery() == Delivery.AT_LEAST_ONCE || facts.provesNotExecuted());
+    return !factsOf(failure).isRejection()
+        && (options.delivery() == Delivery.AT_LEAST_ONCE || provesNotExecuted(failure));
+  }
+
+  private boolean provesNotExecuted(Result.Failure failure) {
+    return factsOf(failure).provesNotExecuted();
   }
 
   /** Marks a failure so that no retry policy runs the effect again. */
