@@ -330,4 +330,45 @@ class TimeoutsDuringOutagesTest {
     assertThat(ledger).containsExactly("refund");
     assertThat(cluster.warningKinds()).isEmpty();
   }
+
+  @ParameterizedTest
+  @CsvSource({"50, nothing", "600, nothing", "600, failover", "50, handler"})
+  void aRunNeedsAttentionWhileItsCleanupIsOverdue(int backoffMinutes, String variant) {
+    Duration backoff = Duration.ofMinutes(backoffMinutes);
+    RetryPolicy retry = RetryPolicy.exponential(100, backoff).withMaxBackoff(backoff);
+    RacingCluster cluster =
+        start(
+            (context, _) -> {
+              Runnable cleanup = () -> { var _ = context.shielded(() -> service(context, "webhook").withRetry(retry).call()); };
+              if (variant.equals("handler")) {
+                context.onSignal("pay", String.class, _ -> { context.sleep(SECOND.multipliedBy(2)); cleanup.run(); });
+                context.sleep(SECOND);
+                return "settled";
+              }
+              try {
+                return undoAtTimeout(context, () -> "");
+              } finally {
+                cleanup.run();
+              }
+            });
+    if (variant.equals("handler")) {
+      cluster.signal("pay", "");
+    }
+    cluster.nodes.advance(59 * MINUTE_MS);
+    assertThat(cluster.warningKinds()).isEmpty();
+    cluster.nodes.advance(5 * MINUTE_MS);
+    assertThat(cluster.warningKinds()).containsExactly("cleanup-overdue");
+    if (variant.equals("failover")) {
+      cluster.nodes.elect(cluster.nodes.leader() % 3 + 1);
+    }
+    cluster.nodes.advance(60 * MINUTE_MS);
+    assertThat(cluster.warnings("w")).extracting(RunWarning::count).containsExactly(1L);
+    assertThat(cluster.nodes.engine(1).status().asleepRuns()).isEqualTo(1);
+
+    serviceIsUp = true;
+    cluster.nodes.advance(2 * backoff.toMillis());
+    assertThat(cluster.finish().summary().status().ended()).isTrue();
+    assertThat(ledger).containsExactly("webhook");
+    assertThat(cluster.warningKinds()).isEmpty();
+  }
 }

@@ -1,0 +1,136 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Open runs of format 6 continue, whichever release has checked their values. Here, code throws the
+ * refusals of 0.6.0; {@code UnhappyPathsIT} records them with that release.
+ */
+class EarlierValueChecksTest {
+  static final class Address {
+    private @Nullable String country;
+
+    public String getCountry() {
+      return country == null ? "DE" : country;
+    }
+
+    public void setCountry(String country) {
+      this.country = country;
+    }
+  }
+
+  static final class Declined extends Exception {
+    private static final long serialVersionUID = 1L;
+
+    public Declined(String message) {
+      super(message, null, false, false);
+    }
+  }
+
+  record Attempt(Declined error) {}
+
+  private final List<String> ledger = new ArrayList<>();
+
+  private static void assignAddress(WorkflowContext context) {
+    context.replicated("value", Address.class, new Address()).set(new Address());
+  }
+
+  private static void refuse(WorkflowContext context) {
+    throw new PayloadException(
+        "variable value of " + context.workflowId() + " does not survive a JSON round trip: a java.util.SortedSet loses its comparator in JSON; use a final field without a setter, copy it into a sorted collection in the setter or constructor, or use a List");
+  }
+
+  private WorkflowType<String, String> catching(Consumer<WorkflowContext> assignment, boolean storesMessage, String step) {
+    return Rules.EDITION_2.type(
+        (context, _) -> {
+          String outcome = "accepted";
+          String message = "";
+          try {
+            assignment.accept(context);
+          } catch (PayloadException refused) {
+            outcome = "refused";
+            message = storesMessage ? String.valueOf(refused.getMessage()) : "";
+          }
+          var _ = context.now();
+          RacingCluster.call(context, ledger, step);
+          context.replicated("message", String.class, "").set(message);
+          context.receive("go", String.class);
+          return outcome;
+        });
+  }
+
+  private RacingCluster upgraded(int format, boolean wasRefused, String nextStep) {
+    RacingCluster cluster =
+        new RacingCluster(format, catching(wasRefused ? EarlierValueChecksTest::refuse : EarlierValueChecksTest::assignAddress, false, "charge")).start();
+    cluster.deployed.deploy(catching(EarlierValueChecksTest::assignAddress, false, nextStep));
+    return cluster;
+  }
+
+  private void assertFinishes(RacingCluster cluster, String result) {
+    cluster.signal("go", "");
+    cluster.assertResult(result);
+    assertThat(cluster.run().divergences()).isEmpty();
+    assertThat(ledger).containsExactly("charge");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"refused", "accepted"})
+  void anAssignmentKeepsItsOutcome(String outcome) {
+    assertFinishes(upgraded(Format.SIXTH, outcome.equals("refused"), "charge"), outcome);
+  }
+
+  @Test
+  void aRefusalKeepsTheWordsThatALaterStepHasStored() {
+    RacingCluster cluster = new RacingCluster(Format.SIXTH, catching(EarlierValueChecksTest::refuse, true, "charge")).start();
+    SortedSet<String> reversed = new TreeSet<>(List.of("a", "b")).reversed();
+    cluster.deployed.deploy(
+        catching(context -> context.replicated("value", SortedSet.class, reversed).set(reversed), true, "charge"));
+
+    assertFinishes(cluster, "refused");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRealDivergenceIsReportedWhereTheCodeHasChanged(boolean wasRefused) {
+    assertThat(upgraded(Format.SIXTH, wasRefused, "renamed").run().problem()).contains("charge", "renamed");
+  }
+
+  @Test
+  void aLaterFormatNeverUsesTheEarlierChecks() {
+    assertThat(upgraded(Format.SEVENTH, true, "charge").run().problem()).contains("diverged");
+  }
+
+  @Test
+  void aRestartDoesNotMistakeTheNewEncodingOfExceptionsForNondeterminism() {
+    var type =
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              Attempt attempt = new Attempt(new Declined("no funds"));
+              context.replicated("last", Attempt.class, attempt).set(attempt);
+              RacingCluster.call(context, ledger, "charge");
+              return context.receive("go", String.class);
+            });
+    RacingCluster cluster = new RacingCluster(Format.SIXTH, type).start();
+    cluster.cancel();
+    cluster.deployed.deploy(type);
+    cluster.deployed.execute(new Request.Restart("w", 2, 0, "restart"));
+
+    assertFinishes(cluster, "");
+  }
+}
