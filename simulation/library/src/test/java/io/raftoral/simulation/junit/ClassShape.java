@@ -1,5 +1,15 @@
 package io.raftoral.simulation.junit;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
+import javax.tools.ToolProvider;
+import java.util.stream.Stream;
+import java.util.List;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.net.URISyntaxException;
+import java.io.IOException;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import java.util.Random;
 
 /** A generated value class with one field under test, named {@code data}. */
@@ -93,6 +103,36 @@ record ClassShape(
       this.source = source;
     }
   }
+
+  /** Compiles random shapes into the classes {@code Shape0}, {@code Shape1} and so on. */
+  static List<ClassShape> compileRandom(Path directory) throws IOException, URISyntaxException {
+    Random random = new Random(Long.getLong("shapes.seed", 1));
+    List<ClassShape> shapes =
+        Stream.generate(() -> random(random))
+            .distinct()
+            .limit(Integer.getInteger("shapes.count", 80))
+            .toList();
+    StringBuilder source = new StringBuilder(PREAMBLE);
+    for (int i = 0; i < shapes.size(); i++) {
+      source.append(shapes.get(i).source("Shape" + i));
+    }
+    Path file = Files.writeString(directory.resolve("Shapes.java"), source);
+    Path annotations =
+        Path.of(JsonIgnore.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+    assertThat(
+            ToolProvider.getSystemJavaCompiler()
+                .run(
+                    null,
+                    null,
+                    null,
+                    "-parameters",
+                    "-proc:none",
+                    "-cp",
+                    annotations.toString(),
+                    file.toString()))
+        .isZero();
+return shapes;
+}
 
   static ClassShape random(Random random) {
     return new ClassShape(

@@ -56,31 +56,7 @@ class ClassShapesTest {
 
   @BeforeAll
   static void compile(@TempDir Path directory) throws Exception {
-    Random random = new Random(Long.getLong("shapes.seed", 1));
-    List<ClassShape> shapes =
-        Stream.generate(() -> ClassShape.random(random))
-            .distinct()
-            .limit(Integer.getInteger("shapes.count", 80))
-            .toList();
-    StringBuilder source = new StringBuilder(ClassShape.PREAMBLE);
-    for (int i = 0; i < shapes.size(); i++) {
-      source.append(shapes.get(i).source("Shape" + i));
-    }
-    Path file = Files.writeString(directory.resolve("Shapes.java"), source);
-    Path annotations =
-        Path.of(JsonIgnore.class.getProtectionDomain().getCodeSource().getLocation().toURI());
-    assertThat(
-            ToolProvider.getSystemJavaCompiler()
-                .run(
-                    null,
-                    null,
-                    null,
-                    "-parameters",
-                    "-proc:none",
-                    "-cp",
-                    annotations.toString(),
-                    file.toString()))
-        .isZero();
+    List<ClassShape> shapes = ClassShape.compileRandom(directory);
     loader =
         new URLClassLoader(
             new URL[] {directory.toUri().toURL()}, ClassShapesTest.class.getClassLoader());

@@ -38,4 +38,14 @@ public final class Failures {
         || failure instanceof SideEffectFailedException
         || (failure instanceof Declined && !origin(failure).endsWith("throw"));
   }
+
+  /** Describes an exception's class, message, causes and suppressed exceptions. */
+  public static String describe(Throwable failure) {
+    StringBuilder text = new StringBuilder(failure.getClass().getName() + ": " + failure.getMessage());
+    for (Throwable each : failure.getSuppressed()) {
+      text.append(" [suppressed ").append(describe(each)).append(']');
+    }
+    Throwable cause = failure.getCause();
+    return cause == null ? text.toString() : text + "; caused by " + describe(cause);
+  }
 }

@@ -2,6 +2,8 @@ package io.raftoral.simulation.laws;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.simulation.junit.ReleasedJars;
+import java.util.stream.IntStream;
 import io.raftoral.simulation.laws.Execution.Event;
 import io.raftoral.workflow.ReplayReport;
 import io.raftoral.workflow.Replayer;
@@ -27,10 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs generated programs of both editions on the previous release's jars, in another JVM. This
  * build must replay every journal, and have the same outcome. An outcome that violates a law is
- * compared too, because a correct program may rely on it.
+ * compared too, because a correct program may rely on it. The programs store every exception that they catch, so replay must also reproduce its class, message and causes.
  */
 class PreviousReleaseIT {
-  private static final String RELEASE = "0.6.0";
+  private static final ReleasedJars RELEASE = new ReleasedJars("0.7.0");
 
   /** The number of simulator seeds in which to find the outcome of a program that has races. */
   private static final int SCHEDULES = 40;
@@ -64,7 +66,7 @@ class PreviousReleaseIT {
   @Timeout(value = 2, unit = TimeUnit.HOURS)
   void programsKeepTheirOutcomesAndReplayTheirJournals(@TempDir Path directory) throws Exception {
     String seeds = System.getProperty("laws.seeds", "1..25");
-    runOnRelease(Recorder.class, seeds, directory);
+    RELEASE.run(Recorder.class, seeds, directory);
     List<Builds> programs = compile(seeds, directory);
     List<String> differences = new ArrayList<>();
     int compared = 0;
@@ -93,11 +95,7 @@ class PreviousReleaseIT {
           if (LongStream.rangeClosed(1, races ? SCHEDULES : 1).anyMatch(agrees)) {
             continue;
           }
-          Execution execution = each.run(clusters.apply(1));
-          if (builds.edition() == 1 && hasCaughtChildWait(execution, expected)) {
-            continue;
-          }
-          String actual = outcome(execution);
+String actual = outcome(each.run(clusters.apply(1)));
           // A race may have fewer outcomes than it had, or so many that the expected one is rare.
           if (!races
               || (!releasedOutcomes(builds, each, directory).contains(actual)
@@ -107,21 +105,10 @@ class PreviousReleaseIT {
         }
       }
     }
-    System.out.println(compared + " outcomes compared with " + RELEASE);
+    System.out.println(compared + " outcomes compared with " + RELEASE.version());
     differences.forEach(System.out::println);
     assertThat(differences).isEmpty();
     assertThat(compared).isGreaterThan(programs.size());
-  }
-
-  /**
-   * Whether the code has caught a handler's failed step at a wait for a child, in a run that 0.6.0
-   * failed. Decision 0095 restores this behaviour of 0.5.0.
-   */
-  private static boolean hasCaughtChildWait(Execution execution, String releasedOutcome) {
-    return releasedOutcome.contains(Execution.MAIN + " FAILED ")
-        && execution.runs.stream()
-            .flatMap(run -> run.notes("threw").stream())
-            .anyMatch(note -> note.isOfChild() && note.detail().startsWith("message"));
   }
 
   /** Runs on the previous release. */
@@ -129,8 +116,6 @@ class PreviousReleaseIT {
     private Recorder() {}
 
     public static void main(String[] args) throws IOException {
-      assertThat(WorkflowType.class.getProtectionDomain().getCodeSource().getLocation().getPath())
-          .endsWith(RELEASE + ".jar");
       Path directory = Path.of(args[1]);
       List<Builds> programs = compile(args[0], directory);
       for (int i = 0; i < programs.size(); i++) {
@@ -163,7 +148,7 @@ class PreviousReleaseIT {
       Path directory = Path.of(args[1]);
       LongFunction<Execution> clusters =
           Explorer.register(
-              Builds.compile(
+              build(
                       List.of(Program.parse(words[2])), Integer.parseInt(words[1]), directory)
                   .getFirst());
       Files.write(
@@ -177,26 +162,11 @@ class PreviousReleaseIT {
   private static List<String> releasedOutcomes(Builds builds, Case chosen, Path parent)
       throws IOException, InterruptedException {
     Path directory = Files.createTempDirectory(parent, "schedules");
-    runOnRelease(
+    RELEASE.run(
         ScheduleRecorder.class,
         Case.ALL.indexOf(chosen) + " " + builds.edition() + " " + builds.program(),
         directory);
     return Files.readAllLines(directory.resolve("outcomes.txt"));
-  }
-
-  private static void runOnRelease(Class<?> main, String argument, Path directory)
-      throws IOException, InterruptedException {
-    execute(
-        directory,
-        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-        "--add-opens=java.base/java.lang=ALL-UNNAMED",
-        "-Djdk.trackAllThreads=false",
-        "-XX:TieredStopAtLevel=1",
-        "-cp",
-        jars(directory) + "/*" + File.pathSeparator + System.getProperty("java.class.path"),
-        main.getName(),
-        argument,
-        directory.toString());
   }
 
   private static List<Builds> compile(String seeds, Path directory) {
@@ -214,9 +184,9 @@ class PreviousReleaseIT {
                         each.main(),
                         each.handler()))
             .toList();
-    List<Builds> builds = new ArrayList<>(Builds.compile(programs, 1, directory));
+    List<Builds> builds = new ArrayList<>(build(programs, 1, directory));
     builds.addAll(
-        Builds.compile(
+        build(
             programs.stream().filter(each -> !each.has(Construct::isMistake)).toList(),
             2,
             directory));
@@ -227,25 +197,18 @@ class PreviousReleaseIT {
     return execution.outcome().replaceAll("-[0-9a-f-]{36}", "-UUID") + " " + execution.refused;
   }
 
-  private static Path jars(Path directory) throws IOException, InterruptedException {
-    Path root = Path.of("../..").toAbsolutePath();
-    String provided = System.getProperty("raftoral.releases", System.getenv("RAFTORAL_RELEASES"));
-    if (provided != null && Files.isDirectory(Path.of(provided, RELEASE))) {
-      return Path.of(provided, RELEASE);
-    }
-    execute(directory, "bash", root.resolve(".ci/build-release").toString(), RELEASE);
-    return root.resolve("target/releases").resolve(RELEASE);
+  /** No case deploys, so one class serves as both builds. */
+  private static List<Builds> build(List<Program> programs, int edition, Path directory) {
+    List<Class<?>> classes = Builds.compile(programs.stream().map(each -> storingFailures(ProgramSource.render(each, edition, null))).toList(), directory);
+    return IntStream.range(0, programs.size()).mapToObj(i -> new Builds(programs.get(i), edition, classes.get(i), classes.get(i))).toList();
   }
 
-  private static void execute(Path directory, String... command)
-      throws IOException, InterruptedException {
-    Path log = directory.resolve("process.log");
-    Process process =
-        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-    try {
-      assertThat(process.waitFor()).as("%s", Files.readString(log)).isZero();
-    } finally {
-      process.destroyForcibly();
-    }
+  private static String storingFailures(String source) {
+    String declaration = "public class Generated {";
+    String onFailure = "(String tag, Exception e) {";
+    assertThat(source).contains(declaration, onFailure);
+    return source
+        .replace(declaration, declaration + " @Replicated private String failure = \"\";")
+        .replace(onFailure, onFailure + " failure = Failures.describe(e);");
   }
 }
