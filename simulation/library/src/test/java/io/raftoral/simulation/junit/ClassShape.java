@@ -2,15 +2,15 @@ package io.raftoral.simulation.junit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import javax.tools.ToolProvider;
-import java.util.stream.Stream;
-import java.util.List;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.net.URISyntaxException;
-import java.io.IOException;
 import com.fasterxml.jackson.annotation.JsonIgnore;
+import java.io.IOException;
+import java.net.URISyntaxException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 
 /** A generated value class with one field under test, named {@code data}. */
 record ClassShape(
@@ -131,8 +131,8 @@ record ClassShape(
                     annotations.toString(),
                     file.toString()))
         .isZero();
-return shapes;
-}
+    return shapes;
+  }
 
   static ClassShape random(Random random) {
     return new ClassShape(

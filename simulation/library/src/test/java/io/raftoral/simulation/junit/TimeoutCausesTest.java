@@ -26,7 +26,10 @@ class TimeoutCausesTest {
     }
 
     /** Each attempt is refused (R) or hangs (H). */
-    @SideEffect(timeout = "40s", totalTimeout = "60s", retry = @Retry(attempts = 9, backoff = "5s", maxBackoff = "5s"))
+    @SideEffect(
+        timeout = "40s",
+        totalTimeout = "60s",
+        retry = @Retry(attempts = 9, backoff = "5s", maxBackoff = "5s"))
     String charge(String attempts) throws ConnectException, TimeoutException {
       if (attempts.charAt(Workflow.attempt() - 1) == 'R') {
         throw new ConnectException("attempt " + Workflow.attempt());
@@ -44,7 +47,8 @@ class TimeoutCausesTest {
     "RH, 47, null [java.net.ConnectException: attempt 1]",
     "R, 2, java.net.ConnectException: attempt 1 []"
   })
-  void anErrorBeforeAnInterruptedAttemptIsOnlySuppressed(String attempts, int outageAtSecond, String causeAndSuppressed) {
+  void anErrorBeforeAnInterruptedAttemptIsOnlySuppressed(
+      String attempts, int outageAtSecond, String causeAndSuppressed) {
     try (VirtualCluster cluster = VirtualCluster.of(1).register(Payment.class).open()) {
       var run = cluster.start(Payment::run, "w", attempts);
       if (outageAtSecond > 0) {

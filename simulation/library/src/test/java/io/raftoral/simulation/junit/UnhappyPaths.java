@@ -43,13 +43,35 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
 
   /** The ways in which code hands a value to the engine. */
   private enum Use {
-    ASSIGN, ASSIGN_IN_HANDLER, UPDATE_RESULT, CHILD_INPUT, SIGNAL, CONTINUE, COMPUTE, EFFECT_RESULT, BRANCH_RESULT
+    ASSIGN,
+    ASSIGN_IN_HANDLER,
+    UPDATE_RESULT,
+    CHILD_INPUT,
+    SIGNAL,
+    CONTINUE,
+    COMPUTE,
+    EFFECT_RESULT,
+    BRANCH_RESULT
   }
 
   /** The refusals and failures that do not depend on a value. */
   private enum Mishap {
-    EMPTY_NAME, BROKEN_NAME, EMPTY_ID, ID_IN_USE, ID_REUSED, UNKNOWN_TARGET, CANCEL_UNKNOWN, CHILD_FAILS, CHILD_CANCELLED,
-    RETRIES_END, NO_WORKER, OUTCOME_UNKNOWN, ALL_BRANCHES_FAIL, COMPENSATION_FAILS, COMPUTE_FAILS, CONTINUE_IN_BRANCH
+    EMPTY_NAME,
+    BROKEN_NAME,
+    EMPTY_ID,
+    ID_IN_USE,
+    ID_REUSED,
+    UNKNOWN_TARGET,
+    CANCEL_UNKNOWN,
+    CHILD_FAILS,
+    CHILD_CANCELLED,
+    RETRIES_END,
+    NO_WORKER,
+    OUTCOME_UNKNOWN,
+    ALL_BRANCHES_FAIL,
+    COMPENSATION_FAILS,
+    COMPUTE_FAILS,
+    CONTINUE_IN_BRANCH
   }
 
   /** Receives its side effects' exceptions as rebuilt instances. */
@@ -109,10 +131,10 @@ record UnhappyPaths(Map<String, Sample> samples) implements WorkflowCode<Object,
     List<String> ids = new ArrayList<>();
     for (String type : List.of("edition1", "edition2")) {
       for (Use use : Use.values()) {
-// Edition 2 blocks on an effect's unusable result, which code cannot catch.
-if (use != Use.EFFECT_RESULT || type.equals("edition1")) {
-samples.keySet().forEach(name -> ids.add(type + " " + use + " " + name));
-}
+        // Edition 2 blocks on an effect's unusable result, which code cannot catch.
+        if (use != Use.EFFECT_RESULT || type.equals("edition1")) {
+          samples.keySet().forEach(name -> ids.add(type + " " + use + " " + name));
+        }
       }
       for (Mishap mishap : Mishap.values()) {
         ids.add(type + " MISHAP " + mishap);
@@ -152,12 +174,17 @@ samples.keySet().forEach(name -> ids.add(type + " " + use + " " + name));
       case ASSIGN -> context.replicated("value", type, value).set(value);
       case ASSIGN_IN_HANDLER -> {
         var variable = context.replicated("value", type, value);
-        context.onUpdate("update", String.class, String.class, text -> {
-          variable.set(value);
-          return text;
-        });
+        context.onUpdate(
+            "update",
+            String.class,
+            String.class,
+            text -> {
+              variable.set(value);
+              return text;
+            });
       }
-      case UPDATE_RESULT -> context.onUpdate("update", TypeRef.<String>of(String.class), type, _ -> {}, _ -> value);
+      case UPDATE_RESULT ->
+          context.onUpdate("update", TypeRef.<String>of(String.class), type, _ -> {}, _ -> value);
       case CHILD_INPUT -> context.startChild(sink(type), "child of " + context.workflowId(), value);
       case SIGNAL -> context.signal(SINK, "value", type, value);
       case CONTINUE -> context.continueAsNew(value);
@@ -186,16 +213,37 @@ samples.keySet().forEach(name -> ids.add(type + " " + use + " " + name));
         context.cancel(child, "stop");
         started.result();
       }
-      case RETRIES_END -> failing.withRetry(RetryPolicy.exponential(9, Duration.ofSeconds(1))).withTotalTimeout(timeout).call();
-      case NO_WORKER -> context.task(TaskType.of("task", String.class, String.class), "").withTotalTimeout(timeout).call();
-      case OUTCOME_UNKNOWN -> context.sideEffect("once", String.class, _ -> { throw new TimeoutException(); }).withDelivery(Delivery.AT_MOST_ONCE).call();
-      case ALL_BRANCHES_FAIL -> context.any(List.<Callable<String>>of(UnhappyPaths::fail, UnhappyPaths::fail));
-      case COMPENSATION_FAILS -> context.saga(saga -> {
-        saga.compensateWith(failing::call);
-        return fail();
-      });
+      case RETRIES_END ->
+          failing
+              .withRetry(RetryPolicy.exponential(9, Duration.ofSeconds(1)))
+              .withTotalTimeout(timeout)
+              .call();
+      case NO_WORKER ->
+          context
+              .task(TaskType.of("task", String.class, String.class), "")
+              .withTotalTimeout(timeout)
+              .call();
+      case OUTCOME_UNKNOWN ->
+          context
+              .sideEffect(
+                  "once",
+                  String.class,
+                  _ -> {
+                    throw new TimeoutException();
+                  })
+              .withDelivery(Delivery.AT_MOST_ONCE)
+              .call();
+      case ALL_BRANCHES_FAIL ->
+          context.any(List.<Callable<String>>of(UnhappyPaths::fail, UnhappyPaths::fail));
+      case COMPENSATION_FAILS ->
+          context.saga(
+              saga -> {
+                saga.compensateWith(failing::call);
+                return fail();
+              });
       case COMPUTE_FAILS -> context.compute("value", String.class, UnhappyPaths::fail);
-      case CONTINUE_IN_BRANCH -> context.all(List.<Callable<String>>of(() -> context.continueAsNew("")));
+      case CONTINUE_IN_BRANCH ->
+          context.all(List.<Callable<String>>of(() -> context.continueAsNew("")));
     }
   }
 
@@ -204,7 +252,8 @@ samples.keySet().forEach(name -> ids.add(type + " " + use + " " + name));
   }
 
   private static WorkflowType<Object, String> sink(TypeRef<Object> inputType) {
-    return WorkflowType.of(SINK, 1, inputType, TypeRef.<String>of(String.class), new Sink()).withEdition(2);
+    return WorkflowType.of(SINK, 1, inputType, TypeRef.<String>of(String.class), new Sink())
+        .withEdition(2);
   }
 
   private record Sink() implements WorkflowCode<Object, String> {

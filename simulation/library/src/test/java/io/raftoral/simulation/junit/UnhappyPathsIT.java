@@ -20,8 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Records the journals of {@link UnhappyPaths} with a release's jars, and replays them with this
- * build. A failure means that a change needs a {@code RunFeature}. {@code -Dshapes.count} and {@code
- * -Dshapes.seed} explore more values.
+ * build. A failure means that a change needs a {@code RunFeature}. {@code -Dshapes.count} and
+ * {@code -Dshapes.seed} explore more values.
  */
 class UnhappyPathsIT {
   private static final String BACKUP = "runs.backup";
@@ -31,7 +31,8 @@ class UnhappyPathsIT {
   @ParameterizedTest
   @CsvSource({"0.6.0, 6", "0.7.0, 6", "0.7.0, 7"})
   @Timeout(value = 1, unit = TimeUnit.HOURS)
-  void caughtFailuresReplayAsTheyRan(String release, String format, @TempDir Path directory) throws Exception {
+  void caughtFailuresReplayAsTheyRan(String release, String format, @TempDir Path directory)
+      throws Exception {
     var _ = ClassShape.compileRandom(directory);
     new ReleasedJars(release).run(Recorder.class, format, directory);
 
@@ -50,8 +51,7 @@ class UnhappyPathsIT {
 
   private static List<String> replay(Path directory) throws Exception {
     UnhappyPaths paths = new UnhappyPaths(UnhappyValues.load(directory));
-    Replayer replayer =
-        Replayer.ofBackup(directory.resolve(BACKUP));
+    Replayer replayer = Replayer.ofBackup(directory.resolve(BACKUP));
     paths.types().forEach(replayer::register);
     ReplayReport report = replayer.replay();
     System.out.println(report.replayedRuns() + " runs replayed");
@@ -73,19 +73,23 @@ class UnhappyPathsIT {
       if (format < newestFormat()) {
         ClusterStepper.configure(builder, config -> config.withFormat(format));
       }
-try (VirtualCluster cluster = builder.open()) {
-      var _ = cluster.client().start(UnhappyPaths.SINK, UnhappyPaths.SINK, "\"\"", StartOptions.DEFAULT);
-      for (String id : paths.ids()) {
-        var _ = cluster.client().start(id.split(" ", 2)[0], id, "\"\"", StartOptions.DEFAULT);
-        if (UnhappyPaths.needsUpdate(id)) {
-          update(cluster, id);
+      try (VirtualCluster cluster = builder.open()) {
+        var _ =
+            cluster
+                .client()
+                .start(UnhappyPaths.SINK, UnhappyPaths.SINK, "\"\"", StartOptions.DEFAULT);
+        for (String id : paths.ids()) {
+          var _ = cluster.client().start(id.split(" ", 2)[0], id, "\"\"", StartOptions.DEFAULT);
+          if (UnhappyPaths.needsUpdate(id)) {
+            update(cluster, id);
+          }
         }
+        cluster.advance(Duration.ofMinutes(1));
+        assertThat(cluster.engine(1).views().format()).isEqualTo(format);
+        assertThat(paths.ids().stream().map(cluster::describe))
+            .noneMatch(run -> run.summary().status().ended());
+        new ClusterStepper(cluster).backUp(directory.resolve(BACKUP));
       }
-      cluster.advance(Duration.ofMinutes(1));
-      assertThat(cluster.engine(1).views().format()).isEqualTo(format);
-assertThat(paths.ids().stream().map(cluster::describe)).noneMatch(run -> run.summary().status().ended());
-new ClusterStepper(cluster).backUp(directory.resolve(BACKUP));
-}
     }
 
     /** Uses reflection, because javac would inline this build's constant. */

@@ -41,7 +41,8 @@ public final class Failures {
 
   /** Describes an exception's class, message, causes and suppressed exceptions. */
   public static String describe(Throwable failure) {
-    StringBuilder text = new StringBuilder(failure.getClass().getName() + ": " + failure.getMessage());
+    StringBuilder text =
+        new StringBuilder(failure.getClass().getName() + ": " + failure.getMessage());
     for (Throwable each : failure.getSuppressed()) {
       text.append(" [suppressed ").append(describe(each)).append(']');
     }

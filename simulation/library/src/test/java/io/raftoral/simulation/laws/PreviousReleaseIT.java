@@ -3,12 +3,10 @@ package io.raftoral.simulation.laws;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.simulation.junit.ReleasedJars;
-import java.util.stream.IntStream;
 import io.raftoral.simulation.laws.Execution.Event;
 import io.raftoral.workflow.ReplayReport;
 import io.raftoral.workflow.Replayer;
 import io.raftoral.workflow.WorkflowType;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -29,7 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Runs generated programs of both editions on the previous release's jars, in another JVM. This
  * build must replay every journal, and have the same outcome. An outcome that violates a law is
- * compared too, because a correct program may rely on it. The programs store every exception that they catch, so replay must also reproduce its class, message and causes.
+ * compared too, because a correct program may rely on it. The programs store every exception that
+ * they catch, so replay must also reproduce its class, message and causes.
  */
 class PreviousReleaseIT {
   private static final ReleasedJars RELEASE = new ReleasedJars("0.7.0");
@@ -95,7 +95,7 @@ class PreviousReleaseIT {
           if (LongStream.rangeClosed(1, races ? SCHEDULES : 1).anyMatch(agrees)) {
             continue;
           }
-String actual = outcome(each.run(clusters.apply(1)));
+          String actual = outcome(each.run(clusters.apply(1)));
           // A race may have fewer outcomes than it had, or so many that the expected one is rare.
           if (!races
               || (!releasedOutcomes(builds, each, directory).contains(actual)
@@ -148,8 +148,7 @@ String actual = outcome(each.run(clusters.apply(1)));
       Path directory = Path.of(args[1]);
       LongFunction<Execution> clusters =
           Explorer.register(
-              build(
-                      List.of(Program.parse(words[2])), Integer.parseInt(words[1]), directory)
+              build(List.of(Program.parse(words[2])), Integer.parseInt(words[1]), directory)
                   .getFirst());
       Files.write(
           directory.resolve("outcomes.txt"),
@@ -199,8 +198,15 @@ String actual = outcome(each.run(clusters.apply(1)));
 
   /** No case deploys, so one class serves as both builds. */
   private static List<Builds> build(List<Program> programs, int edition, Path directory) {
-    List<Class<?>> classes = Builds.compile(programs.stream().map(each -> storingFailures(ProgramSource.render(each, edition, null))).toList(), directory);
-    return IntStream.range(0, programs.size()).mapToObj(i -> new Builds(programs.get(i), edition, classes.get(i), classes.get(i))).toList();
+    List<Class<?>> classes =
+        Builds.compile(
+            programs.stream()
+                .map(each -> storingFailures(ProgramSource.render(each, edition, null)))
+                .toList(),
+            directory);
+    return IntStream.range(0, programs.size())
+        .mapToObj(i -> new Builds(programs.get(i), edition, classes.get(i), classes.get(i)))
+        .toList();
   }
 
   private static String storingFailures(String source) {

@@ -53,10 +53,13 @@ class EarlierValueChecksTest {
 
   private static void refuse(WorkflowContext context) {
     throw new PayloadException(
-        "variable value of " + context.workflowId() + " does not survive a JSON round trip: a java.util.SortedSet loses its comparator in JSON; use a final field without a setter, copy it into a sorted collection in the setter or constructor, or use a List");
+        "variable value of "
+            + context.workflowId()
+            + " does not survive a JSON round trip: a java.util.SortedSet loses its comparator in JSON; use a final field without a setter, copy it into a sorted collection in the setter or constructor, or use a List");
   }
 
-  private WorkflowType<String, String> catching(Consumer<WorkflowContext> assignment, boolean storesMessage, String step) {
+  private WorkflowType<String, String> catching(
+      Consumer<WorkflowContext> assignment, boolean storesMessage, String step) {
     return Rules.EDITION_2.type(
         (context, _) -> {
           String outcome = "accepted";
@@ -77,7 +80,15 @@ class EarlierValueChecksTest {
 
   private RacingCluster upgraded(int format, boolean wasRefused, String nextStep) {
     RacingCluster cluster =
-        new RacingCluster(format, catching(wasRefused ? EarlierValueChecksTest::refuse : EarlierValueChecksTest::assignAddress, false, "charge")).start();
+        new RacingCluster(
+                format,
+                catching(
+                    wasRefused
+                        ? EarlierValueChecksTest::refuse
+                        : EarlierValueChecksTest::assignAddress,
+                    false,
+                    "charge"))
+            .start();
     cluster.deployed.deploy(catching(EarlierValueChecksTest::assignAddress, false, nextStep));
     return cluster;
   }
@@ -97,10 +108,15 @@ class EarlierValueChecksTest {
 
   @Test
   void aRefusalKeepsTheWordsThatALaterStepHasStored() {
-    RacingCluster cluster = new RacingCluster(Format.SIXTH, catching(EarlierValueChecksTest::refuse, true, "charge")).start();
+    RacingCluster cluster =
+        new RacingCluster(Format.SIXTH, catching(EarlierValueChecksTest::refuse, true, "charge"))
+            .start();
     SortedSet<String> reversed = new TreeSet<>(List.of("a", "b")).reversed();
     cluster.deployed.deploy(
-        catching(context -> context.replicated("value", SortedSet.class, reversed).set(reversed), true, "charge"));
+        catching(
+            context -> context.replicated("value", SortedSet.class, reversed).set(reversed),
+            true,
+            "charge"));
 
     assertFinishes(cluster, "refused");
   }
@@ -108,7 +124,8 @@ class EarlierValueChecksTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void aRealDivergenceIsReportedWhereTheCodeHasChanged(boolean wasRefused) {
-    assertThat(upgraded(Format.SIXTH, wasRefused, "renamed").run().problem()).contains("charge", "renamed");
+    assertThat(upgraded(Format.SIXTH, wasRefused, "renamed").run().problem())
+        .contains("charge", "renamed");
   }
 
   @Test

@@ -339,9 +339,19 @@ class TimeoutsDuringOutagesTest {
     RacingCluster cluster =
         start(
             (context, _) -> {
-              Runnable cleanup = () -> { var _ = context.shielded(() -> service(context, "webhook").withRetry(retry).call()); };
+              Runnable cleanup =
+                  () -> {
+                    var _ =
+                        context.shielded(() -> service(context, "webhook").withRetry(retry).call());
+                  };
               if (variant.equals("handler")) {
-                context.onSignal("pay", String.class, _ -> { context.sleep(SECOND.multipliedBy(2)); cleanup.run(); });
+                context.onSignal(
+                    "pay",
+                    String.class,
+                    _ -> {
+                      context.sleep(SECOND.multipliedBy(2));
+                      cleanup.run();
+                    });
                 context.sleep(SECOND);
                 return "settled";
               }
