@@ -104,6 +104,9 @@ final class FailedSteps {
     long lastEffect;
     boolean hasMessages;
 
+/** Whether the next time that the branch reads decides if {@link #retrying} has time left. */
+boolean checksDeadline;
+
     /** The positions of the last two times, UUIDs or computed values. */
     long generated;
 
@@ -115,7 +118,13 @@ final class FailedSteps {
       }
     }
 
-    void endCall(long position) {
+    void onTimeRead(long position, long timeMs) {
+  Outcome.FailureHandling handling = checksDeadline && retrying != null ? retrying.lastAttempt().handling() : null;
+  checksDeadline = false;
+  if (handling != null && timeMs + handling.backoffMs() >= handling.deadlineMs()) { endCall(position); }
+}
+
+void endCall(long position) {
       if (retrying != null) {
         retrying.timer = 0;
         retrying.end = position;
@@ -168,6 +177,7 @@ final class FailedSteps {
       case Outcome.TimeRead _, Outcome.UuidDrawn _, Outcome.Computed _ -> {
         branch.generatedBefore = branch.generated;
         branch.generated = entry.position();
+if (entry.outcome() instanceof Outcome.TimeRead read) { branch.onTimeRead(entry.position(), read.timeMs()); }
       }
       default -> {}
     }
@@ -202,6 +212,7 @@ final class FailedSteps {
     if (attempt.result() instanceof Result.Failure
         && (attempt.handling() == null || attempt.handling().allowsRetry())) {
       branch.retrying = call;
+branch.checksDeadline = attempt.handling() != null && attempt.handling().deadlineMs() != Outcome.FailureHandling.NO_DEADLINE;
       call.end = Long.MAX_VALUE;
     } else {
       call.end = call.last.position();
