@@ -88,7 +88,7 @@ final class AttemptExecution<R extends @Nullable Object> {
             attempt.description(), isBody, limitMs, options.cancellationWaitMs(), permit);
     progress =
         new ProgressReporter(
-            context, branch, running, branch.effects().epoch(), attempt.firstPosition);
+            context, branch, running, branch.effects().epoch(), attempt);
     counts = context.counts().new AttemptCounts();
   }
 

@@ -38,7 +38,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   private final Branch branch;
   private final RunningEffect running;
   private final Epoch epoch;
-  private final long firstAttemptPosition;
+  private final EffectAttempt<?> attempt;
 
   // Guarded by the lock.
   private byte @Nullable [] latestReport;
@@ -63,20 +63,18 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
    * Creates the progress of an attempt that has not reported yet.
    *
    * @param epoch the term or epoch in which the attempt runs
-   * @param firstAttemptPosition the position of the effect's first attempt, which identifies the
-   *     effect
    */
   ProgressReporter(
       RunEnvironment context,
       Branch branch,
       RunningEffect running,
       Epoch epoch,
-      long firstAttemptPosition) {
+      EffectAttempt<?> attempt) {
     this.context = context;
     this.branch = branch;
     this.running = running;
     this.epoch = epoch;
-    this.firstAttemptPosition = firstAttemptPosition;
+    this.attempt = attempt;
   }
 
   private EngineRuntime runtime() {
@@ -170,7 +168,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
                     branch.path(),
                     epoch,
                     position,
-                    firstAttemptPosition,
+                    attempt.firstPosition,
                     json));
         sendPending = false;
       }
@@ -211,13 +209,14 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
       json = latestReport;
     }
     // Avoid reading the store if possible: a read forces the applier to write its open batch.
-    if (json == null && branch.incarnation().host().mayHaveStoredProgress()) {
+    if (json == null && (branch.incarnation().host().mayHaveStoredProgress() || attempt.inheritsKey())) {
       try {
         json =
             context
                 .services()
                 .reader()
-                .progress(context.info(), branch.path(), firstAttemptPosition);
+                .progress(context.info(), branch.path(), attempt.firstPosition);
+if (json == null && attempt.inheritsKey()) { json = InheritedProgress.find(context.services().reader(), context.info(), attempt.operationKey()); }
       } catch (StorageException failed) {
         // A thread started by the body is not recognized as the branch's, so the failure is
         // reported explicitly.
