@@ -10,6 +10,7 @@ import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
@@ -345,7 +346,8 @@ class FailedStepRetryTest {
     assertThat(cluster.warnings()).isEmpty();
     cluster.racing.nodes.runtime.pass(Duration.ofHours(2).toMillis());
     assertRetryBooks("reserve", "charge", "ship");
-    assertThat(cluster.warnings()).singleElement().asString().contains("older than 24 hours");
+    assertThat(cluster.warnings()).hasSize(2).allMatch(warning -> warning.contains("24 hours"));
+assertThat(cluster.racing.warningKinds()).containsExactly(RunWarning.OPERATION_KEY, RunWarning.OUTCOME_UNKNOWN);
   }
 
   @Test

@@ -86,7 +86,8 @@ final class AttemptOutcomes<T extends @Nullable Object> {
               + unreadable;
       return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
     }
-    try {
+    attempt.warnIfKeyMayBeForgotten();
+try {
       return conclude(execute(code, attempt.effectiveTimeoutMs(), permit));
     } finally {
       if (body != null) {

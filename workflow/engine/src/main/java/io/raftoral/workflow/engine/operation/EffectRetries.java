@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.workflow.RetryLaterException;
 import io.raftoral.workflow.RunActivity;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.WorkflowCancelledException;
@@ -85,10 +86,12 @@ final class EffectRetries<T extends @Nullable Object> {
       throw cancelled;
     }
     isFailing = !(result instanceof Result.Value);
-    isInDoubt |=
-        result instanceof Result.Failure failure
-            ? rules.factsOf(failure).mayTakeEffectLater(options.thenWait())
-            : result instanceof Result.Unknown;
+    isInDoubt |= result instanceof Result.Unknown;
+if (result instanceof Result.Failure failure && rules.factsOf(failure).mayTakeEffectLater(options.thenWait())) {
+  isInDoubt = true;
+  // A step that polls may ask for retries for days.
+  if (!failure.isA(RetryLaterException.class.getName())) { attempt.markDoubtful(); }
+}
     return result;
   }
 
