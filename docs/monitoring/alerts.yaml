@@ -233,6 +233,18 @@ groups:
           summary: "Step {{ $labels.effect }} of {{ $labels.type }} waits for an operator in {{ $labels.cluster }}"
           action: "Repair the service that it calls, then choose Retry all in the console, or run raftoral workflow retry-step ID. The steps keep their operation keys."
 
+      - alert: RaftoralRunsNeedAttention
+        # A counter appears with its first warning, which increase() would miss.
+        expr: >-
+          sum by (cluster, type, kind) (
+            increase(raftoral_engine_run_warnings_total{kind=~"outcome-unknown|compensation-incomplete|cleanup-overdue"}[1h]) > 0
+            or (raftoral_engine_run_warnings_total{kind=~"outcome-unknown|compensation-incomplete|cleanup-overdue"}
+              unless raftoral_engine_run_warnings_total offset 1h)) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Runs of {{ $labels.type }} in {{ $labels.cluster }} need attention: {{ $labels.kind }}"
+          action: "Open Needs attention in the console, or run raftoral workflow list --where '#attention!='. Each run's warnings name the step to check with its service. This alert clears after an hour, whether or not you have."
+
       - alert: RaftoralEffectHangs
         expr: raftoral_engine_effects_oldest_seconds > 900
         labels: {severity: warning}

@@ -411,3 +411,18 @@ tests:
             exp_annotations:
               summary: "A standby of c is more than 30 seconds behind"
               action: "A disaster would lose that interval. raftoral cluster status shows whether the standby is up; check its network and disk."
+
+  - interval: 1m
+    input_series:
+      - {series: 'raftoral_engine_run_warnings_total{cluster="c", node="n1", type="Order", kind="outcome-unknown"}', values: "1x70 2x10"}
+      - {series: 'raftoral_engine_run_warnings_total{cluster="c", node="n1", type="Order", kind="late-message"}', values: "1+1x80"}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: RaftoralRunsNeedAttention
+        exp_alerts: &attention
+          - exp_labels: {cluster: c, type: Order, kind: outcome-unknown, severity: warning}
+            exp_annotations:
+              summary: "Runs of Order in c need attention: outcome-unknown"
+              action: "Open Needs attention in the console, or run raftoral workflow list --where '#attention!='. Each run's warnings name the step to check with its service. This alert clears after an hour, whether or not you have."
+      - {eval_time: 65m, alertname: RaftoralRunsNeedAttention, exp_alerts: []}
+      - {eval_time: 75m, alertname: RaftoralRunsNeedAttention, exp_alerts: *attention}

@@ -5,17 +5,20 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.TaskType;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.cluster.LatencyRecorder;
 import io.raftoral.workflow.metrics.RaftoralMetrics;
 import io.raftoral.workflow.node.Measurements;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -75,6 +78,23 @@ class MonitoringTest {
                       input)
                   .call());
 
+  private static final WorkflowType<String, String> LOST_REPLY =
+      WorkflowType.of(
+              "lost-reply",
+              1,
+              String.class,
+              String.class,
+              (run, _) ->
+                  run.<String>sideEffect(
+                          "charge",
+                          String.class,
+                          _ -> {
+                            throw new SocketException("Connection reset");
+                          })
+                      .withDelivery(Delivery.AT_MOST_ONCE)
+                      .call())
+          .withEdition(2);
+
   @TempDir private Path directory;
 
   /** Parses a scrape into a map from metric name to label name to label values. */
@@ -93,7 +113,9 @@ class MonitoringTest {
   /** Returns valid label values for events that this test does not trigger. */
   private static Set<String> otherValidLabelValues() {
     return Stream.concat(
-            Measurements.refusalCauses().stream(),
+            Stream.concat(
+                Measurements.refusalCauses().stream(),
+                Stream.of(RunWarning.COMPENSATION_INCOMPLETE, RunWarning.CLEANUP_OVERDUE)),
             Stream.concat(
                     Arrays.stream(RunStatus.values()),
                     Arrays.stream(LatencyRecorder.EffectEnd.values()))
@@ -158,6 +180,7 @@ class MonitoringTest {
             .dataDir(directory)
             .register(ORDER)
             .register(INVOICE)
+            .register(LOST_REPLY)
             .start()) {
       new RaftoralMetrics(node).bindTo(registry);
       // Bind twice, as happens when a node is reopened.
@@ -167,6 +190,7 @@ class MonitoringTest {
       var _ = node.client().start(INVOICE, "i-1", "");
       var _ = node.client().start(ORDER, "waits", "an input that fails the charge");
       assertThat(node.client().start(ORDER, "o-1", "").result()).isEqualTo("receipt");
+      var _ = node.client().start(LOST_REPLY, "warns", "");
       await()
           .atMost(Duration.ofSeconds(60))
           .untilAsserted(

@@ -347,7 +347,8 @@ class FailedStepRetryTest {
     cluster.racing.nodes.runtime.pass(Duration.ofHours(2).toMillis());
     assertRetryBooks("reserve", "charge", "ship");
     assertThat(cluster.warnings()).hasSize(2).allMatch(warning -> warning.contains("24 hours"));
-assertThat(cluster.racing.warningKinds()).containsExactly(RunWarning.OPERATION_KEY, RunWarning.OUTCOME_UNKNOWN);
+    assertThat(cluster.racing.warningKinds())
+        .containsExactly(RunWarning.OPERATION_KEY, RunWarning.OUTCOME_UNKNOWN);
   }
 
   @Test

@@ -21,10 +21,12 @@ class OperatorRetryTest {
   @ParameterizedTest
   @CsvSource({"true, 23", "true, 25", "false, 23", "false, 25"})
   void aKeyThatGrowsOldBehindAPausedQueueNeedsAttention(boolean waits, int hours) {
-    cluster.run(Rules.EDITION_2.type((context, _) -> {
-      Effect<String> charge = cluster.step(context, "charge").withLimit("bank");
-      return (waits ? charge.thenWait() : charge).call();
-    }));
+    cluster.run(
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              Effect<String> charge = cluster.step(context, "charge").withLimit("bank");
+              return (waits ? charge.thenWait() : charge).call();
+            }));
     // The wait before the first request does not count.
     passHours(30);
     cluster.client.queues().put("bank", QueueLimits.NONE);
@@ -37,7 +39,8 @@ class OperatorRetryTest {
     cluster.client.queues().resume("bank");
 
     cluster.racing.assertResult("charge");
-    assertThat(cluster.racing.warningKinds()).isEqualTo(hours > 24 ? List.of(RunWarning.OUTCOME_UNKNOWN) : List.of());
+    assertThat(cluster.racing.warningKinds())
+        .isEqualTo(hours > 24 ? List.of(RunWarning.OUTCOME_UNKNOWN) : List.of());
   }
 
   private void passHours(int hours) {
@@ -46,20 +49,43 @@ class OperatorRetryTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"THREADS, BRANCH, 0", "THREADS, BRANCH, 7", "EDITION_2, MAIN, 0", "EDITION_2, MAIN, 7", "EDITION_2, BRANCH, 7"})
+  @CsvSource({
+    "THREADS, BRANCH, 0",
+    "THREADS, BRANCH, 7",
+    "EDITION_2, MAIN, 0",
+    "EDITION_2, MAIN, 7",
+    "EDITION_2, BRANCH, 7"
+  })
   void aStepResumesFromItsOwnProgress(Rules rules, CodePosition position, int page) {
-    cluster.run(rules.type((context, _) -> {
-      context.sideEffect("other", String.class, effect -> {
-        effect.progress().report(99);
-        return "";
-      }).call();
-      return CodePosition.runAt(List.of(position), context, () -> context.sideEffect("charge", String.class, effect -> {
-        if (cluster.calls.isEmpty() && page > 0) {
-          effect.progress().report(page);
-        }
-        return cluster.book(effect) + effect.progress().last(Integer.class).orElse(0);
-      }).call());
-    }));
+    cluster.run(
+        rules.type(
+            (context, _) -> {
+              context
+                  .sideEffect(
+                      "other",
+                      String.class,
+                      effect -> {
+                        effect.progress().report(99);
+                        return "";
+                      })
+                  .call();
+              return CodePosition.runAt(
+                  List.of(position),
+                  context,
+                  () ->
+                      context
+                          .sideEffect(
+                              "charge",
+                              String.class,
+                              effect -> {
+                                if (cluster.calls.isEmpty() && page > 0) {
+                                  effect.progress().report(page);
+                                }
+                                return cluster.book(effect)
+                                    + effect.progress().last(Integer.class).orElse(0);
+                              })
+                          .call());
+            }));
     cluster.client.retryStep("w", "charge");
     cluster.racing.finish();
     cluster.down.clear();
@@ -72,15 +98,21 @@ class OperatorRetryTest {
   @ParameterizedTest
   @EnumSource
   void aSleepAfterATotalTimeoutIsNotABackoff(Rules rules) {
-    cluster.run(rules.type((context, _) -> {
-      try {
-        return cluster.step(context, "charge").withTotalTimeout(Duration.ofMillis(500)).call();
-      } catch (SideEffectFailedException _) {
-        context.sleep(Duration.ofDays(1));
-        return "gave up";
-      }
-    }));
+    cluster.run(
+        rules.type(
+            (context, _) -> {
+              try {
+                return cluster
+                    .step(context, "charge")
+                    .withTotalTimeout(Duration.ofMillis(500))
+                    .call();
+              } catch (SideEffectFailedException _) {
+                context.sleep(Duration.ofDays(1));
+                return "gave up";
+              }
+            }));
 
-    assertThatThrownBy(() -> cluster.client.retryStep("w", "charge")).hasMessageContaining("has no step charge that waits");
+    assertThatThrownBy(() -> cluster.client.retryStep("w", "charge"))
+        .hasMessageContaining("has no step charge that waits");
   }
 }

@@ -87,7 +87,7 @@ final class AttemptOutcomes<T extends @Nullable Object> {
       return toOutcome(RetryRules.markNonRetryable(logFailure(new PayloadException(message)), ""));
     }
     attempt.warnIfKeyMayBeForgotten();
-try {
+    try {
       return conclude(execute(code, attempt.effectiveTimeoutMs(), permit));
     } finally {
       if (body != null) {

@@ -35,9 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class EffectAttempt<T extends @Nullable Object> {
   /** How long common payment providers remember a key at least. */
-private static final long KEY_LIFETIME_MS = Duration.ofHours(24).toMillis();
+  private static final long KEY_LIFETIME_MS = Duration.ofHours(24).toMillis();
 
-final int number;
+  final int number;
 
   /** The deadline for all attempts, on the group clock. */
   final long deadlineMs;
@@ -75,8 +75,8 @@ final int number;
   private @Nullable FailureHandling handling;
   private boolean ranHere;
 
-/** Since when a request with the operation key may have taken effect. */
-private long doubtedSinceMs;
+  /** Since when a request with the operation key may have taken effect. */
+  private long doubtedSinceMs;
 
   /** The end of the total timeout on the group's clock, extended by the wait for a permit. */
   private volatile long finalDeadlineMs = RunHead.NEVER;
@@ -121,7 +121,10 @@ private long doubtedSinceMs;
             ? context.inheritedKeys().take(branch, position, options.name())
             : previous.inherited;
     sinceMs = branch.journal().operationStartMs();
-doubtedSinceMs = previous != null ? previous.doubtedSinceMs : inherited != null && inheritsKey() ? inherited.getFirstUsedMs() : RunHead.NEVER;
+    doubtedSinceMs =
+        previous != null
+            ? previous.doubtedSinceMs
+            : inherited != null && inheritsKey() ? inherited.getFirstUsedMs() : RunHead.NEVER;
     signals = context.signals().canRunHandlers() ? branch.scope().handledNames() : Set.of();
     variables = branch.turn() == null ? null : branch.scope().captureInheritedVariables();
     codec =
@@ -310,16 +313,22 @@ doubtedSinceMs = previous != null ? previous.doubtedSinceMs : inherited != null 
   }
 
   /** Notes that this attempt has just failed, and may have taken effect nevertheless. */
-void markDoubtful() { doubtedSinceMs = Math.min(doubtedSinceMs, branch.journal().operationStartMs()); }
-
-/** Called when the body is about to run, which a paused queue can delay for any time. */
-void warnIfKeyMayBeForgotten() {
-  if (context.services().clock().nowMs() - KEY_LIFETIME_MS >= doubtedSinceMs) {
-    context.warn(RunWarning.OUTCOME_UNKNOWN, "step " + options.name() + " ran again more than 24 hours after an attempt that may have succeeded, so its service may have forgotten the operation key; check that it did not take effect twice");
+  void markDoubtful() {
+    doubtedSinceMs = Math.min(doubtedSinceMs, branch.journal().operationStartMs());
   }
-}
 
-private void warnIfKeyIsLost() {
+  /** Called when the body is about to run, which a paused queue can delay for any time. */
+  void warnIfKeyMayBeForgotten() {
+    if (context.services().clock().nowMs() - KEY_LIFETIME_MS >= doubtedSinceMs) {
+      context.warn(
+          RunWarning.OUTCOME_UNKNOWN,
+          "step "
+              + options.name()
+              + " ran again more than 24 hours after an attempt that may have succeeded, so its service may have forgotten the operation key; check that it did not take effect twice");
+    }
+  }
+
+  private void warnIfKeyIsLost() {
     InheritedKey lost =
         inherited == null
             ? context.inheritedKeys().movedTo(branch.path(), options.name())

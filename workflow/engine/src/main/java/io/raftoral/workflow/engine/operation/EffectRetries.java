@@ -87,11 +87,14 @@ final class EffectRetries<T extends @Nullable Object> {
     }
     isFailing = !(result instanceof Result.Value);
     isInDoubt |= result instanceof Result.Unknown;
-if (result instanceof Result.Failure failure && rules.factsOf(failure).mayTakeEffectLater(options.thenWait())) {
-  isInDoubt = true;
-  // A step that polls may ask for retries for days.
-  if (!failure.isA(RetryLaterException.class.getName())) { attempt.markDoubtful(); }
-}
+    if (result instanceof Result.Failure failure
+        && rules.factsOf(failure).mayTakeEffectLater(options.thenWait())) {
+      isInDoubt = true;
+      // A step that polls may ask for retries for days.
+      if (!failure.isA(RetryLaterException.class.getName())) {
+        attempt.markDoubtful();
+      }
+    }
     return result;
   }
 

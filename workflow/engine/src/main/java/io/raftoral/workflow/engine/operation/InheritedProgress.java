@@ -17,13 +17,20 @@ final class InheritedProgress {
   /** Returns the latest report as it is stored, or null if no retained run has one. */
   static byte @Nullable [] find(StateReader reader, RunInfo retry, String operationKey) {
     for (RunInfo run = retry; ; ) {
-      InheritedKey key = run.origin().inheritedKeys().stream().filter(each -> each.getKey().equals(operationKey)).findAny().orElse(null);
+      InheritedKey key =
+          run.origin().inheritedKeys().stream()
+              .filter(each -> each.getKey().equals(operationKey))
+              .findAny()
+              .orElse(null);
       run = reader.info(run.slot(), run.origin().previous());
       if (key == null || run == null) {
         return null;
       }
       BranchPath branch = BranchPath.ofLabel(key.getBranch());
-      byte[] progress = reader.progress(run, branch) == null ? null : readIfOwn(reader, run, branch, operationKey);
+      byte[] progress =
+          reader.progress(run, branch) == null
+              ? null
+              : readIfOwn(reader, run, branch, operationKey);
       if (progress != null) {
         return progress;
       }
@@ -31,13 +38,17 @@ final class InheritedProgress {
   }
 
   /** A branch stores one report, which may be another step's. */
-  private static byte @Nullable [] readIfOwn(StateReader reader, RunInfo run, BranchPath branch, String operationKey) {
+  private static byte @Nullable [] readIfOwn(
+      StateReader reader, RunInfo run, BranchPath branch, String operationKey) {
     long firstPosition = 0;
     byte[] cursor = {};
     do {
       StateReader.JournalPage page = reader.journalPage(run, cursor, PAGE_SIZE);
       for (StateReader.JournalPage.BranchEntry each : page.entries()) {
-        FailedCall call = each.entry().outcome() instanceof Outcome.EffectDone done && done.handling() != null ? done.handling().call() : null;
+        FailedCall call =
+            each.entry().outcome() instanceof Outcome.EffectDone done && done.handling() != null
+                ? done.handling().call()
+                : null;
         if (call != null && call.getOperationKey().equals(operationKey)) {
           firstPosition = call.getFirstPosition();
         }

@@ -209,14 +209,19 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
       json = latestReport;
     }
     // Avoid reading the store if possible: a read forces the applier to write its open batch.
-    if (json == null && (branch.incarnation().host().mayHaveStoredProgress() || attempt.inheritsKey())) {
+    if (json == null
+        && (branch.incarnation().host().mayHaveStoredProgress() || attempt.inheritsKey())) {
       try {
         json =
             context
                 .services()
                 .reader()
                 .progress(context.info(), branch.path(), attempt.firstPosition);
-if (json == null && attempt.inheritsKey()) { json = InheritedProgress.find(context.services().reader(), context.info(), attempt.operationKey()); }
+        if (json == null && attempt.inheritsKey()) {
+          json =
+              InheritedProgress.find(
+                  context.services().reader(), context.info(), attempt.operationKey());
+        }
       } catch (StorageException failed) {
         // A thread started by the body is not recognized as the branch's, so the failure is
         // reported explicitly.

@@ -104,8 +104,8 @@ final class FailedSteps {
     long lastEffect;
     boolean hasMessages;
 
-/** Whether the next time that the branch reads decides if {@link #retrying} has time left. */
-boolean checksDeadline;
+    /** Whether the next time that the branch reads decides if {@link #retrying} has time left. */
+    boolean checksDeadline;
 
     /** The positions of the last two times, UUIDs or computed values. */
     long generated;
@@ -119,12 +119,15 @@ boolean checksDeadline;
     }
 
     void onTimeRead(long position, long timeMs) {
-  Outcome.FailureHandling handling = checksDeadline && retrying != null ? retrying.lastAttempt().handling() : null;
-  checksDeadline = false;
-  if (handling != null && timeMs + handling.backoffMs() >= handling.deadlineMs()) { endCall(position); }
-}
+      Outcome.FailureHandling handling =
+          checksDeadline && retrying != null ? retrying.lastAttempt().handling() : null;
+      checksDeadline = false;
+      if (handling != null && timeMs + handling.backoffMs() >= handling.deadlineMs()) {
+        endCall(position);
+      }
+    }
 
-void endCall(long position) {
+    void endCall(long position) {
       if (retrying != null) {
         retrying.timer = 0;
         retrying.end = position;
@@ -177,7 +180,9 @@ void endCall(long position) {
       case Outcome.TimeRead _, Outcome.UuidDrawn _, Outcome.Computed _ -> {
         branch.generatedBefore = branch.generated;
         branch.generated = entry.position();
-if (entry.outcome() instanceof Outcome.TimeRead read) { branch.onTimeRead(entry.position(), read.timeMs()); }
+        if (entry.outcome() instanceof Outcome.TimeRead read) {
+          branch.onTimeRead(entry.position(), read.timeMs());
+        }
       }
       default -> {}
     }
@@ -212,7 +217,9 @@ if (entry.outcome() instanceof Outcome.TimeRead read) { branch.onTimeRead(entry.
     if (attempt.result() instanceof Result.Failure
         && (attempt.handling() == null || attempt.handling().allowsRetry())) {
       branch.retrying = call;
-branch.checksDeadline = attempt.handling() != null && attempt.handling().deadlineMs() != Outcome.FailureHandling.NO_DEADLINE;
+      branch.checksDeadline =
+          attempt.handling() != null
+              && attempt.handling().deadlineMs() != Outcome.FailureHandling.NO_DEADLINE;
       call.end = Long.MAX_VALUE;
     } else {
       call.end = call.last.position();
