@@ -122,7 +122,7 @@ public final class TlsContext {
             SSLContext context = contexts.call();
             return previous != null && previous.context() == context
                 ? previous
-                : new TlsCredentials(null, Set.of(), 0, Long.MAX_VALUE, context, "");
+                : new TlsCredentials(null, Set.of(), 0, Long.MAX_VALUE, context, "", null);
           } catch (Exception e) {
             throw new CertificateProblemException("there is no SSLContext: " + e, e);
           }

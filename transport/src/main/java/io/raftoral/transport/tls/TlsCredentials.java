@@ -1,5 +1,10 @@
 package io.raftoral.transport.tls;
 
+import java.security.cert.CertificateException;
+import javax.net.ssl.X509TrustManager;
+import javax.net.ssl.TrustManager;
+import io.raftoral.proto.log.QueuedLog;
+import org.slf4j.Logger;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -47,6 +52,7 @@ import org.jspecify.annotations.Nullable;
  * @param expiresAtMs the expiry of that certificate
  * @param context creates the engines
  * @param digest a hash of the content, used to detect changes
+ * @param usageProblem why peers accept the certificate in only one direction; otherwise null
  */
 record TlsCredentials(
     @Nullable CertificateIdentity identity,
@@ -54,7 +60,9 @@ record TlsCredentials(
     long beginsAtMs,
     long expiresAtMs,
     SSLContext context,
-    String digest) {
+    String digest, @Nullable String usageProblem) {
+private static final Logger LOG = QueuedLog.of(TlsCredentials.class);
+
   /**
    * How long an authenticated peer may resume its TLS session without presenting its certificate
    * again.
@@ -115,18 +123,35 @@ record TlsCredentials(
     }
     X509Certificate ownCertificate = parts.chain().getFirst();
     checkKeyMatchesCertificate(parts);
-    if (!isHostCertificate) {
-      checkTrust(parts);
-    }
+    X509TrustManager trust = trustManager(parts);
+CertificateIdentity identity = null;
+String usageProblem = null;
+if (!isHostCertificate) {
+  String asClient = rejection(parts, trust, true);
+  String asServer = rejection(parts, trust, false);
+  if (asClient != null && asServer != null) {
+    throw new CertificateProblemException(asClient);
+  }
+  identity = identity(parts.chainName(), ownCertificate, map);
+  usageProblem = asClient == null && identity.role() == CertificateIdentity.Role.NODE ? asServer : asClient;
+}
+if (usageProblem != null) {
+  String message = usageProblem + ". Have it issued again: clients need the extended key usage clientAuth,"
+      + " and nodes that have peers need both clientAuth and serverAuth";
+  // One direction is enough for a single node, so only a renewal that loses one is refused.
+  if (previous != null && !usageProblem.equals(previous.usageProblem())) {
+    throw new CertificateProblemException(message);
+  }
+  LOG.warn("{}", message);
+}
     X509Certificate earliestExpiring =
         Collections.min(parts.chain(), Comparator.comparing(X509Certificate::getNotAfter));
     return new TlsCredentials(
-        isHostCertificate ? null : identity(parts.chainName(), ownCertificate, map),
+        identity,
         isHostCertificate ? hosts(parts.chainName(), ownCertificate) : Set.of(),
         earliestExpiring.getNotBefore().toInstant().toEpochMilli(),
         earliestExpiring.getNotAfter().toInstant().toEpochMilli(),
-        context(parts),
-        digest);
+        context(parts, trust), digest, usageProblem);
   }
 
   private static CertificateIdentity identity(
@@ -190,39 +215,26 @@ record TlsCredentials(
     }
   }
 
-  private static void checkTrust(Parts parts) throws CertificateProblemException {
-    try {
-      PKIXParameters parameters =
-          new PKIXParameters(
-              parts.authorities().stream()
-                  .map(ca -> new TrustAnchor(ca, null))
-                  .collect(Collectors.toSet()));
-      parameters.setRevocationEnabled(false);
-      var ignored =
-          CertPathValidator.getInstance("PKIX")
-              .validate(
-                  CertificateFactory.getInstance("X.509").generateCertPath(parts.chain()),
-                  parameters);
-    } catch (CertPathValidatorException e) {
-      throw new CertificateProblemException(
-          e.getCause() instanceof CertificateExpiredException
-              ? parts.chainName()
-                  + " has expired, on "
-                  + parts.chain().getFirst().getNotAfter().toInstant()
-                  + ": replace it"
-              : parts.chainName()
-                  + " is not trusted by "
-                  + parts.authoritiesName()
-                  + ": "
-                  + e.getMessage(),
-          e);
-    } catch (GeneralSecurityException e) {
-      throw new CertificateProblemException(
-          parts.authoritiesName() + " cannot be used: " + e.getMessage(), e);
+  /** Returns why a peer with the same CAs would reject the certificate, or null. */
+private static @Nullable String rejection(Parts parts, X509TrustManager trust, boolean asClient) {
+  X509Certificate[] chain = parts.chain().toArray(X509Certificate[]::new);
+  try {
+    chain[0].checkValidity();
+    if (asClient) {
+      trust.checkClientTrusted(chain, parts.key().getAlgorithm());
+    } else {
+      // The JDK's name for the key exchange of TLS 1.3.
+      trust.checkServerTrusted(chain, "UNKNOWN");
     }
+    return null;
+  } catch (CertificateExpiredException e) {
+    return parts.chainName() + " has expired, on " + chain[0].getNotAfter().toInstant() + ": replace it";
+  } catch (CertificateException e) {
+    return parts.chainName() + " is not trusted by " + parts.authoritiesName() + ": " + e.getMessage();
   }
+}
 
-  private static SSLContext context(Parts parts) throws CertificateProblemException {
+private static X509TrustManager trustManager(Parts parts) throws CertificateProblemException {
     try {
       KeyStore trusted = KeyStore.getInstance("PKCS12");
       trusted.load(null, null);
@@ -231,12 +243,19 @@ record TlsCredentials(
       }
       TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
       trust.init(trusted);
+return (X509TrustManager) trust.getTrustManagers()[0];
+} catch (GeneralSecurityException | IOException e) {
+throw new CertificateProblemException(parts.authoritiesName() + " cannot be used: " + e.getMessage(), e);
+}
+}
+
+private static SSLContext context(Parts parts, TrustManager trust) throws CertificateProblemException {
+try {
       SSLContext context = SSLContext.getInstance("TLSv1.3");
       KeyManager keyManager = new OwnKey(List.copyOf(parts.chain()), parts.key());
-      context.init(new KeyManager[] {keyManager}, trust.getTrustManagers(), new SecureRandom());
+      context.init(new KeyManager[] {keyManager}, new TrustManager[] {trust}, new SecureRandom());
       context.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
-      return context;
-    } catch (GeneralSecurityException | IOException e) {
+      return context; } catch (GeneralSecurityException e) {
       throw new CertificateProblemException("TLS cannot be set up: " + e.getMessage(), e);
     }
   }

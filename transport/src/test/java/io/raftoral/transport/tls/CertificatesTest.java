@@ -1,5 +1,7 @@
 package io.raftoral.transport.tls;
 
+import io.netty.pkitesting.X509Bundle;
+import io.netty.pkitesting.CertificateBuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -159,4 +161,53 @@ class CertificatesTest {
         .isInstanceOf(CertificateProblemException.class)
         .hasMessageContaining("belongs to node n2 of cluster 'test' now, but this is node n1");
   }
+
+
+  private static CertificateBuilder ca(String name) {
+    return new CertificateBuilder().subject("CN=" + name).setIsCertificateAuthority(true);
+  }
+
+  /** Writes a node's full chain, and trusts only its direct issuer. */
+  private TlsFiles issue(X509Bundle issuer, boolean clientAuth, boolean serverAuth) throws Exception {
+    CertificateBuilder builder = new CertificateBuilder().subject("CN=n1").addSanUriName(NODE.uri());
+    if (clientAuth) {
+      builder.addExtendedKeyUsageClientAuth();
+    }
+    if (serverAuth) {
+      builder.addExtendedKeyUsageServerAuth();
+    }
+    X509Bundle node = builder.buildIssuedBy(issuer);
+    TlsFiles files = TlsFiles.in(directory, "n1");
+    Files.writeString(files.authority(), issuer.getCertificatePEM());
+    Files.writeString(files.certificate(), node.getCertificatePEM() + issuer.getCertificatePEM());
+    Files.writeString(files.key(), node.getPrivateKeyPEM());
+    return files;
+  }
+
+  @Test
+  void trustingOnlyTheIssuingAuthorityIsEnough() throws Exception {
+    X509Bundle issuer = ca("issuing").buildIssuedBy(ca("root").buildSelfSigned());
+    assertThat(TlsContext.load(issue(issuer, true, true)).identity()).isEqualTo(NODE);
+  }
+
+  @Test
+  void aRenewalCannotDropAKeyUsageThatPeersNeed() throws Exception {
+    X509Bundle issuer = ca("root").buildSelfSigned();
+    TlsContext context = TlsContext.load(issue(issuer, true, true));
+    var _ = issue(issuer, false, true);
+    assertThatThrownBy(context::reload).hasMessageContaining("TLS client authentication");
+    var _ = issue(issuer, true, false);
+    assertThatThrownBy(context::reload).hasMessageContaining("TLS server authentication");
+    var _ = issue(issuer, false, false);
+    assertThat(context.reload()).as("without the extension, every usage is allowed").isTrue();
+  }
+
+  @Test
+  void aSingleNodeCanKeepUsingServerCertificates() throws Exception {
+    X509Bundle issuer = ca("root").buildSelfSigned();
+    TlsContext context = TlsContext.load(issue(issuer, false, true));
+    var _ = issue(issuer, false, true);
+    assertThat(context.reload()).isTrue();
+  }
+
 }
