@@ -1,5 +1,6 @@
 package io.raftoral.transport.http;
 
+import io.netty.util.internal.PlatformDependent;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -48,8 +49,7 @@ public final class HttpServer implements AutoCloseable {
 
   private static final int BACKLOG = 1_024;
 
-  /** The {@link BodyBudget} of all connections. */
-  private static final int BODY_BUDGET_BYTES = 512 << 20;
+  private static final long DIRECT_MEMORY_BYTES = PlatformDependent.maxDirectMemory();
 
   /** Limits the response bytes buffered for a slow client. Beyond this, the writer blocks. */
   private static final WriteBufferWaterMark WRITE_BUFFER_LIMITS =
@@ -108,7 +108,7 @@ public final class HttpServer implements AutoCloseable {
 
   private final EventLoopGroup loop;
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
-  private final Semaphore bodyBudget = new Semaphore(BODY_BUDGET_BYTES);
+  private final Semaphore bodyBudget = new Semaphore(BodyBudget.sharedBytes(DIRECT_MEMORY_BYTES));
   private final Channel listener;
 
   /**
@@ -193,7 +193,7 @@ public final class HttpServer implements AutoCloseable {
                 .setMaxHeaderSize(limits.maxHeaderBytes())),
         new HttpServerKeepAliveHandler(),
         new BodyLimit(limits.maxBodyBytes()),
-        new BodyBudget(bodyBudget),
+        new BodyBudget(bodyBudget, BodyBudget.freeBytes(DIRECT_MEMORY_BYTES, limits.maxConnections())),
         new HttpObjectAggregator(Integer.MAX_VALUE),
         new FlowControlHandler(),
         new HttpConnection(limits, handler, channels.size() > limits.maxConnections()));
