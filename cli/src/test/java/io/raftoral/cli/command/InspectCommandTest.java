@@ -63,13 +63,13 @@ class InspectCommandTest {
   @Test
   void corruptionHasItsOwnExitCode() throws IOException {
     Path data = data();
-    Path wal;
+    Path table;
     try (Stream<Path> files = Files.list(data.resolve("log"))) {
-      wal =
-          files.filter(file -> file.toString().endsWith(".log")).max(Path::compareTo).orElseThrow();
+      table =
+          files.filter(file -> file.toString().endsWith(".sst")).max(Path::compareTo).orElseThrow();
     }
-    // Flip a bit in the first record of the write-ahead log.
-    try (RandomAccessFile file = new RandomAccessFile(wal.toFile(), "rw")) {
+    // A clean shutdown leaves the whole log in SST files.
+    try (RandomAccessFile file = new RandomAccessFile(table.toFile(), "rw")) {
       file.seek(20);
       int original = file.read();
       file.seek(20);

@@ -1,10 +1,12 @@
 package io.raftoral.storage.disk;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.driver.DriverThread.LentThread;
 import io.raftoral.raft.driver.LogStore;
 import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
 import io.raftoral.storage.LogLayout;
+import io.raftoral.storage.StorageException;
 import io.raftoral.storage.log.GroupCommitLog;
 import io.raftoral.storage.log.LogBackend;
 import io.raftoral.storage.log.LogStats;
@@ -18,6 +20,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * The on-disk logs of all of a node's groups, in either {@link LogLayout}.
@@ -29,12 +32,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DiskLogStore implements LogStore, AutoCloseable {
 
+  private static final Logger LOG = QueuedLog.of(DiskLogStore.class);
+
+  private static final long IDLE_WORK_INTERVAL_NANOS = 250_000_000;
+
   private final Path directory;
   private final LogBackend backend;
   private final GroupCommitLog log;
   private final Thread worker;
 
   private volatile boolean stopping;
+  private volatile boolean abandoned;
 
   private DiskLogStore(
       LogBackend backend,
@@ -143,6 +151,11 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
     log.onSync(told);
   }
 
+  /** Returns why the store has stopped writing, or null. Allocates nothing. */
+  public @Nullable Throwable failure() {
+    return log.failure();
+  }
+
   /** Returns the statistics since the store was opened. */
   public LogStats stats() {
     return log.stats();
@@ -166,6 +179,7 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
    * immediately.
    */
   public void abandon() {
+    abandoned = true;
     log.silence();
     stop();
   }
@@ -192,17 +206,30 @@ public final class DiskLogStore implements LogStore, AutoCloseable {
         boolean stopRequested = stopping;
         if (!writeWaiting()) {
           if (stopRequested) {
+            prepareClose();
             return;
           }
           if (!stopping) {
             // The flag is rechecked just before parking, because waiting for a lock may have
             // consumed the unpark permit from stop().
-            LockSupport.park(this);
+            LockSupport.parkNanos(this, IDLE_WORK_INTERVAL_NANOS);
           }
         }
       }
+    } catch (RuntimeException | Error e) {
+      log.fail(e);
     } finally {
       backend.close();
+    }
+  }
+
+  private void prepareClose() {
+    try {
+      if (!abandoned && log.failure() == null) {
+        backend.prepareClose();
+      }
+    } catch (StorageException e) {
+      LOG.warn("The log will be recovered as after a crash: {}", e.getMessage());
     }
   }
 

@@ -370,7 +370,8 @@ public final class GroupCommitLog implements LogStore {
     }
   }
 
-  private synchronized @Nullable Throwable failure() {
+  /** Returns the first failure, or null. */
+  public synchronized @Nullable Throwable failure() {
     return failure;
   }
 

@@ -33,8 +33,11 @@ public interface LogBackend extends AutoCloseable {
   /** Makes durable what was appended. Blocks. */
   void sync();
 
-  /** Called by the writer thread when it becomes idle. */
+  /** Called by the writer thread when it becomes idle, and periodically while it is. */
   default void rest() {}
+
+  /** Called by the writer thread after the last write of a clean shutdown. */
+  default void prepareClose() {}
 
   /** Returns the approximate size on disk. */
   long sizeBytes();

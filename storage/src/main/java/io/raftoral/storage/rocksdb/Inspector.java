@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.WALRecoveryMode;
 
 /**
  * Read-only access to a node's data directory. If the node is running, the inspector sees the data
@@ -140,8 +141,11 @@ public final class Inspector implements AutoCloseable {
   }
 
   private static Log openLogOnce(Path directory, String name) {
-    NewestWal.require(directory, name);
-    RocksTable files = open(directory, name, RocksTuning.forLog(LogStoreOptions.DEFAULTS));
+    NewestWal.require(directory, name, false);
+    RocksTuning tuning = RocksTuning.forLog(LogStoreOptions.DEFAULTS);
+    // Only a torn write can be invalid now, and a reader cannot cut it off.
+    tuning.options().setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery);
+    RocksTable files = open(directory, name, tuning);
     try {
       return new Log(files, LogBackends.inspect(directory, name, files));
     } catch (Throwable e) {

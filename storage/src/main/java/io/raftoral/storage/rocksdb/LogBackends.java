@@ -73,7 +73,7 @@ public final class LogBackends {
    */
   public LogBackend open(@Nullable LogLayout type) {
     RocksLibrary.load();
-    NewestWal.require(directory, name);
+    NewestWal.require(directory, name, true);
     return switch (type) {
       case SEGMENTS -> segments();
       case ROCKSDB -> openRocksDbLayout(false);

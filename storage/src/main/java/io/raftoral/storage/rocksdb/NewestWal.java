@@ -2,9 +2,16 @@ package io.raftoral.storage.rocksdb;
 
 import io.raftoral.storage.ChecksummedText;
 import io.raftoral.storage.StorageException;
+import java.io.FileNotFoundException;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -12,13 +19,20 @@ import org.rocksdb.AbstractEventListener;
 import org.rocksdb.MemTableInfo;
 
 /**
- * Detects the loss of RocksDB's newest write-ahead log (WAL). RocksDB's manifest tracks only
- * completed WALs. If the newest is missing, RocksDB assumes that it had not been created yet.
+ * Detects the loss or corruption of RocksDB's newest write-ahead log (WAL). RocksDB's manifest
+ * tracks only completed WALs. If the newest is missing, RocksDB assumes that it had not been
+ * created yet.
  *
  * <p>This class records the newest WAL's number in {@code DIR/log.newest}. RocksDB never deletes
  * that WAL and numbers only increase, so a WAL with at least that number must exist. RocksDB starts
  * a WAL with each memtable, and the file is updated before any write in the new WAL is
  * acknowledged: once every few megabytes, not on every sync.
+ *
+ * <p>After every sync, the WAL's length is written to {@code DIR/log/SYNCED}. That file is not
+ * synced, so after a power failure it is only a lower bound. An invalid record is corrupt if it
+ * lies within that length or another record follows it. Otherwise it is a torn write.
+ *
+ * <p>Confined to the log's writer thread.
  */
 final class NewestWal extends AbstractEventListener {
   static {
@@ -27,12 +41,23 @@ final class NewestWal extends AbstractEventListener {
 
   private static final String MAGIC = "raftoral-newest-log 1\nnumber ";
   private static final String SUFFIX = ".log";
+  private static final String SYNCED = "SYNCED";
   private static final long NONE = -1;
+
+  /** The recorded number after a clean shutdown, when no data depends on a WAL. */
+  private static final long FLUSHED = 0;
 
   private final Path directory;
   private final String store;
   private volatile boolean switched = true;
   private long recordedNumber = NONE;
+  private long number = NONE;
+  private long length;
+  private @Nullable Path path;
+
+  // Unlike channels, these are not closed by an interrupt.
+  private @Nullable RandomAccessFile wal;
+  private @Nullable RandomAccessFile syncedFile;
 
   NewestWal(Path directory, String store) {
     super(EnabledEventCallback.ON_MEMTABLE_SEALED);
@@ -46,14 +71,63 @@ final class NewestWal extends AbstractEventListener {
     switched = true;
   }
 
-  /** Records the newest WAL if it has changed. Call after a sync, before acknowledging it. */
-  void synced() {
-    if (!switched) {
-      return;
-    }
-    switched = false;
+  /**
+   * Returns false if the WAL in use has been deleted, renamed or truncated.
+   *
+   * @param written whether the WAL must contain a record
+   */
+  boolean isIntact(boolean written) {
     try {
-      long newest = newest(directory);
+      if (switched) {
+        switched = false;
+        closeWal();
+        long newest = numbers(directory).stream().max(Long::compare).orElse(NONE);
+        if (newest > number) {
+          number = newest;
+          length = 0;
+          path = walFile(directory, number);
+          wal = new RandomAccessFile(path.toFile(), "r");
+        }
+      }
+      if (wal == null || path == null) {
+        return false;
+      }
+      long size = Files.size(path);
+      // RocksDB keeps its offset after a truncation, so its next write leaves a hole of zeros.
+      wal.seek(RecordScan.TYPE_AT);
+      if (size < length || written && wal.read() <= 0) {
+        return false;
+      }
+      length = size;
+      return true;
+    } catch (NoSuchFileException | FileNotFoundException deleted) {
+      return false;
+    } catch (IOException e) {
+      throw StorageException.of(store, "cannot check its newest write-ahead log", e);
+    }
+  }
+
+  /** Records what {@link #isIntact} has just seen. Call after a sync, before acknowledging it. */
+  void synced() {
+    recordNumber(number);
+    try {
+      if (syncedFile == null) {
+        syncedFile = new RandomAccessFile(directory.resolve(SYNCED).toFile(), "rw");
+      }
+      syncedFile.seek(0);
+      syncedFile.write(ChecksummedText.sealed(hex(number) + " " + hex(length) + "\n"));
+    } catch (IOException e) {
+      throw StorageException.of(store, "cannot write " + directory.resolve(SYNCED), e);
+    }
+  }
+
+  /** Records that all data is in SST files. */
+  void flushed() {
+    recordNumber(FLUSHED);
+  }
+
+  private void recordNumber(long newest) {
+    try {
       if (newest != recordedNumber) {
         ChecksummedText.write(numberFileOf(directory), MAGIC + newest + "\n");
         recordedNumber = newest;
@@ -64,30 +138,100 @@ final class NewestWal extends AbstractEventListener {
     }
   }
 
+  Path directory() {
+    return directory;
+  }
+
+  private void closeWal() throws IOException {
+    if (wal != null) {
+      wal.close();
+      wal = null;
+    }
+  }
+
+  @Override
+  public void close() {
+    super.close();
+    try (RandomAccessFile _ = syncedFile) {
+      closeWal();
+    } catch (IOException e) {
+      throw StorageException.of(store, "cannot be closed", e);
+    }
+  }
+
   /**
-   * Checks that the last recorded WAL, if any, has not been lost. Call before opening the database.
+   * Checks that the WALs contain every acknowledged write. Call before opening the database.
+   *
+   * @param repair whether to cut off a torn write
    */
-  static void require(Path directory, String store) {
-    Path numberFile = numberFileOf(directory);
+  static void require(Path directory, String store, boolean repair) {
     try {
-      if (!Files.exists(numberFile)) {
-        return;
-      }
-      String body = ChecksummedText.read(numberFile);
-      String number = body.substring(Math.min(body.length(), MAGIC.length())).strip();
-      if (!body.startsWith(MAGIC) || !number.matches("\\d{1,18}")) {
-        throw StorageException.damaged(store, numberFile + " is corrupt");
-      }
-      if (newest(directory) < Long.parseLong(number)) {
-        Path missing =
-            directory.resolve(String.format(Locale.ROOT, "%06d", Long.parseLong(number)) + SUFFIX);
+      // Read before the WALs, which a running node extends.
+      long recorded = readNumber(directory, store);
+      Path syncedPath = directory.resolve(SYNCED);
+      String synced =
+          recorded != FLUSHED && Files.exists(syncedPath) ? ChecksummedText.read(syncedPath) : "";
+      List<Long> numbers = numbers(directory);
+      if (recorded != FLUSHED && numbers.stream().noneMatch(each -> each >= recorded)) {
         throw StorageException.damaged(
             store,
-            missing + " is missing, including this node's latest votes and acknowledged entries");
+            walFile(directory, recorded)
+                + " is missing, including this node's latest votes and acknowledged entries");
+      }
+      for (long each : numbers) {
+        String prefix = hex(each) + " ";
+        long syncedBytes =
+            synced.startsWith(prefix)
+                ? Long.parseLong(synced.substring(prefix.length()).strip(), 16)
+                : 0;
+        Path file = walFile(directory, each);
+        try {
+          // A sync covers all older WALs.
+          verify(file, store, each < recorded ? Files.size(file) : syncedBytes, repair);
+        } catch (NoSuchFileException obsolete) {
+          // A running node has deleted it. RocksDB reports it if it is needed.
+        }
       }
     } catch (IOException e) {
-      throw StorageException.of(store, "cannot look for its write-ahead logs", e);
+      throw StorageException.of(store, "cannot check its write-ahead logs", e);
     }
+  }
+
+  private static void verify(Path file, String store, long syncedBytes, boolean repair)
+      throws IOException {
+    RecordScan scan = RecordScan.of(file);
+    if (scan.validBytes() < syncedBytes
+        || scan.hasLaterRecord()
+        || scan.hangsRocksDb() && !repair) {
+      throw StorageException.damaged(
+          store, file + " is truncated or corrupt after byte " + scan.validBytes());
+    }
+    if (repair && scan.validBytes() < Files.size(file)) {
+      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        channel.truncate(scan.validBytes()).force(true);
+      }
+    }
+  }
+
+  private static long readNumber(Path directory, String store) throws IOException {
+    Path numberFile = numberFileOf(directory);
+    if (!Files.exists(numberFile)) {
+      return FLUSHED;
+    }
+    String body = ChecksummedText.read(numberFile);
+    String number = body.substring(Math.min(body.length(), MAGIC.length())).strip();
+    if (!body.startsWith(MAGIC) || !number.matches("\\d{1,18}")) {
+      throw StorageException.damaged(store, numberFile + " is corrupt");
+    }
+    return Long.parseLong(number);
+  }
+
+  private static String hex(long value) {
+    return HexFormat.of().toHexDigits(value);
+  }
+
+  private static Path walFile(Path directory, long number) {
+    return directory.resolve(String.format(Locale.ROOT, "%06d", number) + SUFFIX);
   }
 
   /** Deletes the recorded number, once the database no longer writes to its WAL. */
@@ -104,14 +248,16 @@ final class NewestWal extends AbstractEventListener {
     return absolute.resolveSibling(absolute.getFileName() + ".newest");
   }
 
-  private static long newest(Path directory) throws IOException {
+  private static List<Long> numbers(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      return List.of();
+    }
     try (Stream<Path> files = Files.list(directory)) {
       return files
           .map(file -> file.getFileName().toString())
           .filter(name -> name.matches("\\d{1,18}\\" + SUFFIX))
-          .mapToLong(name -> Long.parseLong(name.substring(0, name.length() - SUFFIX.length())))
-          .max()
-          .orElse(NONE);
+          .map(name -> Long.parseLong(name.substring(0, name.length() - SUFFIX.length())))
+          .toList();
     }
   }
 }

@@ -6,7 +6,11 @@ import io.raftoral.storage.table.Table;
 import io.raftoral.storage.table.TableStateStore;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.MutableColumnFamilyOptions;
 
 /**
  * Stores a node's applied state in RocksDB. The write-ahead log is disabled, because the Raft log
@@ -31,10 +35,16 @@ public final class RocksStateStore extends TableStateStore {
   /** The garbage ratio at which blob garbage collection stops. */
   private static final double GC_STOP_RATIO = 0.25;
 
+  /** The oldest share of the blob files that a compaction collects: RocksDB's default. */
+  private static final double GC_AGE_CUTOFF = 0.25;
+
   private final RocksTable rocks;
   private final Path directory;
   private final String name;
   private boolean collecting;
+
+  /** Whether {@link #reclaimSpace} controls the garbage collection. */
+  private boolean reclaiming;
 
   private RocksStateStore(RocksTable rocks, Table disk, Path directory, String name) {
     super(disk, name);
@@ -109,14 +119,58 @@ public final class RocksStateStore extends TableStateStore {
    * disk failure.
    */
   private synchronized void collectGarbage() {
-    long garbageBytes = rocks.property(Family.STATE, "rocksdb.live-blob-file-garbage-size");
-    long totalBytes = rocks.property(Family.STATE, "rocksdb.live-blob-file-size");
-    boolean shouldCollect =
-        garbageBytes > (collecting ? GC_STOP_RATIO : GC_START_RATIO) * totalBytes;
-    if (shouldCollect != collecting) {
-      rocks.collectGarbage(Family.STATE, shouldCollect);
+    boolean shouldCollect = hasGarbage(collecting ? GC_STOP_RATIO : GC_START_RATIO);
+    if (shouldCollect != collecting && !reclaiming) {
       collecting = shouldCollect;
+      tuneCollection(false, GC_AGE_CUTOFF);
     }
+  }
+
+  private boolean hasGarbage(double ratio) {
+    return rocks.property(Family.STATE, "rocksdb.live-blob-file-garbage-size")
+        > ratio * rocks.property(Family.STATE, "rocksdb.live-blob-file-size");
+  }
+
+  private synchronized void tuneCollection(boolean reclaim, double ageCutoff) {
+    reclaiming = reclaim;
+    rocks.tune(
+        Family.STATE,
+        MutableColumnFamilyOptions.builder()
+            .setEnableBlobGarbageCollection(collecting || reclaim)
+            .setBlobGarbageCollectionAgeCutoff(ageCutoff)
+            // Automatic compactions cannot be cancelled before they fill the disk.
+            .setDisableAutoCompactions(reclaim)
+            .build());
+  }
+
+  /**
+   * Frees the disk space of deleted records, which RocksDB otherwise does only after many more
+   * writes. Blocks, and gives up once it has used half of the free space. Calls must not overlap.
+   */
+  public void reclaimSpace(LongSupplier freeBytes) {
+    long reserveBytes = freeBytes.getAsLong() / 2;
+    // A compaction starts with a flush, which cannot be cancelled.
+    if (rocks.property(Family.STATE, "rocksdb.cur-size-all-mem-tables") > reserveBytes) {
+      return;
+    }
+    BooleanSupplier mustStop = () -> freeBytes.getAsLong() < reserveBytes;
+    boolean finished = rocks.compact(Family.STATE, mustStop);
+    // The oldest files have the most garbage, and free the space for rewriting the others.
+    for (double cutoff = GC_AGE_CUTOFF;
+        finished && cutoff <= 1 && hasGarbage(GC_STOP_RATIO);
+        cutoff *= 2) {
+      try {
+        tuneCollection(true, cutoff);
+        finished = rocks.compact(Family.STATE, mustStop);
+      } finally {
+        tuneCollection(false, GC_AGE_CUTOFF);
+      }
+    }
+  }
+
+  /** Describes the corrupt file that a read has found, with the remedy; null if none has. */
+  public @Nullable String damage() {
+    return rocks.damage();
   }
 
   /** Whether blob garbage collection is enabled. */

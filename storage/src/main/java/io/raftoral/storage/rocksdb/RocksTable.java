@@ -16,11 +16,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
@@ -30,6 +35,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
@@ -41,6 +47,8 @@ import org.rocksdb.WriteOptions;
  * the write lock. Closing waits for calls in progress; scans check for it and abort early.
  */
 final class RocksTable implements Table {
+  private static final long CANCEL_CHECK_NANOS = 5_000_000;
+
   private final String store;
   private final RocksTuning tuning;
   private final RocksDB db;
@@ -53,6 +61,7 @@ final class RocksTable implements Table {
 
   private final ReentrantReadWriteLock lock = new ReentrantReadWriteLock();
   private volatile boolean closed;
+  private volatile @Nullable String damage;
 
   private RocksTable(
       String store, RocksTuning tuning, RocksDB db, List<ColumnFamilyHandle> handles) {
@@ -112,7 +121,7 @@ final class RocksTable implements Table {
     try {
       return db.get(handle(family), key);
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(store, "cannot be read", e);
+      throw readFailure(e);
     } finally {
       unlockAfterCall();
     }
@@ -150,7 +159,7 @@ final class RocksTable implements Table {
       // An iterator that met a bad block looks like one that is at its end.
       iterator.status();
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(store, "cannot be read", e);
+      throw readFailure(e);
     } finally {
       unlockAfterCall();
     }
@@ -192,7 +201,7 @@ final class RocksTable implements Table {
       // An iterator that met a bad block looks like one that is at its end.
       iterator.status();
     } catch (RocksDBException e) {
-      throw RocksErrors.translate(store, "cannot be read", e);
+      throw readFailure(e);
     } finally {
       unlockAfterCall();
     }
@@ -362,11 +371,69 @@ final class RocksTable implements Table {
         });
   }
 
-  /** Sets whether compaction relocates values out of the oldest blob files. */
-  void collectGarbage(Family family, boolean enabled) {
-    MutableColumnFamilyOptions changed =
-        MutableColumnFamilyOptions.builder().setEnableBlobGarbageCollection(enabled).build();
+  private StorageException readFailure(RocksDBException e) {
+    StorageException failure = RocksErrors.translate(store, "cannot be read", e);
+    if (failure.kind() == StorageException.Kind.DAMAGED) {
+      damage = failure.getMessage();
+    }
+    return failure;
+  }
+
+  /** Describes the corruption that a read has found; null if none has. */
+  @Nullable String damage() {
+    return damage;
+  }
+
+  /** Changes a family's options. */
+  void tune(Family family, MutableColumnFamilyOptions changed) {
     run("cannot be tuned", () -> db.setOptions(handle(family), changed));
+  }
+
+  /**
+   * Compacts a whole family. Gives up, and deletes its unfinished output, when {@code mustStop}
+   * holds, or when a snapshot installation or {@link #close} is waiting.
+   *
+   * @return whether it has finished
+   */
+  boolean compact(Family family, BooleanSupplier mustStop) {
+    lockIfOpen();
+    try (CompactRangeOptions options = new CompactRangeOptions()) {
+      options
+          .setBottommostLevelCompaction(BottommostLevelCompaction.kForceOptimized)
+          .setAllowWriteStall(true)
+          .setCanceled(false);
+      AtomicReference<@Nullable RocksDBException> failure = new AtomicReference<>();
+      Thread compaction =
+          Thread.ofPlatform()
+              .daemon()
+              .name("raftoral-compaction")
+              .start(
+                  () -> {
+                    try {
+                      db.compactRange(handle(family), null, null, options);
+                    } catch (RocksDBException e) {
+                      failure.set(e);
+                    }
+                  });
+      try {
+        while (compaction.isAlive() && !lock.hasQueuedThreads() && !mustStop.getAsBoolean()) {
+          LockSupport.parkNanos(CANCEL_CHECK_NANOS);
+        }
+      } finally {
+        options.setCanceled(true);
+        while (compaction.isAlive()) {
+          LockSupport.parkNanos(CANCEL_CHECK_NANOS);
+        }
+      }
+      RocksDBException e = failure.get();
+      if (e != null
+          && (e.getStatus() == null || e.getStatus().getCode() != Status.Code.Incomplete)) {
+        throw RocksErrors.translate(store, "cannot be compacted", e);
+      }
+      return e == null;
+    } finally {
+      unlockAfterCall();
+    }
   }
 
   /** Reads every block of every file and compares it with its checksum. */

@@ -6,6 +6,7 @@ import io.raftoral.storage.StateStore.Batch;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,5 +61,36 @@ class BlobGarbageCollectionTest {
 
   private static byte[] key(int round, int number) {
     return ByteBuffer.allocate(Long.BYTES).putInt(number).putInt(round).array();
+  }
+
+  private RocksStateStore storeWithDeletedValues() {
+    RocksStateStore store = RocksStateStore.open(directory.resolve("state"));
+    write(store, 0, false);
+    Batch batch = store.newBatch();
+    batch.deleteRange(key(0, 1), key(0, VALUES_PER_ROUND));
+    store.write(batch);
+    return store;
+  }
+
+  @Test
+  void reclaimsAFileThatOneValueKeepsAlive() {
+    try (RocksStateStore store = storeWithDeletedValues()) {
+      byte[] kept = store.get(key(0, 0));
+      store.reclaimSpace(() -> Long.MAX_VALUE);
+      assertThat(store.sizeBytes()).isLessThan(VALUES_PER_ROUND * VALUE_BYTES / 10);
+      assertThat(store.get(key(0, 0))).hasSize(VALUE_BYTES).isEqualTo(kept);
+    }
+  }
+
+  @Test
+  void reclaimingNeedsFreeSpaceAndCanBeCancelled() {
+    try (RocksStateStore store = storeWithDeletedValues()) {
+      store.reclaimSpace(() -> 0);
+      assertThat(store.sizeBytes()).isGreaterThan(VALUES_PER_ROUND * VALUE_BYTES);
+      AtomicLong freeBytes = new AtomicLong(Long.MAX_VALUE);
+      store.reclaimSpace(() -> freeBytes.getAndSet(0));
+      write(store, 1, false);
+      assertThat(store.get(key(0, 0))).hasSize(VALUE_BYTES);
+    }
   }
 }

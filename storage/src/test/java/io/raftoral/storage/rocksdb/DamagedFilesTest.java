@@ -5,6 +5,7 @@ import static io.raftoral.storage.LogWrites.append;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftoral.raft.driver.LogStore.GroupLog;
 import io.raftoral.raft.driver.LogStore.LogWrite;
@@ -20,8 +21,12 @@ import io.raftoral.storage.log.LogRecords;
 import io.raftoral.storage.table.RawBatch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -33,7 +38,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Flips bits in, truncates and deletes real RocksDB files. Either the corruption is detected, or
@@ -200,6 +207,8 @@ class DamagedFilesTest {
     DiskLogStore store = DiskLogStore.open(torn, type, LOG_OPTIONS);
     GroupLog log = store.open(GROUP);
     Map<Path, byte[]> before = new TreeMap<>();
+    Path synced = torn.resolve("SYNCED");
+    byte[] syncedBefore = Files.exists(synced) ? Files.readAllBytes(synced) : new byte[0];
     for (Path file : writeAheadFiles(torn, type)) {
       before.put(file, Files.readAllBytes(file));
     }
@@ -208,6 +217,7 @@ class DamagedFilesTest {
     completion.await();
     store.abandon();
     // Simulate a power loss during the sync: only a prefix of the changed bytes reached the disk.
+    Files.write(synced, syncedBefore);
     int tornCopies = 0;
     for (Path file : writeAheadFiles(torn, type)) {
       byte[] after = Files.readAllBytes(file);
@@ -215,11 +225,13 @@ class DamagedFilesTest {
       int first = Arrays.mismatch(old, after);
       for (int end = first; first >= 0 && end < first + 1_000; end += 173) {
         Path tornCopy = copy(torn);
-        Files.write(
-            pathInCopy(tornCopy, torn, file),
+        // A growing file's new size may reach the disk before or after its content.
+        byte[] content =
             type == LogLayout.SEGMENTS
                 ? tornOverwrite(old, after, end)
-                : Arrays.copyOf(after, end));
+                : Arrays.copyOf(
+                    Arrays.copyOf(after, end), tornCopies % 2 == 0 ? end : after.length);
+        Files.write(pathInCopy(tornCopy, torn, file), content);
         assertThat(readLog(tornCopy, type)).isEqualTo(expected);
         tornCopies++;
       }
@@ -475,5 +487,128 @@ class DamagedFilesTest {
               StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED))
           .hasMessageContaining("entries " + index + " to " + index + " of group 1 are missing");
     }
+  }
+
+  private static void appendDurably(DiskLogStore store, GroupLog log, int entries) {
+    LogWrite write = append(GROUP, 1, log.lastIndex() + 1, log.lastIndex() + entries);
+    WriteCompletion completion = new WriteCompletion();
+    store.write(List.of(write), completion);
+    completion.await();
+    log.persisted(write);
+  }
+
+  /** Returns the directory of a killed process whose entries are only in its write-ahead log. */
+  private Path crashAfter(int writes, LogLayout type) {
+    Path directory = temporary.resolve("crashed/log");
+    DiskLogStore store = DiskLogStore.open(directory, type, LOG_OPTIONS);
+    GroupLog log = store.open(GROUP);
+    for (int i = 0; i < writes; i++) {
+      appendDurably(store, log, 1);
+    }
+    store.abandon();
+    return directory;
+  }
+
+  private void assertNoticedOrHarmless(Path directory, LogLayout type, int entries, String damage) {
+    try {
+      assertThat(readLog(directory, type).entries()).as(damage).hasSize(entries);
+    } catch (StorageException e) {
+      assertThat(e.kind()).as(damage).isEqualTo(Kind.DAMAGED);
+    }
+  }
+
+  /** Sweeps the record headers, which random flips rarely hit. */
+  @ParameterizedTest
+  @EnumSource
+  void damageToTheNewestRecordsIsNoticedOrHarmless(LogLayout type) throws IOException {
+    Path original = crashAfter(3, type);
+    Path file = writeAheadFiles(original, type).getLast();
+    byte[] intact = Files.readAllBytes(file);
+    boolean segments = type == LogLayout.SEGMENTS;
+    int start = segments ? WAL_HEADER_BYTES : 0;
+    // Damaged segments take much longer to open.
+    int end = segments ? start + 4 * FLIPS_PER_FILE : intact.length;
+    for (int at = start; at < Math.min(end, intact.length); at++) {
+      byte[] flipped = intact.clone();
+      flipped[at] ^= 4;
+      Path damaged = copy(original);
+      Files.write(pathInCopy(damaged, original, file), flipped);
+      assertNoticedOrHarmless(damaged, type, 3, "a flip at " + at);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aWriteAheadFileThatIsEmptiedAfterACrashIsNoticed(LogLayout type) throws IOException {
+    Path directory = crashAfter(3, type);
+    Files.write(writeAheadFiles(directory, type).getLast(), new byte[0]);
+    assertThatThrownBy(() -> readLog(directory, type))
+        .isInstanceOfSatisfying(
+            StorageException.class, e -> assertThat(e.kind()).isEqualTo(Kind.DAMAGED));
+  }
+
+  /** Older releases do not record the synced length, and a power failure can lose it. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 4, 5, 6, 7})
+  void laterRecordsRevealDamageWithoutTheSyncedLength(int at) throws IOException {
+    Path directory = crashAfter(3, LogLayout.ROCKSDB);
+    Files.deleteIfExists(directory.resolve("SYNCED"));
+    Path file = writeAheadFiles(directory, LogLayout.ROCKSDB).getLast();
+    byte[] bytes = Files.readAllBytes(file);
+    bytes[at] ^= 4;
+    Files.write(file, bytes);
+    assertThatThrownBy(() -> readLog(directory, LogLayout.ROCKSDB))
+        .hasMessageContaining(file.toString());
+  }
+
+  private static void cleanUpLogFiles(Path directory, boolean delete) throws IOException {
+    for (Path file : writeAheadFiles(directory, LogLayout.ROCKSDB)) {
+      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        if (delete) {
+          Files.delete(file);
+        } else {
+          channel.truncate(0);
+        }
+      } catch (NoSuchFileException obsolete) {
+        // RocksDB has just removed it.
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"ROCKSDB,true", "ROCKSDB,false", "SEGMENTS,true"})
+  void aCleanupJobLosesNothingWhileTheStoreIsOpenOrCleanlyClosed(LogLayout type, boolean delete)
+      throws IOException {
+    Path directory = temporary.resolve("log");
+    DiskLogStore store = DiskLogStore.open(directory, type);
+    GroupLog log = store.open(GROUP);
+    for (int entries : new int[] {1, 1_000, 1}) {
+      appendDurably(store, log, 1);
+      cleanUpLogFiles(directory, delete);
+      appendDurably(store, log, entries);
+    }
+    store.abandon();
+
+    try (DiskLogStore reopened = DiskLogStore.open(directory, type)) {
+      appendDurably(reopened, reopened.open(GROUP), 1);
+    }
+    cleanUpLogFiles(directory, delete);
+    assertThat(readLog(directory, type).entries()).hasSize(1_006);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 3})
+  void anIdleStoreReplacesADeletedWriteAheadLog(int entries) throws IOException {
+    Path directory = crashAfter(1, LogLayout.ROCKSDB);
+    DiskLogStore store = DiskLogStore.open(directory, LogLayout.ROCKSDB);
+    if (entries > 0) {
+      appendDurably(store, store.open(GROUP), entries);
+    }
+    cleanUpLogFiles(directory, true);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> !writeAheadFiles(directory, LogLayout.ROCKSDB).isEmpty());
+    store.abandon();
+    assertThat(readLog(directory, LogLayout.ROCKSDB).entries()).hasSize(1 + entries);
   }
 }

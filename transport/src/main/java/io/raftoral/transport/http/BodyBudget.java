@@ -14,27 +14,32 @@ import java.util.concurrent.Semaphore;
  */
 final class BodyBudget extends ChannelDuplexHandler {
   private static final int MAX_SHARED_BYTES = 512 << 20;
-private static final int MAX_FREE_BYTES = 64 << 10;
+  private static final int MAX_FREE_BYTES = 64 << 10;
 
-private final Semaphore budget;
-private final int freeBytes;
+  private final Semaphore budget;
+  private final int freeBytes;
   private int receivedBytes;
   private boolean closed;
 
   BodyBudget(Semaphore budget, int freeBytes) {
-this.budget = budget;
-this.freeBytes = freeBytes;
-}
+    this.budget = budget;
+    this.freeBytes = freeBytes;
+  }
 
-/** Returns the size of the budget. Bodies arrive in direct memory, which Raft's traffic needs too. */
-static int sharedBytes(long directMemoryBytes) {
-return (int) Math.min(MAX_SHARED_BYTES, directMemoryBytes / 2);
-}
+  /**
+   * Returns the size of the budget. Bodies arrive in direct memory, which Raft's traffic needs too.
+   */
+  static int sharedBytes(long directMemoryBytes) {
+    return (int) Math.min(MAX_SHARED_BYTES, directMemoryBytes / 2);
+  }
 
-/** Returns how many bytes per body are not charged, so that large requests cannot lock out small ones. */
-static int freeBytes(long directMemoryBytes, int maxConnections) {
-return (int) Math.min(MAX_FREE_BYTES, directMemoryBytes / 8 / maxConnections);
-}
+  /**
+   * Returns how many bytes per body are not charged, so that large requests cannot lock out small
+   * ones.
+   */
+  static int freeBytes(long directMemoryBytes, int maxConnections) {
+    return (int) Math.min(MAX_FREE_BYTES, directMemoryBytes / 8 / maxConnections);
+  }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {

@@ -1,6 +1,5 @@
 package io.raftoral.transport.http;
 
-import io.netty.util.internal.PlatformDependent;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -25,6 +24,7 @@ import io.netty.handler.flow.FlowControlHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import io.netty.util.internal.PlatformDependent;
 import io.raftoral.transport.EventLoops;
 import io.raftoral.transport.HostLibraries;
 import io.raftoral.transport.TransportException;
@@ -193,7 +193,8 @@ public final class HttpServer implements AutoCloseable {
                 .setMaxHeaderSize(limits.maxHeaderBytes())),
         new HttpServerKeepAliveHandler(),
         new BodyLimit(limits.maxBodyBytes()),
-        new BodyBudget(bodyBudget, BodyBudget.freeBytes(DIRECT_MEMORY_BYTES, limits.maxConnections())),
+        new BodyBudget(
+            bodyBudget, BodyBudget.freeBytes(DIRECT_MEMORY_BYTES, limits.maxConnections())),
         new HttpObjectAggregator(Integer.MAX_VALUE),
         new FlowControlHandler(),
         new HttpConnection(limits, handler, channels.size() > limits.maxConnections()));

@@ -1,10 +1,6 @@
 package io.raftoral.transport.tls;
 
-import java.security.cert.CertificateException;
-import javax.net.ssl.X509TrustManager;
-import javax.net.ssl.TrustManager;
 import io.raftoral.proto.log.QueuedLog;
-import org.slf4j.Logger;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -14,13 +10,9 @@ import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.SecureRandom;
 import java.security.Signature;
-import java.security.cert.CertPathValidator;
-import java.security.cert.CertPathValidatorException;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
-import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateParsingException;
-import java.security.cert.PKIXParameters;
-import java.security.cert.TrustAnchor;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.Collection;
@@ -31,13 +23,15 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
-import java.util.stream.Collectors;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
+import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * An immutable, validated snapshot of TLS credentials. The key matches the certificate. A node or
@@ -60,8 +54,9 @@ record TlsCredentials(
     long beginsAtMs,
     long expiresAtMs,
     SSLContext context,
-    String digest, @Nullable String usageProblem) {
-private static final Logger LOG = QueuedLog.of(TlsCredentials.class);
+    String digest,
+    @Nullable String usageProblem) {
+  private static final Logger LOG = QueuedLog.of(TlsCredentials.class);
 
   /**
    * How long an authenticated peer may resume its TLS session without presenting its certificate
@@ -124,26 +119,31 @@ private static final Logger LOG = QueuedLog.of(TlsCredentials.class);
     X509Certificate ownCertificate = parts.chain().getFirst();
     checkKeyMatchesCertificate(parts);
     X509TrustManager trust = trustManager(parts);
-CertificateIdentity identity = null;
-String usageProblem = null;
-if (!isHostCertificate) {
-  String asClient = rejection(parts, trust, true);
-  String asServer = rejection(parts, trust, false);
-  if (asClient != null && asServer != null) {
-    throw new CertificateProblemException(asClient);
-  }
-  identity = identity(parts.chainName(), ownCertificate, map);
-  usageProblem = asClient == null && identity.role() == CertificateIdentity.Role.NODE ? asServer : asClient;
-}
-if (usageProblem != null) {
-  String message = usageProblem + ". Have it issued again: clients need the extended key usage clientAuth,"
-      + " and nodes that have peers need both clientAuth and serverAuth";
-  // One direction is enough for a single node, so only a renewal that loses one is refused.
-  if (previous != null && !usageProblem.equals(previous.usageProblem())) {
-    throw new CertificateProblemException(message);
-  }
-  LOG.warn("{}", message);
-}
+    CertificateIdentity identity = null;
+    String usageProblem = null;
+    if (!isHostCertificate) {
+      String asClient = rejection(parts, trust, true);
+      String asServer = rejection(parts, trust, false);
+      if (asClient != null && asServer != null) {
+        throw new CertificateProblemException(asClient);
+      }
+      identity = identity(parts.chainName(), ownCertificate, map);
+      usageProblem =
+          asClient == null && identity.role() == CertificateIdentity.Role.NODE
+              ? asServer
+              : asClient;
+    }
+    if (usageProblem != null) {
+      String message =
+          usageProblem
+              + ". Have it issued again: clients need the extended key usage clientAuth,"
+              + " and nodes that have peers need both clientAuth and serverAuth";
+      // One direction is enough for a single node, so only a renewal that loses one is refused.
+      if (previous != null && !usageProblem.equals(previous.usageProblem())) {
+        throw new CertificateProblemException(message);
+      }
+      LOG.warn("{}", message);
+    }
     X509Certificate earliestExpiring =
         Collections.min(parts.chain(), Comparator.comparing(X509Certificate::getNotAfter));
     return new TlsCredentials(
@@ -151,7 +151,9 @@ if (usageProblem != null) {
         isHostCertificate ? hosts(parts.chainName(), ownCertificate) : Set.of(),
         earliestExpiring.getNotBefore().toInstant().toEpochMilli(),
         earliestExpiring.getNotAfter().toInstant().toEpochMilli(),
-        context(parts, trust), digest, usageProblem);
+        context(parts, trust),
+        digest,
+        usageProblem);
   }
 
   private static CertificateIdentity identity(
@@ -216,25 +218,32 @@ if (usageProblem != null) {
   }
 
   /** Returns why a peer with the same CAs would reject the certificate, or null. */
-private static @Nullable String rejection(Parts parts, X509TrustManager trust, boolean asClient) {
-  X509Certificate[] chain = parts.chain().toArray(X509Certificate[]::new);
-  try {
-    chain[0].checkValidity();
-    if (asClient) {
-      trust.checkClientTrusted(chain, parts.key().getAlgorithm());
-    } else {
-      // The JDK's name for the key exchange of TLS 1.3.
-      trust.checkServerTrusted(chain, "UNKNOWN");
+  private static @Nullable String rejection(Parts parts, X509TrustManager trust, boolean asClient) {
+    X509Certificate[] chain = parts.chain().toArray(X509Certificate[]::new);
+    try {
+      chain[0].checkValidity();
+      if (asClient) {
+        trust.checkClientTrusted(chain, parts.key().getAlgorithm());
+      } else {
+        // The JDK's name for the key exchange of TLS 1.3.
+        trust.checkServerTrusted(chain, "UNKNOWN");
+      }
+      return null;
+    } catch (CertificateExpiredException e) {
+      return parts.chainName()
+          + " has expired, on "
+          + chain[0].getNotAfter().toInstant()
+          + ": replace it";
+    } catch (CertificateException e) {
+      return parts.chainName()
+          + " is not trusted by "
+          + parts.authoritiesName()
+          + ": "
+          + e.getMessage();
     }
-    return null;
-  } catch (CertificateExpiredException e) {
-    return parts.chainName() + " has expired, on " + chain[0].getNotAfter().toInstant() + ": replace it";
-  } catch (CertificateException e) {
-    return parts.chainName() + " is not trusted by " + parts.authoritiesName() + ": " + e.getMessage();
   }
-}
 
-private static X509TrustManager trustManager(Parts parts) throws CertificateProblemException {
+  private static X509TrustManager trustManager(Parts parts) throws CertificateProblemException {
     try {
       KeyStore trusted = KeyStore.getInstance("PKCS12");
       trusted.load(null, null);
@@ -243,19 +252,22 @@ private static X509TrustManager trustManager(Parts parts) throws CertificateProb
       }
       TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
       trust.init(trusted);
-return (X509TrustManager) trust.getTrustManagers()[0];
-} catch (GeneralSecurityException | IOException e) {
-throw new CertificateProblemException(parts.authoritiesName() + " cannot be used: " + e.getMessage(), e);
-}
-}
+      return (X509TrustManager) trust.getTrustManagers()[0];
+    } catch (GeneralSecurityException | IOException e) {
+      throw new CertificateProblemException(
+          parts.authoritiesName() + " cannot be used: " + e.getMessage(), e);
+    }
+  }
 
-private static SSLContext context(Parts parts, TrustManager trust) throws CertificateProblemException {
-try {
+  private static SSLContext context(Parts parts, TrustManager trust)
+      throws CertificateProblemException {
+    try {
       SSLContext context = SSLContext.getInstance("TLSv1.3");
       KeyManager keyManager = new OwnKey(List.copyOf(parts.chain()), parts.key());
       context.init(new KeyManager[] {keyManager}, new TrustManager[] {trust}, new SecureRandom());
       context.getServerSessionContext().setSessionTimeout(SESSION_SECONDS);
-      return context; } catch (GeneralSecurityException e) {
+      return context;
+    } catch (GeneralSecurityException e) {
       throw new CertificateProblemException("TLS cannot be set up: " + e.getMessage(), e);
     }
   }

@@ -13,13 +13,12 @@ import org.junit.jupiter.api.Test;
 class BodyBudgetTest {
   private static final int FREE_BYTES = 1_000;
 
-private final Semaphore budget = new Semaphore(100);
+  private final Semaphore budget = new Semaphore(100);
 
   private EmbeddedChannel channelWithBody(int chargedBytes) {
     EmbeddedChannel channel = new EmbeddedChannel(new BodyBudget(budget, FREE_BYTES));
     channel.writeInbound(
-        new DefaultHttpContent(
-            Unpooled.wrappedBuffer(new byte[FREE_BYTES + chargedBytes])));
+        new DefaultHttpContent(Unpooled.wrappedBuffer(new byte[FREE_BYTES + chargedBytes])));
     return channel;
   }
 
@@ -38,12 +37,14 @@ private final Semaphore budget = new Semaphore(100);
     assertThat(budget.availablePermits()).isEqualTo(100);
   }
 
-@Test
-void allBodiesTogetherLeaveAThirdOfTheDirectMemory() {
-int connections = HttpServer.Limits.DEFAULTS.maxConnections();
-for (long direct = 16 << 20; direct <= 64L << 30; direct *= 2) {
-assertThat(BodyBudget.sharedBytes(direct) + (long) connections * BodyBudget.freeBytes(direct, connections))
-.isBetween((long) HttpServer.MAX_BODY_BYTES, direct * 2 / 3);
-}
-}
+  @Test
+  void allBodiesTogetherLeaveAThirdOfTheDirectMemory() {
+    int connections = HttpServer.Limits.DEFAULTS.maxConnections();
+    for (long direct = 16 << 20; direct <= 64L << 30; direct *= 2) {
+      assertThat(
+              BodyBudget.sharedBytes(direct)
+                  + (long) connections * BodyBudget.freeBytes(direct, connections))
+          .isBetween((long) HttpServer.MAX_BODY_BYTES, direct * 2 / 3);
+    }
+  }
 }

@@ -1,10 +1,10 @@
 package io.raftoral.transport.tls;
 
-import io.netty.pkitesting.X509Bundle;
-import io.netty.pkitesting.CertificateBuilder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.netty.pkitesting.CertificateBuilder;
+import io.netty.pkitesting.X509Bundle;
 import io.raftoral.transport.testing.TestAuthority;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -162,14 +162,15 @@ class CertificatesTest {
         .hasMessageContaining("belongs to node n2 of cluster 'test' now, but this is node n1");
   }
 
-
   private static CertificateBuilder ca(String name) {
     return new CertificateBuilder().subject("CN=" + name).setIsCertificateAuthority(true);
   }
 
   /** Writes a node's full chain, and trusts only its direct issuer. */
-  private TlsFiles issue(X509Bundle issuer, boolean clientAuth, boolean serverAuth) throws Exception {
-    CertificateBuilder builder = new CertificateBuilder().subject("CN=n1").addSanUriName(NODE.uri());
+  private TlsFiles issue(X509Bundle issuer, boolean clientAuth, boolean serverAuth)
+      throws Exception {
+    CertificateBuilder builder =
+        new CertificateBuilder().subject("CN=n1").addSanUriName(NODE.uri());
     if (clientAuth) {
       builder.addExtendedKeyUsageClientAuth();
     }
@@ -209,5 +210,4 @@ class CertificatesTest {
     var _ = issue(issuer, false, true);
     assertThat(context.reload()).isTrue();
   }
-
 }
