@@ -152,8 +152,11 @@ final class NewestWal extends AbstractEventListener {
   @Override
   public void close() {
     super.close();
-    try (RandomAccessFile _ = syncedFile) {
-      closeWal();
+    try {
+closeWal();
+if (syncedFile != null) {
+syncedFile.close();
+}
     } catch (IOException e) {
       throw StorageException.of(store, "cannot be closed", e);
     }

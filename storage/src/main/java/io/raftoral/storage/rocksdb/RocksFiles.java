@@ -22,16 +22,6 @@ import java.util.stream.Stream;
  * DIR/log.created}.
  */
 final class RocksFiles {
-  private static final int BLOCK_BYTES = 32 << 10;
-  private static final int RECORD_HEADER_BYTES = 7;
-  private static final int LENGTH_AT = 4;
-  private static final int TYPE_AT = 6;
-
-  /** Start of the record types for recycled logs, which are never valid in a manifest. */
-  private static final int FIRST_RECYCLED_TYPE = 5;
-
-  private static final int LAST_RECYCLED_TYPE = 8;
-
   private final Path directory;
   private final Path marker;
   private final String store;
@@ -68,44 +58,24 @@ final class RocksFiles {
                 + directory.resolve("CURRENT")
                 + " is missing, although the store was there before");
       }
-      unreadable = manifestHoldsRecycledRecord();
+      unreadable = isManifestCorrupt();
     } catch (IOException e) {
       throw unreadable(e);
     }
     if (unreadable) {
-      throw damaged("its RocksDB manifest in " + directory + " has a record of an invalid type");
+      throw damaged("its RocksDB manifest in " + directory + " has a corrupt record");
     }
   }
 
-  /**
-   * Returns whether the manifest would hang RocksDB, which loops forever if a bit flip gives a
-   * record a recycled-log type.
-   *
-   * <pre>
-   * manifest := block of 32 KiB*
-   * block    := (checksum:4 length:2 type:1 data)* and less than 7 bytes of padding; little-endian
-   * </pre>
-   */
-  private boolean manifestHoldsRecycledRecord() throws IOException {
+  /** Detects the corruption that RocksDB would ignore, or hang on. */
+private boolean isManifestCorrupt() throws IOException {
     Path file = directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
     if (!Files.isRegularFile(file)) {
       // RocksDB reports other manifest problems itself.
       return false;
     }
-    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
-    for (int at = 0; at + RECORD_HEADER_BYTES <= bytes.limit(); ) {
-      int leftInBlock = BLOCK_BYTES - at % BLOCK_BYTES;
-      if (leftInBlock < RECORD_HEADER_BYTES) {
-        at += leftInBlock;
-        continue;
-      }
-      int type = bytes.get(at + TYPE_AT);
-      if (type >= FIRST_RECYCLED_TYPE && type <= LAST_RECYCLED_TYPE) {
-        return true;
-      }
-      at += RECORD_HEADER_BYTES + Short.toUnsignedInt(bytes.getShort(at + LENGTH_AT));
-    }
-    return false;
+    RecordScan scan = RecordScan.of(file);
+return scan.hasLaterRecord() || scan.hangsRocksDb();
   }
 
   /**
