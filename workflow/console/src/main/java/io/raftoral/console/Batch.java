@@ -27,6 +27,7 @@ final class Batch {
 
   private final BatchFile.Head head;
   private final @Nullable BatchFile file;
+private final boolean hidesValues;
 
   // Guarded by this.
   private final Result[] results;
@@ -46,7 +47,8 @@ final class Batch {
   private Instant endedAt;
 
   /** Creates a new batch. {@code file} is null if it is not persisted. */
-  Batch(BatchFile.Head head, @Nullable BatchFile file) {
+  Batch(BatchFile.Head head, @Nullable BatchFile file, boolean hidesValues) {
+this.hidesValues = hidesValues;
     this.head = head;
     this.file = file;
     int size = head.workflows().size();
@@ -61,8 +63,8 @@ final class Batch {
   }
 
   /** Restores a batch from its file. */
-  Batch(BatchFile.StoredBatch stored) {
-    this(stored.head(), stored.file());
+  Batch(BatchFile.StoredBatch stored, boolean hidesValues) {
+    this(stored.head(), stored.file(), hidesValues);
     stored.lines().stream()
         .filter(line -> line.at() >= 0 && line.at() < results.length)
         .forEach(this::applyOutcome);
@@ -77,7 +79,12 @@ final class Batch {
     return head.batch();
   }
 
-  int size() {
+  /** Returns the equivalent command, including any value. */
+String command() {
+return head.command();
+}
+
+int size() {
     return results.length;
   }
 
@@ -213,10 +220,15 @@ final class Batch {
         head.startedAt(),
         activeWorkers > 0 ? null : endedAt,
         head.by(),
-        head.command());
+        hidesValues ? head.task().withoutValue(command()) : command());
   }
 
-  /** Deletes the batch's file. */
+  private @Nullable String shownDetail(int index) {
+return hidesValues && head.task().action() == BatchAction.SIGNAL && "BAD_REQUEST".equals(codes[index])
+ ? "the reason may quote the signal's value, which this console hides: signal this run individually to see it" : details[index];
+}
+
+/** Deletes the batch's file. */
   void forget() {
     if (file != null) {
       file.delete();
@@ -235,7 +247,7 @@ final class Batch {
     for (; index < results.length && found.size() < limit; index++) {
       if (only == null || results[index] == only) {
         found.add(
-            new Outcome(head.workflows().get(index), results[index], codes[index], details[index]));
+            new Outcome(head.workflows().get(index), results[index], codes[index], shownDetail(index)));
       }
     }
     return new BatchView.Outcomes(found, index < results.length ? String.valueOf(index) : null);

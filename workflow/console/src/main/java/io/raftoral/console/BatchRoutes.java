@@ -136,7 +136,7 @@ final class BatchRoutes {
                   user,
                   id,
                   workflows.size(),
-                  command.lines().findFirst().orElse(""));
+                  task.withoutValue(command).lines().findFirst().orElse(""));
               return new BatchFile.Head(
                   id,
                   key,
@@ -150,7 +150,7 @@ final class BatchRoutes {
                   user,
                   command);
             });
-    if (!batch.view().command().equals(command)) {
+    if (!batch.command().equals(command)) {
       throw new ProblemException(
           409,
           "ID_IN_USE",

@@ -65,11 +65,11 @@ final class ConsoleServer implements ConsoleProvider.Console {
             .toList();
     Guard guard = new Guard(hosts(options, address, https));
     ClusterRoutes clusterRoutes = new ClusterRoutes(client, home);
-    batches = new Batches(client.strict(), home.directory(), Envelopes.of(home.codec()));
     // A standalone console without an access file decrypts for all its users.
     boolean hidesValues =
         (home.node() != null || accessFile != null) && home.codec() != null && !options.values();
-    Router router =
+    batches = new Batches(client.strict(), home.directory(), Envelopes.of(home.codec()), hidesValues);
+Router router =
         new Router(
             BASE,
             routes(client, workerClient, batches, clusterRoutes, hidesValues),
