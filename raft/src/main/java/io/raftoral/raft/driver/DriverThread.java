@@ -49,6 +49,11 @@ public final class DriverThread implements DriverHost, AutoCloseable {
    */
   private static final int MAX_LENT_ITERATIONS = 3;
 
+  private static final long MEMORY_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int MEMORY_PROBE_BYTES = 256 << 10;
+  private static final int MEMORY_PROBES = 3;
+  private static final int MAX_REPORT_ATTEMPTS = 100;
+
   private final String name;
   private final long tickNanos;
   private final Consumer<Throwable> onFailure;
@@ -104,7 +109,8 @@ public final class DriverThread implements DriverHost, AutoCloseable {
    * @param name the node's name, which is used in thread names
    * @param applyThreads the number of apply threads, which must be positive; each group is assigned
    *     to one of them
-   * @param onFailure called once, on the loop thread, if the driver fails
+   * @param onFailure called once, on the loop thread, if the driver fails or one of its threads
+   *     dies; called again only if it runs out of memory
    */
   public DriverThread(
       String name, DriverConfig config, int applyThreads, Consumer<Throwable> onFailure) {
@@ -130,6 +136,7 @@ public final class DriverThread implements DriverHost, AutoCloseable {
         new LinkedBlockingQueue<>(),
         task -> {
           Thread worker = new Thread(task, threadName);
+          worker.setUncaughtExceptionHandler((dead, cause) -> failed(cause));
           workers.add(worker);
           return worker;
         });
@@ -177,11 +184,15 @@ public final class DriverThread implements DriverHost, AutoCloseable {
       try {
         woken = false;
         longestSleepNanos = Long.MAX_VALUE;
-        activeDriver.pump();
+        if (failure == null) {
+          activeDriver.pump();
+        }
         if (longestSleepNanos != Long.MAX_VALUE) {
           lentSleepNanos = longestSleepNanos;
           sleepsTooLong = System.nanoTime() + longestSleepNanos - asleepUntil < 0;
         }
+      } catch (RuntimeException | Error e) {
+        failed(e);
       } finally {
         loopLock.unlock();
       }
@@ -237,7 +248,10 @@ public final class DriverThread implements DriverHost, AutoCloseable {
 
   @Override
   public void failed(Throwable cause) {
-    failure = cause;
+    // Allocates nothing, because the heap may be full.
+    if (failure == null) {
+      failure = cause;
+    }
     woken = true;
   }
 
@@ -291,6 +305,43 @@ public final class DriverThread implements DriverHost, AutoCloseable {
   }
 
   private void run(RaftDriver driver) {
+    try {
+      loop(driver);
+    } catch (RuntimeException | Error e) {
+      failed(e);
+    }
+    driver.halt();
+    Throwable cause = failure;
+    boolean outOfMemory =
+        cause instanceof OutOfMemoryError
+            || cause != null && cause.getCause() instanceof OutOfMemoryError;
+    for (int attempt = 0; attempt < MAX_REPORT_ATTEMPTS; attempt++) {
+      try {
+        if (outOfMemory) {
+          awaitMemory();
+        }
+        end(driver);
+        return;
+      } catch (OutOfMemoryError e) {
+        outOfMemory = true;
+      }
+    }
+  }
+
+  /** Waits until the heap has space again, which stopping and reporting the failure need. */
+  private void awaitMemory() {
+    for (int successes = 0; successes < MEMORY_PROBES && !shuttingDown; ) {
+      try {
+        LockSupport.parkNanos(this, MEMORY_RETRY_NANOS);
+        byte[] unused = new byte[MEMORY_PROBE_BYTES];
+        successes++;
+      } catch (OutOfMemoryError stillFull) {
+        successes = 0;
+      }
+    }
+  }
+
+  private void loop(RaftDriver driver) {
     long nextTick = System.nanoTime() + tickNanos;
     long dueNanos = nextTick;
     long shutdownDeadline = 0;
@@ -298,6 +349,10 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     while (failure == null && !driver.isHalted()) {
       loopLock.lock();
       try {
+        if (failure != null) {
+          // A lent thread has abandoned an iteration halfway.
+          break;
+        }
         woken = false;
         longestSleepNanos = Long.MAX_VALUE;
         long now = System.nanoTime();
@@ -323,12 +378,14 @@ public final class DriverThread implements DriverHost, AutoCloseable {
         asleepUntil = Math.min(nextTick - now, Math.min(longestSleepNanos, lentSleepNanos)) + now;
         lentSleepNanos = Long.MAX_VALUE;
         asleep = true;
+      } catch (RuntimeException | Error e) {
+        // Recorded under the lock, so that no lent thread continues this iteration.
+        failed(e);
       } finally {
         loopLock.unlock();
       }
       sleep();
     }
-    end(driver);
   }
 
   private void sleep() {
@@ -356,7 +413,10 @@ public final class DriverThread implements DriverHost, AutoCloseable {
     }
     Throwable cause = failure;
     if (cause != null) {
-      onFailure.accept(cause);
+      onFailure.accept(
+          cause instanceof VirtualMachineError
+              ? new DriverException("a thread of node " + name + " has died: " + cause, cause)
+              : cause);
     }
   }
 

@@ -31,6 +31,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -96,6 +97,45 @@ class DriverThreadTest {
     assertThat(soleVoter.failed.await(60, TimeUnit.SECONDS)).isTrue();
     assertThat(soleVoter.failures.getFirst()).hasMessageContaining("writing the log failed");
     soleVoter.host.close();
+  }
+
+  @Test
+  void reportsTheDeathOfAWorkerThread() throws Exception {
+    assertReportsOutOfMemory(
+        node ->
+            node.host.runApply(
+                1,
+                () -> {
+                  throw new OutOfMemoryError("injected");
+                }));
+  }
+
+  @Test
+  void reportsAFailureThatTheLoopHadNoMemoryToDescribe() throws Exception {
+    Error error =
+        new OutOfMemoryError() {
+          @Override
+          public String getMessage() {
+            throw new OutOfMemoryError("injected");
+          }
+        };
+    assertReportsOutOfMemory(
+        node ->
+            node.group.status(
+                status -> {
+                  throw error;
+                }));
+  }
+
+  private void assertReportsOutOfMemory(Consumer<ThreadedNode> fault) throws Exception {
+    ThreadedNode soleVoter = new ThreadedNode(1, List.of(1L));
+    nodes.put(1L, soleVoter);
+    soleVoter.host.start(soleVoter.driver);
+    fault.accept(soleVoter);
+    assertThat(soleVoter.failed.await(60, TimeUnit.SECONDS)).isTrue();
+    assertThat(soleVoter.failures.getFirst())
+        .hasMessageContaining("has died")
+        .hasRootCauseMessage("injected");
   }
 
   @Test

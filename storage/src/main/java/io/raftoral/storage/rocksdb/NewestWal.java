@@ -153,10 +153,10 @@ final class NewestWal extends AbstractEventListener {
   public void close() {
     super.close();
     try {
-closeWal();
-if (syncedFile != null) {
-syncedFile.close();
-}
+      closeWal();
+      if (syncedFile != null) {
+        syncedFile.close();
+      }
     } catch (IOException e) {
       throw StorageException.of(store, "cannot be closed", e);
     }

@@ -75,7 +75,7 @@ record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb)
       return false;
     }
     CRC32C crc = new CRC32C();
-    crc.update(block.array(), at + TYPE_AT, end(block, at) - at - TYPE_AT);
+    crc.update(block.slice(at + TYPE_AT, end(block, at) - at - TYPE_AT));
     // The format stores checksums rotated and offset.
     return block.getInt(at) == Integer.rotateRight((int) crc.getValue(), 15) + 0xa282ead8;
   }

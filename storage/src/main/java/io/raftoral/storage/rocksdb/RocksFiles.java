@@ -4,8 +4,6 @@ import io.raftoral.proto.Directories;
 import io.raftoral.storage.StorageException;
 import io.raftoral.storage.StorageException.Kind;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,14 +66,14 @@ final class RocksFiles {
   }
 
   /** Detects the corruption that RocksDB would ignore, or hang on. */
-private boolean isManifestCorrupt() throws IOException {
+  private boolean isManifestCorrupt() throws IOException {
     Path file = directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
     if (!Files.isRegularFile(file)) {
       // RocksDB reports other manifest problems itself.
       return false;
     }
     RecordScan scan = RecordScan.of(file);
-return scan.hasLaterRecord() || scan.hangsRocksDb();
+    return scan.hasLaterRecord() || scan.hangsRocksDb();
   }
 
   /**

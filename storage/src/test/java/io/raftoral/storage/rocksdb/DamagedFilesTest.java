@@ -612,16 +612,16 @@ class DamagedFilesTest {
     assertThat(readLog(directory, LogLayout.ROCKSDB).entries()).hasSize(1 + entries);
   }
 
-/** The node must stay up, because only a backup can still save its data. */
-@Test
-void aStoreWhoseDirectoryWasMovedAwayKeepsWorking() throws IOException {
-Path directory = temporary.resolve("log");
-try (DiskLogStore store = DiskLogStore.open(directory, LogLayout.ROCKSDB)) {
-GroupLog log = store.open(GROUP);
-appendDurably(store, log, 1);
-Files.move(directory, temporary.resolve("elsewhere"));
-appendDurably(store, log, 1);
-assertThat(store.failure()).isNull();
-}
-}
+  /** The node must stay up, because only a backup can still save its data. */
+  @Test
+  void aStoreWhoseDirectoryWasMovedAwayKeepsWorking() throws IOException {
+    Path directory = temporary.resolve("log");
+    try (DiskLogStore store = DiskLogStore.open(directory, LogLayout.ROCKSDB)) {
+      GroupLog log = store.open(GROUP);
+      appendDurably(store, log, 1);
+      Files.move(directory, temporary.resolve("elsewhere"));
+      appendDurably(store, log, 1);
+      assertThat(store.failure()).isNull();
+    }
+  }
 }

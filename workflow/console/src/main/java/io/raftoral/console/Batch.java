@@ -27,7 +27,7 @@ final class Batch {
 
   private final BatchFile.Head head;
   private final @Nullable BatchFile file;
-private final boolean hidesValues;
+  private final boolean hidesValues;
 
   // Guarded by this.
   private final Result[] results;
@@ -48,7 +48,7 @@ private final boolean hidesValues;
 
   /** Creates a new batch. {@code file} is null if it is not persisted. */
   Batch(BatchFile.Head head, @Nullable BatchFile file, boolean hidesValues) {
-this.hidesValues = hidesValues;
+    this.hidesValues = hidesValues;
     this.head = head;
     this.file = file;
     int size = head.workflows().size();
@@ -80,11 +80,11 @@ this.hidesValues = hidesValues;
   }
 
   /** Returns the equivalent command, including any value. */
-String command() {
-return head.command();
-}
+  String command() {
+    return head.command();
+  }
 
-int size() {
+  int size() {
     return results.length;
   }
 
@@ -224,11 +224,14 @@ int size() {
   }
 
   private @Nullable String shownDetail(int index) {
-return hidesValues && head.task().action() == BatchAction.SIGNAL && "BAD_REQUEST".equals(codes[index])
- ? "the reason may quote the signal's value, which this console hides: signal this run individually to see it" : details[index];
-}
+    return hidesValues
+            && head.task().action() == BatchAction.SIGNAL
+            && "BAD_REQUEST".equals(codes[index])
+        ? "the reason may quote the signal's value, which this console hides: signal this run individually to see it"
+        : details[index];
+  }
 
-/** Deletes the batch's file. */
+  /** Deletes the batch's file. */
   void forget() {
     if (file != null) {
       file.delete();
@@ -247,7 +250,8 @@ return hidesValues && head.task().action() == BatchAction.SIGNAL && "BAD_REQUEST
     for (; index < results.length && found.size() < limit; index++) {
       if (only == null || results[index] == only) {
         found.add(
-            new Outcome(head.workflows().get(index), results[index], codes[index], shownDetail(index)));
+            new Outcome(
+                head.workflows().get(index), results[index], codes[index], shownDetail(index)));
       }
     }
     return new BatchView.Outcomes(found, index < results.length ? String.valueOf(index) : null);

@@ -108,17 +108,19 @@ record BatchTask(
   }
 
   /** Replaces the signal's value in a batch's whole command with a shell variable. */
-String withoutValue(String batchCommand) {
-if (action != BatchAction.SIGNAL) {
-return batchCommand;
-}
-String option = " --value=";
-String blank = new BatchTask(action, reason, position, signal, null).command();
-return batchCommand.substring(0, Math.max(0, batchCommand.indexOf(option))) + option + "\"${VALUE:?}\""
-  + blank.substring(blank.indexOf(option) + (option + "null").length());
-}
+  String withoutValue(String batchCommand) {
+    if (action != BatchAction.SIGNAL) {
+      return batchCommand;
+    }
+    String option = " --value=";
+    String blank = new BatchTask(action, reason, position, signal, null).command();
+    return batchCommand.substring(0, Math.max(0, batchCommand.indexOf(option)))
+        + option
+        + "\"${VALUE:?}\""
+        + blank.substring(blank.indexOf(option) + (option + "null").length());
+  }
 
-private String reasonOrDefault() {
+  private String reasonOrDefault() {
     return reason == null || reason.isBlank() ? ActionRoutes.DEFAULT_REASON : reason;
   }
 

@@ -26,18 +26,19 @@ final class Batches {
   private final RaftoralClient client;
   private final @Nullable Path directory;
   private final Envelopes envelopes;
-private final boolean hidesValues;
+  private final boolean hidesValues;
 
   /** By idempotency key, oldest first. Loaded on first use. */
   private @Nullable Map<String, Batch> batchesByKey;
 
   /** Creates a registry that stores batches in {@code directory}, sealed with {@code envelopes}. */
   Batches(RaftoralClient client, @Nullable Path directory, Envelopes envelopes) {
-this(client, directory, envelopes, false);
-}
+    this(client, directory, envelopes, false);
+  }
 
-Batches(RaftoralClient client, @Nullable Path directory, Envelopes envelopes, boolean hidesValues) {
-this.hidesValues = hidesValues;
+  Batches(
+      RaftoralClient client, @Nullable Path directory, Envelopes envelopes, boolean hidesValues) {
+    this.hidesValues = hidesValues;
     this.envelopes = envelopes;
     this.client = client;
     this.directory = directory;
@@ -67,7 +68,10 @@ this.hidesValues = hidesValues;
     checkRunningLimit();
     BatchFile.Head head = definition.get();
     Batch newBatch =
-        new Batch(head, directory == null ? null : BatchFile.create(directory, head, envelopes), hidesValues);
+        new Batch(
+            head,
+            directory == null ? null : BatchFile.create(directory, head, envelopes),
+            hidesValues);
     loadedBatches().put(key, newBatch);
     newBatch.begin(client);
     forgetOldest();

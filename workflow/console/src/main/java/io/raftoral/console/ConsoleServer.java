@@ -68,8 +68,9 @@ final class ConsoleServer implements ConsoleProvider.Console {
     // A standalone console without an access file decrypts for all its users.
     boolean hidesValues =
         (home.node() != null || accessFile != null) && home.codec() != null && !options.values();
-    batches = new Batches(client.strict(), home.directory(), Envelopes.of(home.codec()), hidesValues);
-Router router =
+    batches =
+        new Batches(client.strict(), home.directory(), Envelopes.of(home.codec()), hidesValues);
+    Router router =
         new Router(
             BASE,
             routes(client, workerClient, batches, clusterRoutes, hidesValues),

@@ -1,22 +1,9 @@
 package io.raftoral.console;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
-import io.raftoral.workflow.ScheduleTiming;
-import tools.jackson.databind.JsonNode;
-import org.junit.jupiter.api.parallel.Isolated;
-import org.junit.jupiter.api.Test;
-import java.time.Duration;
-import java.util.stream.Stream;
-import java.nio.file.Files;
-import java.io.ByteArrayOutputStream;
-import java.io.PrintStream;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.TreeMap;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.ConsoleOptions;
@@ -24,17 +11,30 @@ import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.Raftoral;
 import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /** Tests that a node's console decrypts values only if configured to. */
 @Timeout(120)
@@ -96,101 +96,150 @@ class EncryptedValuesTest {
     }
   }
 
+  private static final String SECRET = "s3cret";
+  private static final String SECRET_JSON = "\"" + SECRET + "\"";
 
-private static final String SECRET = "s3cret";
-private static final String SECRET_JSON = "\"" + SECRET + "\"";
+  private static String reject(String value) {
+    throw new IllegalArgumentException("rejected " + value);
+  }
 
-private static <T> T reject(String value) {
-  throw new IllegalArgumentException("rejected " + value);
-}
+  /** Copies its input to every kind of value and exception. */
+  private static final WorkflowType<String, String> LEAKY =
+      WorkflowType.of(
+              "leaky",
+              1,
+              String.class,
+              String.class,
+              (context, input) -> {
+                context.replicated("name", String.class, "").set(input);
+                context.<String, String>onUpdate("echo", String.class, String.class, _ -> input);
+                context.<String, String>onUpdate(
+                    "reject", String.class, String.class, _ -> reject(input), _ -> input);
+                context.<Integer>onSignal("number", Integer.class, _ -> {});
+                var _ =
+                    context
+                        .sideEffect("model", String.class, _ -> input)
+                        .withRecordedInput(input)
+                        .call();
+                return reject(context.receive("end", String.class));
+              })
+          .withEdition(2)
+          .withQuery("echo", String.class, (run, _) -> run.input(String.class))
+          .withQuery("reject", String.class, (run, _) -> reject(run.input(String.class)))
+          .withQuery("misread", Integer.class, (run, _) -> run.input(Integer.class));
 
-/** Copies its input to every kind of value and exception. */
-private static final WorkflowType<String, String> LEAKY =
-    WorkflowType.of("leaky", 1, String.class, String.class, (context, input) -> {
-      context.replicated("name", String.class, "").set(input);
-      context.<String, String>onUpdate("echo", String.class, String.class, _ -> input);
-      context.<String, String>onUpdate("reject", String.class, String.class, _ -> reject(input), _ -> input);
-      context.<Integer>onSignal("number", Integer.class, _ -> {});
-      var _ = context.sideEffect("model", String.class, _ -> input).withRecordedInput(input).call();
-      return EncryptedValuesTest.<String>reject(context.receive("end", String.class));
-    })
-    .withEdition(2)
-    .withQuery("echo", String.class, (run, _) -> run.input(String.class))
-    .withQuery("reject", String.class, (run, _) -> reject(run.input(String.class)))
-    .withQuery("misread", Integer.class, (run, _) -> run.input(Integer.class));
+  private TestConsole hidingConsole() {
+    return TestConsole.of(
+        Raftoral.node("n1")
+            .listen("127.0.0.1:0")
+            .peers("n1=127.0.0.1:0")
+            .dataDir(directory)
+            .register(LEAKY)
+            .valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[16])))
+            .console(ConsoleOptions.on("127.0.0.1:0"))
+            .start());
+  }
 
-private TestConsole hidingConsole() {
-  return TestConsole.of(Raftoral.node("n1").listen("127.0.0.1:0").peers("n1=127.0.0.1:0").dataDir(directory).register(LEAKY)
-      .valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k1", new byte[16])))
-      .console(ConsoleOptions.on("127.0.0.1:0")).start());
-}
+  private static String schedule(String inputJson, long hours) {
+    return "{\"type\":\"leaky\",\"input\":" + inputJson + ",\"everyMs\":" + hours * 3_600_000 + "}";
+  }
 
-private static String schedule(String inputJson, long hours) {
-  return "{\"type\":\"leaky\",\"input\":" + inputJson + ",\"everyMs\":" + hours * 3_600_000 + "}";
-}
-
-@Test
-void noOutputRevealsASecretThatIsInEveryInput() throws IOException {
-  Map<String, String> outputs = new TreeMap<>();
-  PrintStream err = System.err;
-  ByteArrayOutputStream log = new ByteArrayOutputStream();
-  System.setErr(new PrintStream(log, true, UTF_8));
-  try (TestConsole console = hidingConsole()) {
-    plantSecretsAndRead(console, outputs);
-    for (String query : List.of("reject", "misread")) {
-      assertThatThrownBy(() -> console.client().query("w", query, "null"))
-          .as("a client with the key").hasMessageContaining(SECRET);
+  @Test
+  void noOutputRevealsASecretThatIsInEveryInput() throws IOException {
+    Map<String, String> outputs = new TreeMap<>();
+    PrintStream err = System.err;
+    ByteArrayOutputStream log = new ByteArrayOutputStream();
+    System.setErr(new PrintStream(log, true, UTF_8));
+    try (TestConsole console = hidingConsole()) {
+      plantSecretsAndRead(console, outputs);
+      for (String query : List.of("reject", "misread")) {
+        assertThatThrownBy(() -> console.client().query("w", query, "null"))
+            .as("a client with the key")
+            .hasMessageContaining(SECRET);
+      }
+    } finally {
+      System.setErr(err);
     }
-  } finally {
-    System.setErr(err);
-  }
-  assertThat(log.toString(UTF_8)).contains("starts batch");
-  outputs.put("log", log.toString(UTF_8));
-  try (Stream<Path> files = Files.walk(directory)) {
-    for (Path file : files.filter(Files::isRegularFile).toList()) {
-      outputs.put(file.toString(), new String(Files.readAllBytes(file), UTF_8));
+    assertThat(log.toString(UTF_8)).contains("starts batch");
+    outputs.put("log", log.toString(UTF_8));
+    try (Stream<Path> files = Files.walk(directory)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        outputs.put(file.toString(), new String(Files.readAllBytes(file), UTF_8));
+      }
     }
+    outputs.values().removeIf(output -> !output.contains(SECRET));
+    assertThat(outputs.keySet()).isEmpty();
   }
-  outputs.values().removeIf(output -> !output.contains(SECRET));
-  assertThat(outputs.keySet()).isEmpty();
-}
 
-private static void plantSecretsAndRead(TestConsole console, Map<String, String> outputs) {
-  console.post("/runs", "{\"type\":\"leaky\",\"id\":\"w\",\"input\":" + SECRET_JSON + "}");
-  console.send("PUT", "/schedules/s", schedule(SECRET_JSON, 1_000));
-  console.post("/runs/w/updates/echo", SECRET_JSON);
-  console.post("/runs/w/signals/unread", SECRET_JSON);
-  console.post("/runs/w/queries/echo", SECRET_JSON);
-  for (String path : List.of("updates/echo", "updates/reject", "queries/echo", "queries/name", "queries/reject", "queries/misread")) {
-    outputs.put(path, console.post("/runs/w/" + path, "null").body());
-    assertThat(outputs.get(path)).as(path).containsAnyOf("encrypted (key k1", SECRET);
-  }
-  List<String> paths = new ArrayList<>(List.of("/runs", "/runs/w", "/runs/w/journal", "/runs/w/result", "/runs/w/timeline",
-      "/runs/w/variables/name", "/runs/w/conversation", "/runs/w/replicas", "/schedules", "/schedules/s", "/batches", "/cluster"));
-  for (String signal : List.of("number", "end")) {
-    String body = "{\"action\":\"SIGNAL\",\"ids\":[\"w\"],\"signal\":\"" + signal + "\",\"value\":" + SECRET_JSON + "}";
-    String batch = "/batches/" + console.post("/batches", body).json().path("batch").asString();
-    await().atMost(Duration.ofMinutes(1)).until(() -> console.get(batch).body().contains("FINISHED"));
-    paths.addAll(List.of(batch, batch + "/outcomes"));
-  }
-  await().atMost(Duration.ofMinutes(1)).until(() -> console.get("/runs/w").body().contains("IllegalArgumentException"));
-  paths.forEach(path -> outputs.put(path, console.get(path).body()));
-}
-
-@Test
-void savingAScheduleKeepsItsHiddenInput() {
-  try (TestConsole console = hidingConsole()) {
+  private static void plantSecretsAndRead(TestConsole console, Map<String, String> outputs) {
+    console.post("/runs", "{\"type\":\"leaky\",\"id\":\"w\",\"input\":" + SECRET_JSON + "}");
     console.send("PUT", "/schedules/s", schedule(SECRET_JSON, 1_000));
-    JsonNode seen = console.get("/schedules/s").json();
-    String edited = schedule(seen.path("input").toString(), 2_000);
-
-    var saved = console.send("PUT", "/schedules/s?replace=true&revision=" + seen.path("revision").asString(), edited);
-
-    assertThat(saved.body()).contains("\"done\":true").doesNotContain(SECRET);
-    var stored = console.client().schedules().describe("s");
-    assertThat(stored.input()).isEqualTo(SECRET_JSON);
-    assertThat(stored.timing()).isEqualTo(ScheduleTiming.every(Duration.ofHours(2_000)));
-    assertThat(console.send("PUT", "/schedules/copy", edited).body()).contains("placeholder");
+    console.post("/runs/w/updates/echo", SECRET_JSON);
+    console.post("/runs/w/signals/unread", SECRET_JSON);
+    console.post("/runs/w/queries/echo", SECRET_JSON);
+    for (String path :
+        List.of(
+            "updates/echo",
+            "updates/reject",
+            "queries/echo",
+            "queries/name",
+            "queries/reject",
+            "queries/misread")) {
+      outputs.put(path, console.post("/runs/w/" + path, "null").body());
+      assertThat(outputs.get(path)).as(path).containsAnyOf("encrypted (key k1", SECRET);
+    }
+    List<String> paths =
+        new ArrayList<>(
+            List.of(
+                "/runs",
+                "/runs/w",
+                "/runs/w/journal",
+                "/runs/w/result",
+                "/runs/w/timeline",
+                "/runs/w/variables/name",
+                "/runs/w/conversation",
+                "/runs/w/replicas",
+                "/schedules",
+                "/schedules/s",
+                "/batches",
+                "/cluster"));
+    for (String signal : List.of("number", "end")) {
+      String body =
+          "{\"action\":\"SIGNAL\",\"ids\":[\"w\"],\"signal\":\""
+              + signal
+              + "\",\"value\":"
+              + SECRET_JSON
+              + "}";
+      String batch = "/batches/" + console.post("/batches", body).json().path("batch").asString();
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> console.get(batch).body().contains("FINISHED"));
+      paths.addAll(List.of(batch, batch + "/outcomes"));
+    }
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> console.get("/runs/w").body().contains("IllegalArgumentException"));
+    paths.forEach(path -> outputs.put(path, console.get(path).body()));
   }
-}
+
+  @Test
+  void savingAScheduleKeepsItsHiddenInput() {
+    try (TestConsole console = hidingConsole()) {
+      console.send("PUT", "/schedules/s", schedule(SECRET_JSON, 1_000));
+      JsonNode seen = console.get("/schedules/s").json();
+      String edited = schedule(seen.path("input").toString(), 2_000);
+
+      var saved =
+          console.send(
+              "PUT",
+              "/schedules/s?replace=true&revision=" + seen.path("revision").asString(),
+              edited);
+
+      assertThat(saved.body()).contains("\"done\":true").doesNotContain(SECRET);
+      var stored = console.client().schedules().describe("s");
+      assertThat(stored.input()).isEqualTo(SECRET_JSON);
+      assertThat(stored.timing()).isEqualTo(ScheduleTiming.every(Duration.ofHours(2_000)));
+      assertThat(console.send("PUT", "/schedules/copy", edited).body()).contains("placeholder");
+    }
+  }
 }

@@ -103,13 +103,24 @@ public final class AccessFile implements AutoCloseable {
         .start(
             () -> {
               try {
-                while (!closed.await(POLL_MS, TimeUnit.MILLISECONDS)) {
-                  poll();
+                while (closed.getCount() > 0) {
+                  try {
+                    if (!closed.await(POLL_MS, TimeUnit.MILLISECONDS)) {
+                      poll();
+                    }
+                  } catch (OutOfMemoryError e) {
+                    // Revocations must still take effect afterwards.
+                    repeatPolls();
+                  }
                 }
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
               }
             });
+  }
+
+  private synchronized void repeatPolls() {
+    unchangedPolls = 0;
   }
 
   /** Applies a change once two consecutive polls agree, and again when the file has settled. */

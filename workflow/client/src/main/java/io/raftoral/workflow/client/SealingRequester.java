@@ -45,58 +45,67 @@ public record SealingRequester(Requester next, Envelopes envelopes) implements R
 
   @Override
   public Answer ask(Request request, Deadline deadline) {
-try {
-return sealAndAsk(restoreHiddenInput(request, deadline), deadline);
-} catch (RefusedException refused) {
-String message = String.valueOf(refused.getMessage());
-Request asked = request instanceof Request.Strict strict ? strict.asked() : request;
-String shown = asked instanceof Request.Query ? envelopes.showText(message) : message;
-throw shown.equals(message) ? refused : new RefusedException(refused.code(), shown);
-}
-}
+    try {
+      return sealAndAsk(restoreHiddenInput(request, deadline), deadline);
+    } catch (RefusedException refused) {
+      String message = String.valueOf(refused.getMessage());
+      Request asked = request instanceof Request.Strict strict ? strict.asked() : request;
+      String shown = asked instanceof Request.Query ? envelopes.showText(message) : message;
+      throw shown.equals(message) ? refused : new RefusedException(refused.code(), shown);
+    }
+  }
 
-/** Keeps a schedule's encrypted input if the caller sends back the placeholder that it was shown. */
-private Request restoreHiddenInput(Request request, Deadline deadline) {
-if (request instanceof Request.Strict strict) {
-return new Request.Strict(restoreHiddenInput(strict.asked(), deadline));
-}
-if (!(request instanceof Request.CreateSchedule create) || !Envelopes.isPlaceholder(Payloads.text(create.schedule().input()))) {
-return request;
-}
-Schedule edited = create.schedule();
-if (create.replace()) {
-Answer answer = next.ask(new Request.AskSchedules(edited.id()), deadline);
-Schedule stored = ProtocolClient.expected(Answer.Schedules.class, answer).schedules().getFirst();
-if (stored.type().equals(edited.type())
-  && Envelopes.NONE.show(Payloads.text(stored.input())).equals(Payloads.text(edited.input()).strip())) {
-return withInput(create, stored.input());
-}
-}
-throw new RefusedException(RefusedException.Code.BAD_REQUEST, "schedule \"" + edited.id()
- + "\" was not saved: its input is only the placeholder of an encrypted value. Enter the real input");
-}
+  /**
+   * Keeps a schedule's encrypted input if the caller sends back the placeholder that it was shown.
+   */
+  private Request restoreHiddenInput(Request request, Deadline deadline) {
+    if (request instanceof Request.Strict strict) {
+      return new Request.Strict(restoreHiddenInput(strict.asked(), deadline));
+    }
+    if (!(request instanceof Request.CreateSchedule create)
+        || !Envelopes.isPlaceholder(Payloads.text(create.schedule().input()))) {
+      return request;
+    }
+    Schedule edited = create.schedule();
+    if (create.replace()) {
+      Answer answer = next.ask(new Request.AskSchedules(edited.id()), deadline);
+      Schedule stored =
+          ProtocolClient.expected(Answer.Schedules.class, answer).schedules().getFirst();
+      if (stored.type().equals(edited.type())
+          && Envelopes.NONE
+              .show(Payloads.text(stored.input()))
+              .equals(Payloads.text(edited.input()).strip())) {
+        return withInput(create, stored.input());
+      }
+    }
+    throw new RefusedException(
+        RefusedException.Code.BAD_REQUEST,
+        "schedule \""
+            + edited.id()
+            + "\" was not saved: its input is only the placeholder of an encrypted value. Enter the real input");
+  }
 
-private static Request withInput(Request.CreateSchedule create, byte[] input) {
-Schedule schedule = create.schedule();
-        return new Request.CreateSchedule(
-            new Schedule(
-                    schedule.id(),
-                    schedule.type(),
-                    input,
-                    schedule.timing(),
-                    schedule.overlap(),
-                    schedule.catchUpMs(),
-                    schedule.headers(),
-                    schedule.createdMs(),
-                    schedule.progress())
-                .withQueue(schedule.queue())
-                .withRunTimeoutMs(schedule.runTimeoutMs()),
-            create.requestId(),
-            create.replace(),
-            create.seen());
-}
+  private static Request withInput(Request.CreateSchedule create, byte[] input) {
+    Schedule schedule = create.schedule();
+    return new Request.CreateSchedule(
+        new Schedule(
+                schedule.id(),
+                schedule.type(),
+                input,
+                schedule.timing(),
+                schedule.overlap(),
+                schedule.catchUpMs(),
+                schedule.headers(),
+                schedule.createdMs(),
+                schedule.progress())
+            .withQueue(schedule.queue())
+            .withRunTimeoutMs(schedule.runTimeoutMs()),
+        create.requestId(),
+        create.replace(),
+        create.seen());
+  }
 
-private Answer sealAndAsk(Request request, Deadline deadline) {
+  private Answer sealAndAsk(Request request, Deadline deadline) {
     boolean seals = envelopes.seal() || envelopes.largeValues() != null;
     Answer answer =
         next.ask(
@@ -190,7 +199,8 @@ private Answer sealAndAsk(Request request, Deadline deadline) {
       case Request.Query query ->
           new Request.Query(
               query.workflowId(), query.name(), sealed(query.workflowId(), query.argumentJson()));
-      case Request.CreateSchedule create -> withInput(create, envelopes.seal(create.schedule().input()));
+      case Request.CreateSchedule create ->
+          withInput(create, envelopes.seal(create.schedule().input()));
       default -> request;
     };
   }

@@ -47,8 +47,9 @@ public final class Envelopes {
 
   private static final Pattern KEY_ID = Pattern.compile("encrypted\\(([A-Za-z0-9._-]{1,64}):");
 
-  private static final Pattern PLACEHOLDER = Pattern.compile("\\s*\"encrypted \\(key [A-Za-z0-9._-]{1,64}, \\d+ bytes\\)\"\\s*");
-private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
+  private static final Pattern PLACEHOLDER =
+      Pattern.compile("\\s*\"encrypted \\(key [A-Za-z0-9._-]{1,64}, \\d+ bytes\\)\"\\s*");
+  private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
 
   private final @Nullable ValueCodec codec;
   private final @Nullable LargeValues large;
@@ -476,11 +477,11 @@ private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadd
   }
 
   /** Whether JSON is what {@link #show} returns for a value that it cannot decrypt. */
-public static boolean isPlaceholder(String json) {
-return PLACEHOLDER.matcher(json).matches();
-}
+  public static boolean isPlaceholder(String json) {
+    return PLACEHOLDER.matcher(json).matches();
+  }
 
-/** A stored value for display: JSON, or a JSON string which says that it is encrypted. */
+  /** A stored value for display: JSON, or a JSON string which says that it is encrypted. */
   public String show(String stored) {
     Parts parts = isSealed(stored) ? parts(stored) : null;
     if (parts == null) {

@@ -51,12 +51,16 @@ final class PauseMonitor implements AutoCloseable {
       long before = System.nanoTime();
       long beforeMs = System.currentTimeMillis();
       while (true) {
-        TimeUnit.NANOSECONDS.sleep(SLEEP_NANOS);
-        long now = System.nanoTime();
-        long nowMs = System.currentTimeMillis();
-        recordSleep(now - before, TimeUnit.MILLISECONDS.toNanos(nowMs - beforeMs), now);
-        before = now;
-        beforeMs = nowMs;
+        try {
+          TimeUnit.NANOSECONDS.sleep(SLEEP_NANOS);
+          long now = System.nanoTime();
+          long nowMs = System.currentTimeMillis();
+          recordSleep(now - before, TimeUnit.MILLISECONDS.toNanos(nowMs - beforeMs), now);
+          before = now;
+          beforeMs = nowMs;
+        } catch (OutOfMemoryError e) {
+          // The next measurement includes this one.
+        }
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();

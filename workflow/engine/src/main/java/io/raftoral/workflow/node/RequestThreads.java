@@ -66,6 +66,7 @@ final class RequestThreads implements AutoCloseable {
   private final QueryExecutor queries;
   private final StartWindow startWindow = new StartWindow();
   private final Runnable stopThreads;
+  private final Supplier<@Nullable Throwable> timerFailure;
   private volatile boolean closed;
 
   /**
@@ -90,6 +91,7 @@ final class RequestThreads implements AutoCloseable {
         Executors.newCachedThreadPool(
             Thread.ofPlatform().daemon().name(name + "-queries-", 1).factory());
     clock = timer::schedule;
+    timerFailure = timer::failure;
     workers = pool;
     transferWorkers = transferPool;
     stopThreads =
@@ -107,11 +109,17 @@ final class RequestThreads implements AutoCloseable {
   /** Starts no threads, and runs all tasks on {@code executor}, which must not nest them. */
   RequestThreads(String name, RequestClock clock, Executor executor) {
     this.clock = clock;
+    timerFailure = () -> null;
     workers = executor;
     transferWorkers = executor;
     stopThreads = () -> {};
     stuckWorkers = new StuckWorkers(null);
     queries = new QueryExecutor(name, this, executor);
+  }
+
+  /** See {@link TimerThread#failure}. */
+  @Nullable Throwable failure() {
+    return timerFailure.get();
   }
 
   long nanoTime() {

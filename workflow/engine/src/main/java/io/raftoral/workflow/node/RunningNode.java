@@ -69,6 +69,7 @@ final class RunningNode implements RaftoralNode, MetricsSource {
   private final RaftoralClient client;
   private final ConsoleProvider.@Nullable Console console;
   private final AtomicReference<State> state = new AtomicReference<>(State.RUNNING);
+  private volatile boolean failureReported;
 
   /** The commit index that the driver loop last reported. */
   private volatile long commitIndex;
@@ -110,7 +111,14 @@ final class RunningNode implements RaftoralNode, MetricsSource {
             listener,
             environment,
             consoleUrl,
-            cause -> Futures.whenEnded(started, () -> onFailure(cause)));
+            cause -> {
+              if (started.isDone()) {
+                // A future would swallow the OutOfMemoryError that makes the driver call again.
+                onFailure(cause);
+              } else {
+                Futures.whenEnded(started, () -> onFailure(cause));
+              }
+            });
     client =
         new ProtocolClient(
                 components.server.requester(),
@@ -376,7 +384,8 @@ final class RunningNode implements RaftoralNode, MetricsSource {
    * must not block.
    */
   void onFailure(Throwable cause) {
-    if (!state.compareAndSet(State.RUNNING, State.FAILED)) {
+    state.compareAndSet(State.RUNNING, State.FAILED);
+    if (state.get() != State.FAILED || failureReported) {
       return;
     }
     log.error(
@@ -393,11 +402,16 @@ final class RunningNode implements RaftoralNode, MetricsSource {
         .name(name() + "-failed")
         .start(
             () -> {
-              components.engine.kill();
-              // Flush the log first: the listener may exit the process, and the log has the reason.
-              QueuedLog.awaitWritten();
-              listener.failed(name(), cause);
+              try {
+                components.engine.kill();
+                // Flush the log first: the listener may exit the process, and the log has the
+                // reason.
+                QueuedLog.awaitWritten();
+              } finally {
+                listener.failed(name(), cause);
+              }
             });
+    failureReported = true;
   }
 
   /**

@@ -149,8 +149,12 @@ final class UserCodeMonitor implements AutoCloseable {
   private void run() {
     try {
       while (true) {
-        check();
-        Thread.sleep(CHECK_MS);
+        try {
+          Thread.sleep(CHECK_MS);
+          check();
+        } catch (OutOfMemoryError e) {
+          // The next check starts afresh.
+        }
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();

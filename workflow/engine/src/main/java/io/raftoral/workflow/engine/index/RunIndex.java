@@ -335,7 +335,7 @@ public final class RunIndex {
       }
     } catch (InterruptedException e) {
       // The node is shutting down.
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       if (!stopped) {
         complete = false;
         LOG.error(

@@ -1,6 +1,5 @@
 package io.raftoral.workflow.engine.read;
 
-import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.LimitExceededException;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadException;
@@ -29,6 +28,7 @@ import io.raftoral.workflow.payload.TransferScope;
 import io.raftoral.workflow.payload.TypedValue;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.weave.ObjectQueries;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
@@ -262,13 +262,13 @@ final class Queries {
       Map<String, byte[]> variables) {
     String what = "query " + query.name() + " of " + info.workflowId();
     boolean hasReadState = false;
-try {
+    try {
       byte[] json = RequestValues.open(envelopes, "the argument of " + what, argumentJson);
       @SuppressWarnings("unchecked") // the query declares the argument type
       A argument =
           (A) Payloads.ofRequests().decode("the argument of " + what, query.argumentType(), json);
       hasReadState = true;
-R answer;
+      R answer;
       try (WorkflowLog.MdcScope _ = WorkflowLog.MdcScope.open(info)) {
         answer = query.code().answer(new CommittedRunState(status, info, variables), argument);
       }
@@ -280,25 +280,33 @@ R answer;
               .encode("the result of " + what, query.resultType(), answer));
     } catch (RaftoralException known) {
       Answer.Refused refused = Answer.Refused.of(known);
-boolean mayQuoteValues = hasReadState && envelopes.areSecret()
-  && (refused.refusal() == Answer.Refusal.BAD_REQUEST || refused.refusal() == Answer.Refusal.OUTCOME_UNKNOWN);
-throw mayQuoteValues ? refused.refusal().toException(sealMessage(refused.message(), argumentJson)) : known;
+      boolean mayQuoteValues =
+          hasReadState
+              && envelopes.areSecret()
+              && (refused.refusal() == Answer.Refusal.BAD_REQUEST
+                  || refused.refusal() == Answer.Refusal.OUTCOME_UNKNOWN);
+      throw mayQuoteValues
+          ? refused.refusal().toException(sealMessage(refused.message(), argumentJson))
+          : known;
     } catch (Exception | StackOverflowError | AssertionError failed) {
       Result.Failure failure = Result.Failure.of(failed);
       WorkflowLog.logFailure(
           what, envelopes.areSecret() ? SealedResults.redacted(failure) : failure);
       throw new RefusedException(
-          RefusedException.Code.BAD_REQUEST, what + " failed: " + sealMessage(failure.causes(), argumentJson));
-}
-}
+          RefusedException.Code.BAD_REQUEST,
+          what + " failed: " + sealMessage(failure.causes(), argumentJson));
+    }
+  }
 
-/**
- * Encrypts an exception's message, unless the caller has shown that it has a key by encrypting the
- * argument. Clients up to release 0.7.0 do not decrypt refusals.
- */
-private String sealMessage(String message, byte[] argumentJson) {
-return Envelopes.isSealed(argumentJson) && !ValueReference.is(argumentJson) ? message : envelopes.seal(message);
-}
+  /**
+   * Encrypts an exception's message, unless the caller has shown that it has a key by encrypting
+   * the argument. Clients up to release 0.7.0 do not decrypt refusals.
+   */
+  private String sealMessage(String message, byte[] argumentJson) {
+    return Envelopes.isSealed(argumentJson) && !ValueReference.is(argumentJson)
+        ? message
+        : envelopes.seal(message);
+  }
 
   /** The committed state of a run, as query code sees it. */
   private final class CommittedRunState implements RunState {

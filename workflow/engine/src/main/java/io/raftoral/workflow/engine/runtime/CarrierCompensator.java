@@ -122,8 +122,13 @@ final class CarrierCompensator {
   }
 
   private void scheduleSample() {
-    var _ =
-        watch.schedule(this::sampleAndReschedule, CarrierDemand.HELD_NANOS, TimeUnit.NANOSECONDS);
+    try {
+      var _ =
+          watch.schedule(this::sampleAndReschedule, CarrierDemand.HELD_NANOS, TimeUnit.NANOSECONDS);
+    } catch (OutOfMemoryError e) {
+      // The next side effect or node restarts the sampling.
+      watching.set(false);
+    }
   }
 
   private void sampleAndReschedule() {
@@ -137,7 +142,7 @@ final class CarrierCompensator {
       starvedBy = null;
       return;
     } catch (InterruptedException | OutOfMemoryError e) {
-      LOG.debug("Could not sample the carrier threads; trying again", e);
+      // The next sample tries again. Logging would need memory.
     }
     if (isIdle() && extraCarriers == 0 && starvedBy == null) {
       watching.set(false);

@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -43,9 +44,11 @@ public final class TimerThread implements AutoCloseable {
   private volatile long wakeAtNanos = Long.MAX_VALUE;
 
   private volatile boolean closed;
+  private volatile @Nullable Throwable failure;
 
   public TimerThread(String name) {
     thread = Thread.ofPlatform().daemon().name(name).unstarted(this::run);
+    thread.setUncaughtExceptionHandler((_, cause) -> failure = cause);
   }
 
   /** Schedules a short task. It does not run if the timer is closed before it is due. */
@@ -68,6 +71,14 @@ public final class TimerThread implements AutoCloseable {
       LockSupport.unpark(thread);
     }
     return () -> tasks.remove(due);
+  }
+
+  /**
+   * Returns the error that has ended the thread or made a task run out of memory, or null. Periodic
+   * tasks schedule their own successors, so they may have stopped. Allocates nothing.
+   */
+  public @Nullable Throwable failure() {
+    return failure;
   }
 
   public boolean isClosed() {
@@ -100,6 +111,8 @@ public final class TimerThread implements AutoCloseable {
   private void runTask(Runnable task) {
     try {
       task.run();
+    } catch (OutOfMemoryError e) {
+      failure = e;
     } catch (RuntimeException | Error e) {
       // Later tasks must still run. Failures are expected while the node is stopping.
       if (!closed) {

@@ -32,6 +32,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   private final PlatformPermits platformPermits = new PlatformPermits(PLATFORM_THREADS);
   private final LeakedThreads leakedThreads;
   private final AtomicBoolean closed = new AtomicBoolean();
+  private volatile @Nullable Throwable failure;
 
   /**
    * Creates the runtime of one node.
@@ -89,6 +90,21 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   @Override
   public PlatformPermit requestPlatformPermit(Runnable onGranted) {
     return platformPermits.request(onGranted);
+  }
+
+  /** Returns the error that has made the engine lose a task, or null. Allocates nothing. */
+  public @Nullable Throwable failure() {
+    Throwable own = failure != null ? failure : timers.failure();
+    return own != null || isolatedRuntime == null ? own : isolatedRuntime.failure();
+  }
+
+  /** Errors of application code are handled within the task, and do not get here. */
+  private void runWatched(Runnable task) {
+    try {
+      task.run();
+    } catch (OutOfMemoryError e) {
+      failure = e;
+    }
   }
 
   /** The threads of this runtime that were discarded and do not end. */
@@ -151,7 +167,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
   @Override
   public void runInBackground(Runnable task) {
     try {
-      background.execute(task);
+      background.execute(() -> runWatched(task));
     } catch (RejectedExecutionException stopped) {
       // The node is shutting down.
     }
@@ -205,7 +221,7 @@ public final class VirtualThreadRuntime implements EngineRuntime, AutoCloseable 
     public void run() {
       CURRENT.set(this);
       try {
-        body.run();
+        runWatched(body);
       } finally {
         ended = true;
         if (discarded) {

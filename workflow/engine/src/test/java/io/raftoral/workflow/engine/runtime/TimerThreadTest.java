@@ -77,4 +77,16 @@ class TimerThreadTest {
 
     assertThat(ran).isEmpty();
   }
+
+  @Test
+  void taskThatRunsOutOfMemoryIsReported() throws InterruptedException {
+    timer.schedule(
+        0,
+        () -> {
+          throw new OutOfMemoryError("injected");
+        });
+    timer.schedule(0, () -> ran.add("next"));
+    assertThat(ran.take()).isEqualTo("next");
+    assertThat(timer.failure()).hasMessage("injected");
+  }
 }
