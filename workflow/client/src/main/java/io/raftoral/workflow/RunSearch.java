@@ -49,7 +49,8 @@ public record RunSearch(
   /**
    * The built-in search attribute of runs that may have left work half done. Its value is {@link
    * RunWarning#COMPENSATION_INCOMPLETE} if they have such a warning, or else {@link
-   * RunWarning#OUTCOME_UNKNOWN}.
+   * RunWarning#OUTCOME_UNKNOWN}. An open run without any of these may have {@link
+   * RunWarning#CLEANUP_OVERDUE}.
    */
   public static final String ATTENTION = "#attention";
 

@@ -212,14 +212,19 @@ public final class RunIndex {
           when warned.isFirst()
               && SearchableFields.ATTENTION_KINDS.contains(warned.warning().kind()) ->
           enqueueFlagged(warned.info());
-      case Applied.Ended ended ->
-          enqueue(
-              new IndexEvent.Ended(
-                  ended.info().run(),
-                  ended.status(),
-                  ended.info().startedMs() + ended.durationMs(),
-                  FailureDictionary.of(ended.result()),
-                  ended.release()));
+      case Applied.Ended ended -> {
+        enqueue(
+            new IndexEvent.Ended(
+                ended.info().run(),
+                ended.status(),
+                ended.info().startedMs() + ended.durationMs(),
+                FailureDictionary.of(ended.result()),
+                ended.release()));
+        if (ended.info().startedMs() + ended.durationMs() > ended.info().origin().deadlineMs()) {
+          // It may have lost the warning about its overdue cleanup.
+          enqueueFlagged(ended.info());
+        }
+      }
       case Applied.Advanced advanced -> enqueueChanges(advanced);
       case Applied.Removed removed -> enqueue(new IndexEvent.Removed(removed.runs()));
       default -> {}

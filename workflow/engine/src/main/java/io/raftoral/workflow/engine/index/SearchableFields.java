@@ -28,7 +28,10 @@ public final class SearchableFields {
   static final List<String> OPERATOR_NAMES = List.of(RunSearch.WAITING, RunSearch.ATTENTION);
 
   static final List<String> ATTENTION_KINDS =
-      List.of(RunWarning.COMPENSATION_INCOMPLETE, RunWarning.OUTCOME_UNKNOWN);
+      List.of(
+          RunWarning.COMPENSATION_INCOMPLETE,
+          RunWarning.OUTCOME_UNKNOWN,
+          RunWarning.CLEANUP_OVERDUE);
 
   private final StateReader reader;
   private final Function<String, List<String>> names;
