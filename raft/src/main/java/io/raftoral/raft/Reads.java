@@ -173,14 +173,16 @@ final class Reads {
   private void answerReadmissions() {
     var members = readmissions.entrySet().iterator();
     while (members.hasNext()) {
-      var member = members.next();
-      Readmission readmission = member.getValue();
-      if (readmission.index <= heldWithout(member.getKey())) {
+      var entry = members.next();
+      // Read before the removal, after which a TreeMap may reuse the entry for another key.
+      long member = entry.getKey();
+      Readmission readmission = entry.getValue();
+      if (readmission.index <= heldWithout(member)) {
         members.remove();
         core.send(
             new Message.ReadIndexResponse(
                 core.id(),
-                member.getKey(),
+                member,
                 core.term(),
                 readmission.context,
                 readmission.index,
