@@ -45,6 +45,9 @@ final class Candidate implements Role {
       case Message.Heartbeat ignored -> follow(message);
       case Message.InstallSnapshot ignored -> follow(message);
       case Message.VoteResponse m when !preVote -> {
+        if (m.from() == core.id()) {
+          core.elections().voteRequestsSent();
+        }
         quietTicks = m.granted() ? Math.min(quietTicks, m.quietTicks()) : quietTicks;
         count(m.from(), m.granted(), m.commit(), m.commitTerm());
       }
@@ -111,8 +114,8 @@ final class Candidate implements Role {
         return; // The response ended this candidacy.
       }
     }
-    // This node's own ballot arrives once its writes are durable. A leader that had not stored its
-    // term could win it again after a crash, and append other entries at the same indexes.
+    // This node's own ballot arrives once its writes are durable. A node whose disk hangs
+    // therefore never gets past the pre-vote, and no node leads a term that it has not stored.
     if (ballots.containsKey(core.id())
         && core.membership().agree(id -> ballots.getOrDefault(id, false))) {
       if (preVote && satisfiesBootstrapPolicy()) {

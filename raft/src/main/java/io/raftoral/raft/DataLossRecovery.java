@@ -63,13 +63,24 @@ final class DataLossRecovery {
   /**
    * Returns whether recovery permits a vote for a candidate. Its log must be empty, or descend from
    * the bootstrap that this node voted for.
+   *
+   * <p>A node may vote in several bootstrap elections, but stores only the last ID. It therefore
+   * also accepts any candidate that knows of no commit: that may be the winner of an earlier one,
+   * whose first entry now prevents every other bootstrap. This assumes no more than its bootstrap
+   * vote did, namely that a majority had no data.
    */
-  boolean allowsVoteFor(long candidatesLastIndex, long bootstrapId) {
-    if (candidatesLastIndex > 0 && core.founding().isOwn(bootstrapId)) {
+  boolean allowsVoteFor(long candidatesLastIndex, long candidatesCommit, long bootstrapId) {
+    if (candidatesLastIndex > 0
+        && (core.founding().isOwn(bootstrapId) || candidatesCommit == 0 && isBootstrapping())) {
       return true;
     }
     noteLog(candidatesLastIndex);
     return isBlank();
+  }
+
+  /** Returns whether this node has adopted an exact bootstrap ID, but has no log yet. */
+  private boolean isBootstrapping() {
+    return core.log().lastIndex() == 0 && core.founding().isOwn(core.founding().number());
   }
 
   /** Records another node's last index or commit index, which may prove that it has data. */

@@ -99,6 +99,16 @@ final class Elections {
     }
   }
 
+  /**
+   * Restarts the timer after a candidate's slow write. Its voters sync only now, and with slow
+   * disks one timeout would not cover both syncs.
+   */
+  void voteRequestsSent() {
+    if (elapsed > LATE_TICKS) {
+      elapsed = 0;
+    }
+  }
+
   /** Sets a fixed election timeout, for tests. */
   void setFixedTimeout(int ticks) {
     fixedTimeoutTicks = ticks;
@@ -364,7 +374,7 @@ final class Elections {
   /** Handles a vote request for the current term. */
   void answer(Message.VoteRequest request) {
     if (isBoundByLease() && !request.transfer()
-        || !recoveryAllowsVoteFor(request.lastIndex(), request.founding())) {
+        || !recoveryAllowsVoteFor(request.lastIndex(), request.commit(), request.founding())) {
       return;
     }
     boolean free =
@@ -397,7 +407,7 @@ final class Elections {
       refuse(request); // Respond even during a lease, so that empty nodes do not bootstrap again.
       return;
     }
-    if (isBoundByLease() || !recoveryAllowsVoteFor(request.lastIndex(), request.founding())) {
+    if (isBoundByLease() || !recoveryAllowsVoteFor(request.lastIndex(), request.commit(), request.founding())) {
       return;
     }
     boolean free =
@@ -431,10 +441,10 @@ final class Elections {
     yieldUntilTick = core.ticks() + stepTicks(core.config().electionTicks());
   }
 
-  private boolean recoveryAllowsVoteFor(long candidatesLastIndex, long bootstrapId) {
+  private boolean recoveryAllowsVoteFor(long candidatesLastIndex, long candidatesCommit, long bootstrapId) {
     DataLossRecovery dataLossRecovery = core.dataLossRecovery();
     return dataLossRecovery == null
-        || dataLossRecovery.allowsVoteFor(candidatesLastIndex, bootstrapId);
+        || dataLossRecovery.allowsVoteFor(candidatesLastIndex, candidatesCommit, bootstrapId);
   }
 
   /**

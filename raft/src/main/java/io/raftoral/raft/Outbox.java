@@ -16,6 +16,10 @@ import java.util.List;
  * restarted node honours that promise if it has stored any term, so heartbeat responses are delayed
  * only until this node's first term is durable.
  *
+ * <p>A vote request is a promise too: that the candidate has the log it describes, and campaigns
+ * only once in this term. Otherwise it could lose its term and last entries in a crash, campaign
+ * again, and win with votes that were granted to the longer log ({@code docs/spec/Election.tla}).
+ *
  * <p>The same rule applies to a node's messages to itself: a candidate's own vote and a leader's
  * acknowledgement of its own entries. They are delivered once their write is acknowledged. If the
  * term has changed by then, they are stale like any other message.
@@ -54,12 +58,12 @@ final class Outbox {
     return switch (message) {
       case Message.AppendAccepted ignored -> true;
       case Message.AppendRejected ignored -> true;
+      case Message.VoteRequest ignored -> true;
       case Message.VoteResponse ignored -> true;
       case Message.PreVoteResponse ignored -> true;
       case Message.HeartbeatResponse ignored -> !hasDurableTerm;
       case Message.AppendRequest ignored -> false;
       case Message.Heartbeat ignored -> false;
-      case Message.VoteRequest ignored -> false;
       case Message.PreVoteRequest ignored -> false;
       case Message.InstallSnapshot ignored -> false;
       case Message.SnapshotRequest ignored -> false;

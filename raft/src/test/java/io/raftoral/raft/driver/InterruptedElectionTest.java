@@ -1,0 +1,137 @@
+package io.raftoral.raft.driver;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.raft.RoleName;
+import io.raftoral.raft.driver.TestCluster.Node;
+import io.raftoral.raft.message.Message;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests elections that stalled disks, power failures and lost messages interrupt. */
+class InterruptedElectionTest {
+  private static final int SEEDS = Integer.getInteger("raftoral.elections.seeds", 400);
+
+  private static void tickUntil(TestCluster cluster, Node node, BooleanSupplier condition) {
+    for (int ticks = 0; !condition.getAsBoolean(); ticks++) {
+      assertThat(ticks).isLessThan(10 * TestCluster.ELECTION);
+      node.tick();
+      cluster.settle();
+    }
+  }
+
+  @Test
+  void voteForALogThatWasLostDoesNotElectTheRestartedCandidate() {
+    TestCluster cluster = new TestCluster(3);
+    cluster.groups =
+        config ->
+            GroupConfig.of(
+                config.raft().withLeaderLease(false).withCheckQuorum(false).withPreVote(false),
+                config.bootstrapVoters(),
+                config.random());
+    Node leader = cluster.start().elect(3);
+    Node candidate = cluster.node(1);
+    Node voter = cluster.node(2);
+    candidate.disk.stalled = true;
+    leader.propose("paid");
+    assertThat(leader.machine().commands()).containsExactly("paid");
+    leader.crash();
+
+    voter.disk.stalled = true;
+    tickUntil(cluster, candidate, () -> candidate.status().role() == RoleName.CANDIDATE);
+    candidate.crashAndRestart();
+    candidate.disk.stalled = false;
+    tickUntil(cluster, candidate, () -> candidate.status().role() == RoleName.CANDIDATE);
+    voter.disk.stalled = false;
+    cluster.settle();
+
+    assertThat(cluster.elect().machine().commands()).containsExactly("paid");
+  }
+
+  /** The candidate and its voters sync one after the other, within at most 19 ticks each. */
+  @Test
+  void leaderIsElectedAlthoughEachSyncTakesLongerThanTheShortestTimeout() {
+    TestCluster cluster = TestCluster.ofThree();
+    cluster.elect(3).crash();
+    int[] syncTicks = new int[4];
+    for (int ticks = 0; cluster.leader() == null; ticks++) {
+      assertThat(ticks).isLessThan(10 * TestCluster.ELECTION);
+      for (Node node : cluster.all()) {
+        node.disk.stalled = false;
+        syncTicks[(int) node.id] = node.disk.hasWork() ? syncTicks[(int) node.id] + 1 : 0;
+        node.disk.stalled = syncTicks[(int) node.id] < 12;
+      }
+      cluster.ticks(1);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void firstLeaderIsElectedAgainAfterItsVoterHasVotedForARival(boolean voterRestarts) {
+    TestCluster cluster = TestCluster.ofThree();
+    Node voter = cluster.node(2);
+    Node rival = cluster.node(3);
+    rival.isolated = true;
+    cluster.lost = m -> m instanceof Message.AppendRequest || m instanceof Message.Heartbeat;
+    Node first = cluster.elect(1);
+
+    first.isolated = true;
+    rival.isolated = false;
+    cluster.lost = Message.VoteResponse.class::isInstance;
+    tickUntil(cluster, rival, () -> voter.disk.image(TestCluster.GROUP).hardState().votedFor() == 3);
+    if (voterRestarts) {
+      voter.crashAndRestart();
+    }
+    first.isolated = false;
+    cluster.ticks(2 * TestCluster.ELECTION);
+    cluster.lost = _ -> false;
+
+    assertServes(cluster, "after the network has healed");
+  }
+
+  @Test
+  void everyInterruptedBootstrapCompletesOnceTheFaultsEnd() {
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Random random = new Random(seed);
+      TestCluster cluster = new TestCluster(3 + random.nextInt(3)).start();
+      double leaderLoss = random.nextBoolean() ? 1 : 0.95;
+      double otherLoss = random.nextDouble(0.6);
+      cluster.lost =
+          m ->
+              random.nextDouble()
+                  < (m instanceof Message.AppendRequest || m instanceof Message.Heartbeat
+                      ? leaderLoss
+                      : otherLoss);
+      for (int steps = random.nextInt(5, 30); steps > 0; steps--) {
+        Node node = cluster.node(1 + random.nextInt(cluster.nodes.size()));
+        switch (random.nextInt(8)) {
+          case 0 -> node.crashAndRestart();
+          case 1 -> node.disk.stalled = true;
+          case 2 -> node.isolated = true;
+          default -> node.isolated = node.disk.stalled = false;
+        }
+        cluster.ticks(random.nextInt(10));
+      }
+      cluster.lost = _ -> false;
+      cluster.all().forEach(node -> node.isolated = node.disk.stalled = false);
+
+      assertServes(cluster, "seed " + seed);
+    }
+  }
+
+  private static void assertServes(TestCluster cluster, String description) {
+    cluster.ticks(TestCluster.ELECTION / 2);
+    for (int ticks = 0; cluster.leader() == null; ticks++) {
+      assertThat(ticks).as("ticks without a leader, %s", description).isLessThan(1_000);
+      cluster.ticks(1);
+    }
+    cluster.elect().propose("one");
+    cluster.ticks(15);
+    assertThat(cluster.all())
+        .as(description)
+        .allSatisfy(node -> assertThat(node.machine().commands()).containsExactly("one"));
+  }
+}
