@@ -62,6 +62,8 @@ final class GroupLoop {
    */
   private long termStartIndex;
 
+  private long roleChangeTick;
+
   /** For how long a successor has been able to serve while this leader was not. */
   private long ticksBehindSuccessor;
 
@@ -479,7 +481,9 @@ final class GroupLoop {
     if (receiver != null) {
       receiver.afterReadysProcessed();
     }
+    if (mayOpenView()) {
     sender.openView(machine, applyQueue);
+}
     if (compaction.isDue()) {
       driver.runBackground(id, this::makeDurable);
     }
@@ -490,6 +494,16 @@ final class GroupLoop {
     // soon as it ends. By then, that round's clients have usually submitted their next commands.
     applyQueue.requestWakeUpOnCompletion(!proposals.isEmpty() || unverifiedRead != null);
     return commitNotifications.hasDelayed() || !proposals.isEmpty();
+  }
+
+  /**
+   * Opening a view may block the state machine. A leader that had not applied its first entry would
+   * then {@linkplain #handOverIfReplaying be replaced}, and its successor would block as well. The
+   * wait is limited, because that entry may need the follower that needs the snapshot.
+   */
+  private boolean mayOpenView() {
+    return compaction.appliedIndex() >= termStartIndex
+        || core.ticks() - roleChangeTick >= electionTicks;
   }
 
   private void publishLease() {
@@ -614,6 +628,7 @@ final class GroupLoop {
     role = change;
     checksums.reset();
     termStartIndex = core.status().lastIndex();
+    roleChangeTick = core.ticks();
     ticksBehindSuccessor = 0;
     handle.publishLeader(leader);
     proposals.rounds.reset();

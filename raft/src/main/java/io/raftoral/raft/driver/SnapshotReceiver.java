@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * different snapshot, leader or term restarts it. Announcements are dropped while the core holds a
  * snapshot or the state machine installs one; the leader repeats them.
  *
+ * <p>An overdue chunk may be lost or merely slow, and each needless retry puts another copy on the
+ * link. Retries therefore back off. A duplicate chunk shows that the link is slow, so later chunks
+ * get more time too.
+ *
  * <p>Confined to the event loop of {@link RaftDriver}, except for the tasks passed to {@link
  * DriverContext#runBackground}.
  */
@@ -48,6 +52,12 @@ final class SnapshotReceiver {
 
   /** The number of chunks received but not yet stored. */
   private int unstoredChunks;
+
+  /** When the current chunk was first requested. */
+  private long requestTick;
+
+  /** The time that a chunk may take before the first retry. */
+  private long retryIntervalTicks;
 
   private long retryTick;
   private long deadline;
@@ -81,6 +91,7 @@ final class SnapshotReceiver {
     this.metadata = announcement.snapshot().metadata();
     this.from = announcement.from();
     this.announcement = announcement;
+    this.retryIntervalTicks = transfer.retryTicks();
   }
 
   /**
@@ -131,7 +142,17 @@ final class SnapshotReceiver {
       return;
     }
     requestPending = true;
-    retryTick = driver.clock.now() + transfer.retryTicks();
+    requestTick = driver.clock.now();
+    sendRequest(retryIntervalTicks);
+  }
+
+  /** Doubles an interval, but leaves time for a retry before the transfer times out. */
+  private long doubled(long ticks) {
+    return Math.max(transfer.retryTicks(), Math.min(2 * ticks, transfer.timeoutTicks() / 2));
+  }
+
+  private void sendRequest(long retryAfterTicks) {
+    retryTick = driver.clock.now() + retryAfterTicks;
     driver.send(
         group.id(),
         List.of(
@@ -142,15 +163,22 @@ final class SnapshotReceiver {
   /** Handles a chunk. Unrequested, duplicate and corrupt chunks are dropped. */
   void arrived(Message.SnapshotPart part) {
     if (stage != Stage.FETCHING
-        || !requestPending
         || part.from() != from
         || part.index() != metadata.index()
         || part.indexTerm() != metadata.term()
-        || !Arrays.equals(part.cursor(), cursor)
         || part.crc() != SnapshotSender.crc(part.cursor(), part.next(), part.data())) {
       driver.droppedMessages.increment();
       return;
     }
+    if (!requestPending || !Arrays.equals(part.cursor(), cursor)) {
+      driver.droppedMessages.increment();
+      // The requested chunk is queued behind this duplicate.
+      retryIntervalTicks = doubled(retryIntervalTicks);
+      retryTick = Math.max(retryTick, driver.clock.now() + retryIntervalTicks);
+      extendDeadline();
+      return;
+    }
+    retryIntervalTicks = Math.min(retryIntervalTicks, doubled(driver.clock.now() - requestTick));
     requestPending = false;
     cursor = part.next();
     lastArrived = part.next().length == 0;
@@ -229,8 +257,7 @@ final class SnapshotReceiver {
       return false;
     }
     if (requestPending && retryTick <= driver.clock.now()) {
-      requestPending = false;
-      ask();
+      sendRequest(doubled(driver.clock.now() - requestTick));
     }
     return true;
   }

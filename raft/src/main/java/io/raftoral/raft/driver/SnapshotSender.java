@@ -289,11 +289,21 @@ final class SnapshotSender {
     }
     if (viewDeadline <= tick) {
       reservedFrom = NONE;
-      if (view != null && !holds.needsSnapshot(view.metadata().index())) {
+      if (view != null && !holds.needsSnapshot(view.metadata().index()) && !mayBeResumed(view.metadata().index(), raft)) {
         closeView();
       }
     }
     serve();
+  }
+
+  /**
+   * Returns whether a follower could take the next view for the one at {@code index}, and join their
+   * chunks. Followers identify a snapshot by its index and the leader's term, but two views of one
+   * state may differ in their bytes. The view therefore stays open until the state has advanced.
+   */
+  private boolean mayBeResumed(long index, Status raft) {
+    return compaction.appliedIndex() <= index
+        && raft.peers().stream().anyMatch(peer -> peer.match() < index);
   }
 
   /** Abandons the oldest hold if the disk has no space for it. */
@@ -331,6 +341,7 @@ final class SnapshotSender {
   /** Drops all transfers without reporting them, because the core no longer tracks followers. */
   void leadershipLost() {
     followerTransfers.clear();
+    viewRequested = false;
     // The next tick releases the log.
     viewDeadline = 0;
     closeView();

@@ -1,5 +1,9 @@
 package io.raftoral.raft.driver;
 
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
+import java.util.Queue;
+import java.util.ArrayDeque;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.driver.TestCluster.Node;
@@ -266,5 +270,69 @@ class SnapshotTransferTest {
     assertThat(leader.machine().viewsOpened).isEqualTo(1);
     assertThat(fiveNodeCluster.node(4).machine().commands()).isEqualTo(leader.machine().commands());
     assertThat(fiveNodeCluster.node(5).machine().commands()).isEqualTo(leader.machine().commands());
+  }
+
+  /** The first retry is due after 5 ticks, and the transfer times out after 100. */
+  @ParameterizedTest
+  @ValueSource(ints = {4, 6, 11, 23, 45})
+  void slowLinkCarriesFewChunksTwice(int ticksPerChunk) {
+    cluster.drivers = config -> config.withTransfer(TestCluster.transfer(100));
+    Node leader = startWithLaggingFollower();
+    Queue<Message> link = new ArrayDeque<>();
+    cluster.lost = message -> message instanceof Message.SnapshotPart && link.add(message);
+    int chunks = String.join("\n", leader.machine().commands()).length() / TestCluster.PART_BYTES;
+
+    laggingFollower.start();
+    for (int i = 0; i < chunks * 5 / 4; i++) {
+      cluster.ticks(ticksPerChunk);
+      if (!link.isEmpty()) {
+        laggingFollower.driver().received(TestCluster.GROUP, link.remove());
+        cluster.settle();
+      }
+    }
+
+    assertThat(restoreCount(laggingFollower)).isOne();
+    assertThat(laggingFollower.machine().commands()).isEqualTo(leader.machine().commands());
+  }
+
+  /** Two views of one state may differ in their bytes, for example in a timestamp. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 50})
+  void pausedFollowerNeverJoinsTheChunksOfTwoViews(int commandsDuringPause) {
+    cluster.drivers = config -> config.withTransfer(TestCluster.transfer(60));
+    Node leader = startWithLaggingFollower();
+    laggingFollower.start();
+    cluster.ticks(4);
+    assertThat(parts()).isNotEmpty();
+
+    laggingFollower.paused = true;
+    cluster.ticks(200);
+    propose(leader, commandsDuringPause);
+    laggingFollower.paused = false;
+    cluster.ticks(200);
+
+    assertThat(laggingFollower.machine().commands()).isEqualTo(leader.machine().commands());
+    assertThat(leader.machine().viewsOpened)
+        .isEqualTo(laggingFollower.machine().stagings)
+        .isEqualTo(leader.machine().viewsClosed);
+  }
+
+  /** A view may block the state machine, and the leader would then be replaced for not serving. */
+  @Test
+  void newLeaderAppliesItsFirstEntryBeforeItOpensAView() {
+    Node first = startWithLaggingFollower();
+    Node next = cluster.node(2);
+    laggingFollower.start();
+    cluster.ticks(2);
+    cluster.lost = message -> message instanceof Message.AppendAccepted && message.to() == next.id;
+
+    first.group().transferLeadership(next.id);
+    cluster.ticks(5);
+    assertThat(next.leads()).isTrue();
+    assertThat(next.machine().viewsOpened).isZero();
+
+    cluster.lost = _ -> false;
+    cluster.ticks(2);
+    assertThat(next.machine().viewsOpened).isOne();
   }
 }
