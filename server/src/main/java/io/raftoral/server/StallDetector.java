@@ -1,5 +1,6 @@
 package io.raftoral.server;
 
+import java.util.concurrent.TimeUnit;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.Status;
@@ -29,6 +30,7 @@ final class StallDetector {
   private final Group group;
   private final long electionTimeoutMs;
   private long progress;
+  private long appliedIndex;
 
   /**
    * The time without progress. It is counted in polls and not by the clock, so that a pause of the
@@ -134,7 +136,15 @@ final class StallDetector {
 
   private void pollCommands(Status raft, long intervalMs, long limitMs) {
     long current = state.progress();
-    if (current != progress || raft.commit() <= state.applied().index() && !state.isBusy()) {
+    long previousIndex = appliedIndex;
+    appliedIndex = state.applied().index();
+    boolean hasBacklog = raft.commit() > appliedIndex;
+    // Queries and snapshots still run while committed entries wait for a hung log disk.
+    boolean blockedByDisk =
+        hasBacklog
+            && appliedIndex == previousIndex
+            && group.logSyncNanos() >= TimeUnit.MILLISECONDS.toNanos(limitMs);
+    if (current != progress && !blockedByDisk || !hasBacklog && !state.isBusy()) {
       if (stalled) {
         log.info("Server {}: the state machine has resumed after {} ms", name, idleMs);
       }

@@ -130,7 +130,7 @@ class DegradedServerProperties {
   }
 
   @Property
-  void serverWhoseDiskHangsStopsServingAtTheLimitOfEarlyApply(@ForAll boolean leads) {
+  void serverWhoseDiskHangsStopsServingAtTheLimitOfEarlyApply(@ForAll boolean leads, @ForAll boolean localReads) {
     VirtualServers cluster = new VirtualServers(1, 3);
     cluster.network.lossless = true;
     cluster.all.forEach(server -> server.snapshotEntries = 10_000);
@@ -142,7 +142,13 @@ class DegradedServerProperties {
       var _ = leader.replica().submit(new byte[0]);
       cluster.advance(5);
     }
-    cluster.advance(7_000);
+    for (int second = 0; second < 7; second++) {
+      if (localReads) {
+        var _ = hung.replica().readLocal(new byte[0], 0);
+      }
+      cluster.advance(1_000);
+    }
+    assertThat(cluster.leader()).isNotSameAs(hung);
 
     assertThat(hung.replica().submit(new byte[0]).exceptionNow()).hasMessageContaining("stalled");
     assertThat(cluster.submit(cluster.leader(), "next")).endsWith("next,");
