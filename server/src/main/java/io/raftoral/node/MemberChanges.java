@@ -88,7 +88,7 @@ public final class MemberChanges {
 
   /**
    * Adds a learner. If {@code voter} is true, the node requests its own promotion when it has
-   * caught up.
+   * caught up, even if it was first added as a permanent learner. No member is demoted.
    */
   public CompletableFuture<@Nullable Void> add(
       String name, long memberId, String address, boolean voter) {
@@ -165,8 +165,17 @@ public final class MemberChanges {
             () ->
                 new Roster.Node(
                     roster.nextId(), name, address, voter ? Standing.VOTER : Standing.LEARNER));
+    boolean becomesVoter = voter && node.standing() == Standing.LEARNER;
+    if (becomesVoter) {
+      requireNoStandby(node);
+      if (memberId != node.id()) {
+        throw refused(
+            Kind.BAD_REQUEST,
+            name + " was added as a learner by another request; promote it to make it a voter");
+      }
+    }
     // Update the roster first, so that members know the address before they need it.
-    return (existingMember.isPresent() ? done() : commitRoster(roster.with(node)))
+    return (existingMember.isPresent() && !becomesVoter ? done() : commitRoster(roster.with(becomesVoter ? node.withStanding(Standing.VOTER) : node)))
         .thenCompose(
             rosterCommitted ->
                 isMember(node.id()) ? done() : configure(ConfChange.Kind.ADD_LEARNER, node));
@@ -261,12 +270,16 @@ public final class MemberChanges {
     }
   }
 
-  private CompletableFuture<@Nullable Void> promoteLearner(Roster.Node node) {
+  private void requireNoStandby(Roster.Node node) {
     if (state.isStandby(node.id())) {
       throw refused(
           Kind.BAD_REQUEST,
           node.name() + " is a standby; restart it without that setting before you promote it");
     }
+  }
+
+  private CompletableFuture<@Nullable Void> promoteLearner(Roster.Node node) {
+    requireNoStandby(node);
     if (state.configuration().voters().contains(node.id())) {
       return done();
     }

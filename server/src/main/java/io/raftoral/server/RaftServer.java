@@ -150,7 +150,7 @@ public final class RaftServer implements AutoCloseable {
   /**
    * Adds a member. When the future has completed, start the new server with {@link
    * RaftServerBuilder#join}. It is a learner until it has caught up, and then becomes a voter
-   * automatically.
+   * automatically. So does an existing learner with this name and address.
    *
    * @param address the {@code host:port} at which the other servers reach it
    * @throws IllegalArgumentException if the name or the address is invalid
