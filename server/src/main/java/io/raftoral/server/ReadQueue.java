@@ -252,6 +252,11 @@ final class ReadQueue {
     retries.stream().filter(read -> !read.future.isDone()).forEach(group::read);
   }
 
+  /** Rejects new reads. Pending ones may still complete. */
+  synchronized void rejectNew(String reason) {
+    stopReason = reason;
+  }
+
   void stop(String reason) {
     List<PendingRead> all;
     synchronized (this) {

@@ -94,6 +94,7 @@ final class ServerProcess implements ReplicaHost {
         new ScheduledThreadPoolExecutor(
             1, Thread.ofPlatform().daemon().name(threadPrefix + "-timer").factory());
     timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
+    timer.setContinueExistingPeriodicTasksAfterShutdownPolicy(true);
     try {
       NodeIdentity self =
           settings.join().isEmpty()
@@ -370,8 +371,20 @@ final class ServerProcess implements ReplicaHost {
     try {
       if (started.join()) {
         replica.commands.rejectNew(reason);
+        replica.reads.rejectNew(reason);
+        // Closing may wait long for the state machine, and pending requests must still time out.
+        var timeouts =
+            timer.scheduleWithFixedDelay(
+                () -> runOrFail(replica::sweepRequests),
+                ServerReplica.SWEEP_MS,
+                ServerReplica.SWEEP_MS,
+                TimeUnit.MILLISECONDS);
         timer.shutdown();
-        assembly.close();
+        try {
+          assembly.close();
+        } finally {
+          timeouts.cancel(false);
+        }
         replica.stop(reason);
         if (replica.role().leader() != Message.NOBODY) {
           leadershipChanged();

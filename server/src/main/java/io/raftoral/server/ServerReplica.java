@@ -54,7 +54,7 @@ public final class ServerReplica {
   private static final long MONITOR_MS = 100;
 
   /** The interval for timeouts and retries. */
-  private static final long SWEEP_MS = 20;
+  static final long SWEEP_MS = 20;
 
   /** The interval for evicting expired request IDs while they fill the heap of a member. */
   private static final long EVICT_MS = 1_000;
@@ -173,6 +173,11 @@ public final class ServerReplica {
 
   private void sweep() {
     host.schedule(SWEEP_MS, this::sweep);
+    sweepRequests();
+  }
+
+  /** Times out and retries pending requests. Called on the timer. */
+  void sweepRequests() {
     commands.sweep();
     reads.sweep();
     admin.sweep();

@@ -185,4 +185,36 @@ class ServerCloseTest {
       release.complete(true);
     }
   }
+
+  @Test
+  void requestsEndWhileTheLastSnapshotIsWritten() throws InterruptedException {
+    try (TestServers servers = new TestServers(root, 2)) {
+      RaftServer peer = servers.start("n2", builder -> builder.bootstrapWait(Duration.ZERO));
+      RaftServer server =
+          servers.start(
+              "n1",
+              builder ->
+                  builder
+                      .stateMachine(new BlockingIn("writeSnapshot"))
+                      .bootstrapWait(Duration.ZERO)
+                      .snapshotOnClose(Duration.ofMinutes(5))
+                      .requestTimeout(Duration.ofMillis(500)));
+      eventually().until(() -> server.status().appliedIndex() > 0);
+      peer.close();
+      CompletableFuture<byte[]> withoutQuorum = server.submit(bytes("a"));
+
+      Thread closer = Thread.ofPlatform().start(server::close);
+      try {
+        entered.join();
+        CompletableFuture<byte[]> read = server.read(new byte[0]);
+        List<CompletableFuture<?>> requests = List.of(withoutQuorum, read, server.promote("n2"));
+        eventually()
+            .until(() -> requests.stream().allMatch(CompletableFuture::isCompletedExceptionally));
+        TestServers.assertNotApplied(read, NotAppliedException.Reason.STOPPED, "is closed");
+      } finally {
+        release.complete(true);
+        closer.join();
+      }
+    }
+  }
 }
