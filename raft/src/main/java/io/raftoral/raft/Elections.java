@@ -407,7 +407,8 @@ final class Elections {
       refuse(request); // Respond even during a lease, so that empty nodes do not bootstrap again.
       return;
     }
-    if (isBoundByLease() || !recoveryAllowsVoteFor(request.lastIndex(), request.commit(), request.founding())) {
+    if (isBoundByLease()
+        || !recoveryAllowsVoteFor(request.lastIndex(), request.commit(), request.founding())) {
       return;
     }
     boolean free =
@@ -441,7 +442,8 @@ final class Elections {
     yieldUntilTick = core.ticks() + stepTicks(core.config().electionTicks());
   }
 
-  private boolean recoveryAllowsVoteFor(long candidatesLastIndex, long candidatesCommit, long bootstrapId) {
+  private boolean recoveryAllowsVoteFor(
+      long candidatesLastIndex, long candidatesCommit, long bootstrapId) {
     DataLossRecovery dataLossRecovery = core.dataLossRecovery();
     return dataLossRecovery == null
         || dataLossRecovery.allowsVoteFor(candidatesLastIndex, candidatesCommit, bootstrapId);

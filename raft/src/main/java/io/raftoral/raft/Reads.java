@@ -181,12 +181,7 @@ final class Reads {
         members.remove();
         core.send(
             new Message.ReadIndexResponse(
-                core.id(),
-                member,
-                core.term(),
-                readmission.context,
-                readmission.index,
-                true));
+                core.id(), member, core.term(), readmission.context, readmission.index, true));
       }
     }
   }

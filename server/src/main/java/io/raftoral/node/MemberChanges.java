@@ -175,7 +175,9 @@ public final class MemberChanges {
       }
     }
     // Update the roster first, so that members know the address before they need it.
-    return (existingMember.isPresent() && !becomesVoter ? done() : commitRoster(roster.with(becomesVoter ? node.withStanding(Standing.VOTER) : node)))
+    return (existingMember.isPresent() && !becomesVoter
+            ? done()
+            : commitRoster(roster.with(becomesVoter ? node.withStanding(Standing.VOTER) : node)))
         .thenCompose(
             rosterCommitted ->
                 isMember(node.id()) ? done() : configure(ConfChange.Kind.ADD_LEARNER, node));

@@ -1,11 +1,11 @@
 package io.raftoral.server;
 
-import java.util.concurrent.TimeUnit;
 import io.raftoral.node.MemberChanges;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.Status;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.server.NotAppliedException.Reason;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
 /**

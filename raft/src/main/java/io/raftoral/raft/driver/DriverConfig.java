@@ -259,7 +259,8 @@ public record DriverConfig(
    * @param partBytes the approximate size of one chunk
    * @param bytesPerTick the rate limit for sending one group's snapshot, shared by all receivers;
    *     further requests wait. The first chunk in a tick is always sent
-   * @param retryTicks the number of ticks after which a missing chunk is first requested again; retries back off to half of {@code timeoutTicks}
+   * @param retryTicks the number of ticks after which a missing chunk is first requested again;
+   *     retries back off to half of {@code timeoutTicks}
    * @param timeoutTicks the number of ticks after which the leader resends an unacknowledged
    *     snapshot and releases the log for an unresponsive follower, and a receiver abandons a
    *     transfer that makes no progress

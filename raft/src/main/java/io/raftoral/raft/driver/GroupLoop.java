@@ -482,8 +482,8 @@ final class GroupLoop {
       receiver.afterReadysProcessed();
     }
     if (mayOpenView()) {
-    sender.openView(machine, applyQueue);
-}
+      sender.openView(machine, applyQueue);
+    }
     if (compaction.isDue()) {
       driver.runBackground(id, this::makeDurable);
     }

@@ -289,7 +289,9 @@ final class SnapshotSender {
     }
     if (viewDeadline <= tick) {
       reservedFrom = NONE;
-      if (view != null && !holds.needsSnapshot(view.metadata().index()) && !mayBeResumed(view.metadata().index(), raft)) {
+      if (view != null
+          && !holds.needsSnapshot(view.metadata().index())
+          && !mayBeResumed(view.metadata().index(), raft)) {
         closeView();
       }
     }
@@ -297,9 +299,10 @@ final class SnapshotSender {
   }
 
   /**
-   * Returns whether a follower could take the next view for the one at {@code index}, and join their
-   * chunks. Followers identify a snapshot by its index and the leader's term, but two views of one
-   * state may differ in their bytes. The view therefore stays open until the state has advanced.
+   * Returns whether a follower could take the next view for the one at {@code index}, and join
+   * their chunks. Followers identify a snapshot by its index and the leader's term, but two views
+   * of one state may differ in their bytes. The view therefore stays open until the state has
+   * advanced.
    */
   private boolean mayBeResumed(long index, Status raft) {
     return compaction.appliedIndex() <= index

@@ -81,7 +81,8 @@ class InterruptedElectionTest {
     first.isolated = true;
     rival.isolated = false;
     cluster.lost = Message.VoteResponse.class::isInstance;
-    tickUntil(cluster, rival, () -> voter.disk.image(TestCluster.GROUP).hardState().votedFor() == 3);
+    tickUntil(
+        cluster, rival, () -> voter.disk.image(TestCluster.GROUP).hardState().votedFor() == 3);
     if (voterRestarts) {
       voter.crashAndRestart();
     }

@@ -1,17 +1,17 @@
 package io.raftoral.raft.driver;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import java.util.Queue;
-import java.util.ArrayDeque;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.raft.driver.TestCluster.Node;
 import io.raftoral.raft.message.Message;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests chunked, rate-limited snapshot transfers, including broken connections and leader changes.

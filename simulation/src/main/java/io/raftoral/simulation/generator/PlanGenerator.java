@@ -126,6 +126,10 @@ public final class PlanGenerator {
     if (CatchUpPlans.covers(seed, profile, nodes)) {
       return CatchUpPlans.generate(seed, nodes);
     }
+    SimPlan bottleneck = BottleneckPlans.generate(seed, profile, nodes);
+    if (bottleneck != null) {
+      return bottleneck;
+    }
     SimPlan dense = DensePlans.generate(seed, profile, nodes);
     if (dense != null) {
       return dense;

@@ -919,8 +919,20 @@ public enum PlantedBug {
       Profile.CRASH,
       new ComparesEqual(Names.DRIVER + "Persistence", "<init>", 3),
       new ComparesEqual(Names.DRIVER + "Persistence", "<init>", 2)),
+  VOTES_REQUESTED_BEFORE_SYNC(
+      "a candidate requests votes before its term and log are durable",
+      Profile.ELECTION,
+      ElectionPatches.requestsVotesAtOnce(),
+      ElectionPatches.requestsAreNotChecked()),
+  SNAPSHOT_RETRIES_FLOOD_LINK(
+      "a follower repeats its request for a slow snapshot chunk without backing off",
+      Profile.PARTITION,
+      new CallGivesFirst(Names.DRIVER + "SnapshotReceiver", "doubled", "max", 0)),
   ELECTED_BEFORE_OWN_VOTE_IS_DURABLE(
       "a node leads a term that it has not stored",
+      Profile.ELECTION,
+      ElectionPatches.requestsVotesAtOnce(),
+      ElectionPatches.requestsAreNotChecked(),
       new CallAnswers(Names.RAFT + "Candidate", "count", "containsKey", 1)),
   COMPACTION_PAST_DURABLE_STATE(
       "the log is compacted up to the snapshot, whatever of the state is durable",

@@ -89,6 +89,21 @@ class PlantedBugTest {
   }
 
   @Test
+  void stalledDisksAndSlowLinksExposeTheirBugs() {
+    try (WorkerJvm worker = new WorkerJvm(Profile.ELECTION)) {
+      assertThat(PlantedBug.VOTES_REQUESTED_BEFORE_SYNC.find(worker, 100))
+          .isNotNull()
+          .extracting(PlantedBug.Found::invariant)
+          .isEqualTo("I4_LEADER_COMPLETENESS");
+      assertThat(PlantedBug.ELECTED_BEFORE_OWN_VOTE_IS_DURABLE.find(worker, 100)).isNotNull();
+      assertThat(PlantedBug.SNAPSHOT_RETRIES_FLOOD_LINK.find(worker, 100))
+          .isNotNull()
+          .extracting(PlantedBug.Found::invariant)
+          .isEqualTo("I12_BOUNDS");
+    }
+  }
+
+  @Test
   void lostWakeupsAreFoundSoon() {
     try (WorkerJvm worker = new WorkerJvm(Profile.SERVER)) {
       assertThat(PlantedBug.SERVER_SNAPSHOT_WAKES_NO_READS.find(worker, 40)).isNotNull();

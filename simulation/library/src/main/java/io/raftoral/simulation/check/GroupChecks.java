@@ -219,7 +219,10 @@ final class GroupChecks {
       case Message.AppendAccepted accepted -> checkAppendIsDurable(node, accepted);
       case Message.AppendRejected rejected -> checkBootstrapIdIsDurable(node, rejected);
       case Message.HeartbeatResponse ignored -> {}
-      case Message.VoteRequest request -> elections.onVoteRequest(node, request);
+      case Message.VoteRequest request -> {
+        checkCampaignIsDurable(node, request);
+        elections.onVoteRequest(node, request);
+      }
       case Message.PreVoteRequest ignored -> {}
       case Message.PreVoteResponse ignored -> {}
       case Message.SnapshotRequest ignored -> {}
@@ -229,6 +232,17 @@ final class GroupChecks {
       case Message.ReadIndexRequest ignored -> {}
       case Message.ReadIndexResponse ignored -> {}
       case Message.ForwardedTransfer ignored -> {}
+    }
+  }
+
+  /** Otherwise the node could campaign in this term again, with a shorter log. */
+  private void checkCampaignIsDurable(int node, Message.VoteRequest request) {
+    if (durableState[node].term() < request.term()) {
+      scope.violated(
+          Invariant.I7_DURABLE_FIRST,
+          node,
+          "term " + request.term() + " durable before votes are requested",
+          "on its disk: " + durableState[node]);
     }
   }
 

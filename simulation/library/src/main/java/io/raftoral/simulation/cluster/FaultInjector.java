@@ -120,6 +120,20 @@ final class FaultInjector {
           after(f.durationMs(), () -> node.disk.slowDown(0));
         }
       }
+      case Fault.DiskStall f -> {
+        SimNode node = find(f.target(), random);
+        if (node != null) {
+          long endMs = Math.min(f.atMs() + f.durationMs(), cluster.plan().faultMs());
+          node.disk.stallUntil(endMs * 1_000_000);
+        }
+      }
+      case Fault.Bandwidth f -> {
+        SimNode node = find(f.target(), random);
+        if (node != null) {
+          cluster.network().bandwidth.limit(node.id, f.bytesPerSecond());
+          after(f.durationMs(), () -> cluster.network().bandwidth.limit(node.id, 0));
+        }
+      }
       case Fault.DiskError f -> {
         SimNode node = find(f.target(), random);
         if (node != null) {

@@ -48,6 +48,7 @@ final class SimNetwork {
   private final Message.@Nullable AppendRequest[] conflicting;
 
   final MessageFaults faults;
+  final LinkBandwidth bandwidth;
 
   private double loss;
   private double duplicate;
@@ -61,6 +62,7 @@ final class SimNetwork {
     this.world = world;
     this.nodes = cluster.nodes();
     this.knobs = cluster.knobs();
+    this.bandwidth = new LinkBandwidth(cluster);
     this.faults = new MessageFaults(cluster, world);
     int links = (nodes + 1) * (nodes + 1);
     this.random = new SimRandom[links];
@@ -117,6 +119,7 @@ final class SimNetwork {
     Arrays.fill(cuts, 0);
     Arrays.fill(delayNanos, 0);
     faults.heal();
+    bandwidth.heal();
     quality(0, 0, 0, 0, 1);
   }
 
@@ -232,7 +235,7 @@ final class SimNetwork {
                 * slowdown
             + delayNanos[from]
             + delayNanos[to];
-    long at = world.nowNanos() + (long) nanos;
+    long at = bandwidth.transmit(from, to, message) + (long) nanos;
     if (veryLate) {
       at += linkRandom.exponential(LATE_MEAN_NANOS);
     } else if (extraDelayNanos > 0) {

@@ -53,6 +53,7 @@ public final class SimDisk {
   private final TreeMap<Long, LogImage> previousDiskLogs = new TreeMap<>();
   private @Nullable Session session;
   private long slowSyncNanos;
+  private long stalledUntilNanos;
   private boolean damaged;
   private @Nullable DiskPoint crashPoint;
   private int crashCountdown;
@@ -118,6 +119,11 @@ public final class SimDisk {
   /** Adds a delay to every later sync. */
   public void slowDown(long extraSyncNanos) {
     slowSyncNanos = extraSyncNanos;
+  }
+
+  /** Delays every later sync until this time. */
+  public void stallUntil(long nanos) {
+    stalledUntilNanos = Math.max(stalledUntilNanos, nanos);
   }
 
   /** Makes the next sync or the next write fail. Does nothing if the node is down. */
@@ -187,6 +193,7 @@ public final class SimDisk {
   /** Ends all pending and active faults, except corruption. */
   public void heal() {
     slowSyncNanos = 0;
+    stalledUntilNanos = 0;
     crashPoint = null;
     medium.repair();
   }
@@ -412,7 +419,8 @@ public final class SimDisk {
       }
       if (appendedAny && log.syncIsDue() && !broken()) {
         long nanos = syncNanos / 2 + random.exponential(syncNanos / 2.0) + slowSyncNanos;
-        world.after(nanos, node, EventKind.DISK_SYNC, this::synced);
+        long stallNanos = Math.max(0, stalledUntilNanos - world.nowNanos());
+        world.after(stallNanos + nanos, node, EventKind.DISK_SYNC, this::synced);
       } else {
         completeWrites();
       }

@@ -24,6 +24,8 @@ import java.util.Locale;
   @JsonSubTypes.Type(value = Fault.ClockRate.class, name = "clock-rate"),
   @JsonSubTypes.Type(value = Fault.ClockJump.class, name = "clock-jump"),
   @JsonSubTypes.Type(value = Fault.DiskSlow.class, name = "disk-slow"),
+  @JsonSubTypes.Type(value = Fault.DiskStall.class, name = "disk-stall"),
+  @JsonSubTypes.Type(value = Fault.Bandwidth.class, name = "bandwidth"),
   @JsonSubTypes.Type(value = Fault.DiskError.class, name = "disk-error"),
   @JsonSubTypes.Type(value = Fault.SlowApply.class, name = "slow-apply"),
   @JsonSubTypes.Type(value = Fault.LinksSlow.class, name = "links-slow"),
@@ -144,6 +146,15 @@ public sealed interface Fault {
 
   /** Each sync of a node takes {@code syncMs} longer for a while. */
   record DiskSlow(long atMs, Target target, long durationMs, long syncMs) implements Fault {}
+
+  /**
+   * No sync that a node begins completes before the fault ends. Several disks may stall at once.
+   */
+  record DiskStall(long atMs, Target target, long durationMs) implements Fault {}
+
+  /** Each link to a node carries Raft messages at a limited rate, and queues the excess. */
+  record Bandwidth(long atMs, Target target, long durationMs, long bytesPerSecond)
+      implements Fault {}
 
   /**
    * A node's next disk operation fails; the node has to stop, and is started again.

@@ -73,6 +73,9 @@ public final class Describe {
           "the wall clock of " + f.target() + " jumps by " + f.jumpMs() + " ms";
       case Fault.DiskSlow f ->
           "each sync of " + f.target() + " takes " + f.syncMs() + " ms longer" + durationText;
+      case Fault.DiskStall f -> "the disk of " + f.target() + " stalls" + durationText;
+      case Fault.Bandwidth f ->
+          "the links to " + f.target() + " carry " + f.bytesPerSecond() + " bytes/s" + durationText;
       case Fault.DiskError f ->
           "the next " + (f.sync() ? "sync" : "write") + " of " + f.target() + " fails";
       case Fault.SlowApply f ->

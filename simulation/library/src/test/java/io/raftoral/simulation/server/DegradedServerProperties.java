@@ -130,7 +130,8 @@ class DegradedServerProperties {
   }
 
   @Property
-  void serverWhoseDiskHangsStopsServingAtTheLimitOfEarlyApply(@ForAll boolean leads, @ForAll boolean localReads) {
+  void serverWhoseDiskHangsStopsServingAtTheLimitOfEarlyApply(
+      @ForAll boolean leads, @ForAll boolean localReads) {
     VirtualServers cluster = new VirtualServers(1, 3);
     cluster.network.lossless = true;
     cluster.all.forEach(server -> server.snapshotEntries = 10_000);
