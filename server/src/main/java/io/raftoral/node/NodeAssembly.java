@@ -3,6 +3,7 @@ package io.raftoral.node;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.raft.RaftConfig;
 import io.raftoral.raft.driver.DriverConfig;
+import io.raftoral.raft.driver.DriverException;
 import io.raftoral.raft.driver.DriverThread;
 import io.raftoral.raft.driver.Group;
 import io.raftoral.raft.driver.GroupConfig;
@@ -75,7 +76,8 @@ public final class NodeAssembly {
       DriverThread host,
       RaftDriver driver,
       Group group,
-      BootstrapGuard bootstrap) {}
+      BootstrapGuard bootstrap,
+      FailureMonitor failures) {}
 
   /**
    * How a node communicates and replicates.
@@ -141,6 +143,20 @@ public final class NodeAssembly {
             new DriverThread(self.node(), driverConfig, 1, onFailure),
             DriverThread::close);
     host.reportTo(warning -> log.error("Node {}: {}", self.node(), warning), members::nameOf);
+    FailureMonitor failures =
+        open(
+            "failure monitor",
+            new FailureMonitor(self.node(), host::failed),
+            FailureMonitor::close);
+    failures.watch(
+        "writing the log failed, so this node can no longer guarantee durability",
+        storage.log()::failure);
+    failures.watch(
+        "a network thread has died",
+        () ->
+            transport.hasLostThread()
+                ? new DriverException("the heap may have been full; restart the process")
+                : null);
     RaftDriver driver = new RaftDriver(driverConfig, storage.log(), transport, host);
     GroupConfig defaults = groupConfig(self, RandomGenerator.of("L64X128MixRandom"));
     GroupConfig config =
@@ -150,7 +166,12 @@ public final class NodeAssembly {
     transport.observeHandshakes(bootstrap);
     transport.storeDuplicateMarkIn(storage.directory().duplicateMarkPath());
     return new Replication(
-        transport, host, driver, driver.open(GROUP, config, machine, bootstrap), bootstrap);
+        transport,
+        host,
+        driver,
+        driver.open(GROUP, config, machine, bootstrap),
+        bootstrap,
+        failures);
   }
 
   /**
@@ -242,6 +263,7 @@ public final class NodeAssembly {
    * @param killApplication stops the components that the caller registered
    */
   public void kill(Storage storage, Replication replication, Runnable killApplication) {
+    replication.failures().close();
     safely("kill", "transport", replication.transport()::kill);
     safely("kill", "driver", replication.host()::kill);
     safely("kill", "application", killApplication);

@@ -34,7 +34,7 @@ final class CoalescingTask {
     if (scheduled.compareAndSet(false, true)) {
       try {
         loop.execute(run);
-      } catch (RejectedExecutionException e) {
+      } catch (RejectedExecutionException | OutOfMemoryError e) {
         scheduled.set(false);
         throw e;
       }

@@ -442,6 +442,14 @@ public final class NettyTransport implements Transport, AutoCloseable {
         : (int) node.links.values().stream().filter(link -> !link.ready).count();
   }
 
+  /** Whether an I/O thread has ended although the transport is open. Allocates nothing. */
+  public boolean hasLostThread() {
+    NodeContext node = running;
+    return node != null
+        && (node.loop.isShuttingDown() || node.clientLoop.isShuttingDown())
+        && !node.stopped;
+  }
+
   /** Returns this transport's counters and gauges. */
   public TransportStats stats() {
     return stats;

@@ -8,6 +8,7 @@ import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
 import io.raftoral.storage.DataDirectory;
 import io.raftoral.storage.StorageException;
+import io.raftoral.storage.rocksdb.RocksStateStore;
 import io.raftoral.transport.NettyTransport;
 import io.raftoral.transport.NodeCondition;
 import io.raftoral.workflow.RaftoralException;
@@ -21,7 +22,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.LongFunction;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -58,7 +58,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
 
   private final DataDirectory directory;
   private final NodeEnvironment.DiskSpace space;
-  private final LongSupplier stateBytes;
+  private final RocksStateStore state;
+  private final SpaceReclaimer reclaimer;
   private final Members members;
   private final Group group;
   private final WorkflowEngine engine;
@@ -91,7 +92,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
   DiskSpaceMonitor(
       DataDirectory directory,
       NodeEnvironment.DiskSpace space,
-      LongSupplier stateBytes,
+      RocksStateStore state,
       Members members,
       Group group,
       WorkflowEngine engine,
@@ -100,7 +101,8 @@ final class DiskSpaceMonitor implements AutoCloseable {
     this.directory = directory;
     this.unlimitedRetention = unlimitedRetention;
     this.space = space;
-    this.stateBytes = stateBytes;
+    this.state = state;
+    reclaimer = new SpaceReclaimer(members.self().name(), state, space);
     this.members = members;
     this.group = group;
     this.engine = engine;
@@ -157,9 +159,13 @@ final class DiskSpaceMonitor implements AutoCloseable {
 
   private void run() {
     try {
-      while (true) {
-        check();
-        Thread.sleep(CHECK_INTERVAL_MS);
+      for (long delayMs = 0; ; delayMs = CHECK_INTERVAL_MS) {
+        try {
+          Thread.sleep(delayMs);
+          check();
+        } catch (OutOfMemoryError e) {
+          // The next check starts afresh.
+        }
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();
@@ -169,6 +175,9 @@ final class DiskSpaceMonitor implements AutoCloseable {
   private void check() throws InterruptedException {
     measure();
     transport.tell(condition);
+    if (condition.diskLow() && !directoryMissing) {
+      reclaimer.startIfDue(engine.status().appliedIndex(), condition.freeDiskBytes());
+    }
     // If workflows are shared among owners, a node that is low on disk space hands off its share.
     engine.ownership().lease().setDrainReason("disk", condition.diskLow());
     RoleChange role = engine.leadership().role();
@@ -234,7 +243,7 @@ final class DiskSpaceMonitor implements AutoCloseable {
       needsRetention =
           unlimitedRetention
               && usage.freeBytes() < usage.totalBytes() / RETENTION_WARNING_DIVISOR
-              && stateBytes.getAsLong() >= usage.freeBytes() / RELEVANT_STATE_DIVISOR
+              && state.sizeBytes() >= usage.freeBytes() / RELEVANT_STATE_DIVISOR
               && engine.status().endedRuns() > 0;
     } catch (IOException | StorageException e) {
       log.debug("Node {} cannot determine its free disk space", members.self().name(), e);

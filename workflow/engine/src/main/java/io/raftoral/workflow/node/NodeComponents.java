@@ -206,6 +206,11 @@ final class NodeComponents {
               "request threads",
               new RequestThreads(settings.name(), settings.maxConcurrentRequests() + maxWaits),
               RequestThreads::close);
+      replication.failures().watch("a task of the workflow engine failed", runtime::failure);
+      replication.failures().watch("the request timer failed", requestThreads::failure);
+      engine
+          .healthChecks()
+          .register("corrupt-state", NodeProblem.Severity.DEGRADED, stateStore::damage);
       AccessMonitor access = new AccessMonitor(members, accessFile);
       EngineMembership membership = new EngineMembership(engine);
       MemberChanges changes =
@@ -219,7 +224,7 @@ final class NodeComponents {
               new DiskSpaceMonitor(
                   directory,
                   diskSpace,
-                  stateStore::sizeBytes,
+                  stateStore,
                   members,
                   group,
                   engine,
