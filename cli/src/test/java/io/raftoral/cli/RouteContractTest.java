@@ -9,6 +9,7 @@ import io.raftoral.workflow.ClientInterceptor;
 import io.raftoral.workflow.ClientOptions;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.NodeStoppedException;
+import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
@@ -18,6 +19,8 @@ import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
 import io.raftoral.workflow.RunFilter;
 import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.ScheduleOptions;
+import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import java.lang.reflect.RecordComponent;
@@ -378,4 +381,17 @@ class RouteContractTest {
           .isInstanceOf(RefusedException.class);
     }
   }
+
+@Test void aRepeatedTriggerStartsOneRun() {
+client.schedules().create(id, ScheduleTiming.every(Duration.ofDays(365)), ACCOUNT, 0, ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.ALLOW));
+client.schedules().pause(id);
+for (String key : List.of("a", "b", "a", "b")) {
+ ((ClientRoute.Http) route(Kind.HTTP)).post("/schedules/" + id + "/trigger", key, Map.of());
+ // A trigger's run is named after its millisecond.
+ long triggeredMs = System.currentTimeMillis();
+ await().until(() -> System.currentTimeMillis() > triggeredMs);
+}
+
+assertThat(client.schedules().describe(id).started()).isEqualTo(2);
+}
 }

@@ -209,7 +209,10 @@ public enum FormatFeature {
   LINEAGES(Format.EIGHTH),
 
   /** The end of a run that reuses a scheduled run's ID starts the buffered runs. */
-  SCHEDULE_RERUNS(Format.EIGHTH);
+  SCHEDULE_RERUNS(Format.EIGHTH),
+
+  /** Triggers are deduplicated by request ID, and a backfill is buffered completely or refused. */
+  EXACT_BACKFILLS(Format.EIGHTH);
 
   private final int since;
 

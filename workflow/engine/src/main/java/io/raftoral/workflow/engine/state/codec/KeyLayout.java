@@ -57,6 +57,7 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'V' run:8 depth:1 (fork:4 child:4)*           WaitingStep: a step that waits for an operator
  * group:8 0xFFFF 'X'                                           Exporters: their watermarks
  * group:8 0xFFFF 'W' execution id                              ExecutionRecord: a task that is running on a worker
+ * group:8 0xFFFF 'T' schedule's id                             digest:16*: the request IDs of its last triggers
  * </pre>
  *
  * <p>The slot is a hash of the workflow ID modulo {@value #SLOTS}. All data of a workflow is in its
@@ -92,6 +93,7 @@ public final class KeyLayout {
   private static final byte OPEN = 'O';
   private static final byte RUN = 'R';
   private static final byte TIMER = 'T';
+private static final byte TRIGGERS = 'T';
   private static final byte DEFERRED = 'U';
   private static final byte WAITING_STEP = 'V';
   private static final byte EXPORTERS = 'X';
@@ -190,7 +192,9 @@ public final class KeyLayout {
     return slotKey(GROUP_SLOT, SCHEDULE, bytes.length).put(bytes).array();
   }
 
-  public Range schedules() {
+  public byte[] scheduleTriggers(String id) { byte[] bytes = bytes(id); return slotKey(GROUP_SLOT, TRIGGERS, bytes.length).put(bytes).array(); }
+
+public Range schedules() {
     return all(GROUP_SLOT, SCHEDULE);
   }
 
