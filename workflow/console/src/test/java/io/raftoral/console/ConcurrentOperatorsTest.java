@@ -78,7 +78,7 @@ class ConcurrentOperatorsTest {
         TestConsole.open(
             directory.resolve("n1"),
             List.of(ORDER),
-            ConsoleOptions.on("127.0.0.1:0").withTokens(tokens));
+            ConsoleTransport.options().withTokens(tokens));
   }
 
   @AfterAll

@@ -27,6 +27,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,7 +38,7 @@ import tools.jackson.databind.JsonNode;
 class HttpWatchTest {
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
   private static final String CHANGES = "/runs/w/variables/value/changes";
-  private static final ConsoleOptions OPTIONS = ConsoleOptions.on("127.0.0.1:0");
+  private static final ConsoleOptions OPTIONS = ConsoleTransport.options();
 
   /** Assigns its input and each update. The signal "again" continues as new, or ends the run. */
   static final WorkflowType<String, String> ECHO =
@@ -75,7 +76,7 @@ class HttpWatchTest {
   }
 
   private NodeBuilder node() {
-    return Raftoral.node("n1")
+    return Raftoral.node("n1").cluster("test")
         .listen("127.0.0.1:0")
         .peers("n1=127.0.0.1:0")
         .dataDir(directory.resolve("n1"))
@@ -86,8 +87,7 @@ class HttpWatchTest {
 
   /** Sends a request without reading its response. */
   private Socket send(TestConsole console, String method, String query) throws IOException {
-    URI address = URI.create(console.console.url());
-    Socket socket = new Socket(address.getHost(), address.getPort());
+    Socket socket = console.connect();
     sockets.add(socket);
     socket.setReceiveBufferSize(64 << 10);
     socket
@@ -199,7 +199,8 @@ class HttpWatchTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void idlePollsAreLimitedAndLeaveCapacityForOtherRequests(boolean standalone) throws IOException {
+  @DisabledIfSystemProperty(named = "console.tls", matches = "true", disabledReason = "so many handshakes can outlast the first wait")
+void idlePollsAreLimitedAndLeaveCapacityForOtherRequests(boolean standalone) throws IOException {
     RaftoralNode node = node().start();
     try (RaftoralClient remote = RaftoralClient.connect(ClientOptions.of(List.of(node.address())));
         TestConsole console =

@@ -1,5 +1,8 @@
 package io.raftoral.console;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.awaitility.Awaitility.await;
+
 import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.Raftoral;
@@ -7,6 +10,7 @@ import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -17,6 +21,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -31,16 +37,18 @@ final class TestConsole implements AutoCloseable {
 
   final RaftoralNode node;
   final ConsoleProvider.Console console;
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final HttpClient http;
 
-  TestConsole(RaftoralNode node, ConsoleProvider.Console console) {
+  TestConsole(RaftoralNode node, ConsoleProvider.Console console) { this(node, console, false); }
+
+TestConsole(RaftoralNode node, ConsoleProvider.Console console, boolean sendsTokens) {
+http = ConsoleTransport.client(sendsTokens);
     this.node = node;
     this.console = console;
   }
 
   static TestConsole open(Path directory, List<WorkflowType<?, ?>> types) {
-    return open(directory, types, ConsoleOptions.on("127.0.0.1:0"));
+    return open(directory, types, ConsoleTransport.options());
   }
 
   static TestConsole open(Path directory, List<WorkflowType<?, ?>> types, ConsoleOptions options) {
@@ -55,7 +63,7 @@ final class TestConsole implements AutoCloseable {
     RaftoralNode node = builder.start();
     ConsoleProvider.Home home =
         new ConsoleProvider.Home("test", "n1", "127.0.0.1", directory.resolve("console"), null);
-    return new TestConsole(node, new ConsoleStarter().open(options, node.client(), home));
+    return new TestConsole(node, new ConsoleStarter().open(options, node.client(), home), options.tokens() != null);
   }
 
   /** Opens a console that uses {@code client}. Closing it also closes the node. */
@@ -64,7 +72,7 @@ final class TestConsole implements AutoCloseable {
         node,
         new ConsoleStarter()
             .open(
-                ConsoleOptions.on("127.0.0.1:0"), client, new ConsoleProvider.Home("test", null)));
+                ConsoleTransport.options(), client, new ConsoleProvider.Home("test", null)));
   }
 
   /** Uses the console that a node was configured with. */
@@ -83,7 +91,14 @@ final class TestConsole implements AutoCloseable {
         });
   }
 
-  RaftoralClient client() {
+  /** Opens a connection for raw requests. */
+Socket connect() throws IOException {
+URI address = URI.create(console.url());
+Socket tcp = new Socket(address.getHost(), address.getPort());
+return console.url().startsWith("https") ? http.sslContext().getSocketFactory().createSocket(tcp, "127.0.0.1", tcp.getPort(), true) : tcp;
+}
+
+RaftoralClient client() {
     return node.client();
   }
 

@@ -80,7 +80,7 @@ class UpdateWithStartTest {
             node,
             new ConsoleStarter()
                 .open(
-                    ConsoleOptions.on("127.0.0.1:0"),
+                    ConsoleTransport.options(),
                     node.client(),
                     new ConsoleProvider.Home("test", null),
                     access,
