@@ -382,16 +382,24 @@ class RouteContractTest {
     }
   }
 
-@Test void aRepeatedTriggerStartsOneRun() {
-client.schedules().create(id, ScheduleTiming.every(Duration.ofDays(365)), ACCOUNT, 0, ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.ALLOW));
-client.schedules().pause(id);
-for (String key : List.of("a", "b", "a", "b")) {
- ((ClientRoute.Http) route(Kind.HTTP)).post("/schedules/" + id + "/trigger", key, Map.of());
- // A trigger's run is named after its millisecond.
- long triggeredMs = System.currentTimeMillis();
- await().until(() -> System.currentTimeMillis() > triggeredMs);
-}
+  @Test
+  void aRepeatedTriggerStartsOneRun() {
+    client
+        .schedules()
+        .create(
+            id,
+            ScheduleTiming.every(Duration.ofDays(365)),
+            ACCOUNT,
+            0,
+            ScheduleOptions.DEFAULT.withOverlap(OverlapPolicy.ALLOW));
+    client.schedules().pause(id);
+    for (String key : List.of("a", "b", "a", "b")) {
+      ((ClientRoute.Http) route(Kind.HTTP)).post("/schedules/" + id + "/trigger", key, Map.of());
+      // A trigger's run is named after its millisecond.
+      long triggeredMs = System.currentTimeMillis();
+      await().until(() -> System.currentTimeMillis() > triggeredMs);
+    }
 
-assertThat(client.schedules().describe(id).started()).isEqualTo(2);
-}
+    assertThat(client.schedules().describe(id).started()).isEqualTo(2);
+  }
 }

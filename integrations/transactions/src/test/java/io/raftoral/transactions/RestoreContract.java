@@ -283,11 +283,23 @@ abstract class RestoreContract {
     assertThat(report.warnings()).noneMatch(warning -> warning.contains("signal"));
   }
 
+  @Test
+  void aSignalThatBothTheOutboxAndTheApplicationResendArrivesOnce() {
+    open("w");
+    backUp();
+    dispatch(account, "w", StartOptions.DEFAULT.withSignal("book", 5).withRequestId("payment"));
+    restore();
+
+    transactions.reconcile(client);
+    client.signal("w", "book", "payment", "5");
+
+    assertThat(((ProtocolRecovery) client.recovery()).pendingMessages("w")).hasSize(1);
+  }
+
   private void enqueueDeposits(int first, int last) {
     for (int cents = first; cents <= last; cents++) {
-      enqueue(account, "w", StartOptions.DEFAULT.withSignal("book", cents));
-      long enqueuedMs = System.currentTimeMillis();
-      until(() -> System.currentTimeMillis() > enqueuedMs);
+      StartOptions deposit = StartOptions.DEFAULT.withSignal("book", cents);
+      enqueue(account, "w", cents % 7 == 0 ? deposit.withRequestId("deposit-" + cents) : deposit);
     }
   }
 

@@ -654,7 +654,8 @@ paths:
       summary: Apply one action to many runs
       description: |
         Send `dryRun=true` first: `total` is the number of runs, and `asOf` is when they were counted. Send `asOf` back to
-        exclude runs that started later. Only the newest run of a workflow ID is affected, and the action is rejected if another run
+        exclude workflows that started later. Without it, `CANCEL`, `TERMINATE`, `RESTART` and `FAIL_STEP` refuse an empty string
+        as `type`, `idPrefix`, `text`, `failure` or `parent`. Only the newest run of a workflow ID is affected, and the action is rejected if another run
         replaces it in the meantime. A batch has at most 100,000 runs, and two batches can run concurrently.
       parameters:
         - {$ref: "#/components/parameters/idempotencyKey"}
@@ -815,7 +816,7 @@ paths:
       tags: [schedules]
       operationId: triggerSchedule
       summary: Start a run now, in addition to the schedule's times
-      parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/revision"}]
+      parameters: [{$ref: "#/components/parameters/idempotencyKey"}, {$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/revision"}]
       responses:
         "200": {$ref: "#/components/responses/Done"}
         default: {$ref: "#/components/responses/Problem"}
@@ -825,7 +826,7 @@ paths:
     post:
       tags: [schedules]
       operationId: backfillSchedule
-      summary: Backfill runs for the due times in a range that have no run
+      summary: Backfill runs for the past due times in a range that have no run
       description: At most 1000 due times. With `dryRun=true`, `times` in the response lists them.
       parameters: [{$ref: "#/components/parameters/dryRun"}, {$ref: "#/components/parameters/revision"}]
       requestBody:
@@ -1230,7 +1231,7 @@ components:
       name: Idempotency-Key
       in: header
       description: |
-        A key is applied once per workflow ID (for a batch: per console), even if the request is retried minutes later. Reusing a key with
+        A key is applied once per workflow ID (for a batch: per console; for a trigger: per schedule), even if the request is retried minutes later. Reusing a key with
         another action or value is rejected with `ID_IN_USE` and has no effect. At most 256 bytes.
       schema: {type: string, minLength: 1, maxLength: 256}
 
@@ -2061,7 +2062,7 @@ components:
           maxItems: 10000
           items: {type: integer, format: int64, minimum: 1}
         filter: {$ref: "#/components/schemas/BatchFilter"}
-        asOf: {type: string, format: date-time, description: "Leave out runs that started later"}
+        asOf: {type: string, format: date-time, description: "Leave out runs that started later, unless they continue a run that matches"}
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
         position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. Defaults to the suggested point of each run"}
         onlyIfSafe: {type: boolean, description: "For `RESTART` without a position: also refuse runs whose suggested point only has a warning"}

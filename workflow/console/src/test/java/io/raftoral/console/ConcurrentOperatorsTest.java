@@ -3,7 +3,6 @@ package io.raftoral.console;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -76,9 +75,7 @@ class ConcurrentOperatorsTest {
         tokens, OPERATORS.stream().map(each -> "operator " + each + " " + token(each)).toList());
     console =
         TestConsole.open(
-            directory.resolve("n1"),
-            List.of(ORDER),
-            ConsoleTransport.options().withTokens(tokens));
+            directory.resolve("n1"), List.of(ORDER), ConsoleTransport.options().withTokens(tokens));
   }
 
   @AfterAll

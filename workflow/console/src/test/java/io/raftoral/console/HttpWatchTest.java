@@ -19,7 +19,6 @@ import io.raftoral.workflow.RaftoralNode;
 import io.raftoral.workflow.WorkflowType;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -76,7 +75,8 @@ class HttpWatchTest {
   }
 
   private NodeBuilder node() {
-    return Raftoral.node("n1").cluster("test")
+    return Raftoral.node("n1")
+        .cluster("test")
         .listen("127.0.0.1:0")
         .peers("n1=127.0.0.1:0")
         .dataDir(directory.resolve("n1"))
@@ -199,8 +199,11 @@ class HttpWatchTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @DisabledIfSystemProperty(named = "console.tls", matches = "true", disabledReason = "so many handshakes can outlast the first wait")
-void idlePollsAreLimitedAndLeaveCapacityForOtherRequests(boolean standalone) throws IOException {
+  @DisabledIfSystemProperty(
+      named = "console.tls",
+      matches = "true",
+      disabledReason = "so many handshakes can outlast the first wait")
+  void idlePollsAreLimitedAndLeaveCapacityForOtherRequests(boolean standalone) throws IOException {
     RaftoralNode node = node().start();
     try (RaftoralClient remote = RaftoralClient.connect(ClientOptions.of(List.of(node.address())));
         TestConsole console =

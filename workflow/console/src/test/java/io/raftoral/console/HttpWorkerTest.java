@@ -199,8 +199,11 @@ class HttpWorkerTest {
   }
 
   @Test
-  @DisabledIfSystemProperty(named = "console.tls", matches = "true", disabledReason = "so many handshakes can outlast the first wait")
-void requestsThatWaitForAResultDoNotLockOutTheWorker() throws IOException {
+  @DisabledIfSystemProperty(
+      named = "console.tls",
+      matches = "true",
+      disabledReason = "so many handshakes can outlast the first wait")
+  void requestsThatWaitForAResultDoNotLockOutTheWorker() throws IOException {
     start("awaited");
     JsonNode execution = take("awaited");
     URI address = URI.create(console.console.url());
@@ -687,7 +690,8 @@ void requestsThatWaitForAResultDoNotLockOutTheWorker() throws IOException {
       throws Exception {
     ConsoleOptions options = ConsoleTransport.options();
     try (RaftoralNode node =
-            Raftoral.node("n1").cluster("test")
+            Raftoral.node("n1")
+                .cluster("test")
                 .listen("127.0.0.1:0")
                 .peers("n1=127.0.0.1:0")
                 .dataDir(data)

@@ -206,8 +206,7 @@ class PageTest {
   }
 
   /** Creates an HTTP client that trusts the CA, with an optional client certificate. */
-  static HttpClient client(TlsFiles trusted, @Nullable TlsFiles clientFiles)
-      throws Exception {
+  static HttpClient client(TlsFiles trusted, @Nullable TlsFiles clientFiles) throws Exception {
     KeyStore trust = KeyStore.getInstance("PKCS12");
     trust.load(null, null);
     trust.setCertificateEntry("ca", certificate(trusted.authority()));

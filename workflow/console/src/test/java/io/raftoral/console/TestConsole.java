@@ -1,8 +1,5 @@
 package io.raftoral.console;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.awaitility.Awaitility.await;
-
 import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.Raftoral;
@@ -21,8 +18,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
@@ -39,10 +34,12 @@ final class TestConsole implements AutoCloseable {
   final ConsoleProvider.Console console;
   private final HttpClient http;
 
-  TestConsole(RaftoralNode node, ConsoleProvider.Console console) { this(node, console, false); }
+  TestConsole(RaftoralNode node, ConsoleProvider.Console console) {
+    this(node, console, false);
+  }
 
-TestConsole(RaftoralNode node, ConsoleProvider.Console console, boolean sendsTokens) {
-http = ConsoleTransport.client(sendsTokens);
+  TestConsole(RaftoralNode node, ConsoleProvider.Console console, boolean sendsTokens) {
+    http = ConsoleTransport.client(sendsTokens);
     this.node = node;
     this.console = console;
   }
@@ -63,7 +60,8 @@ http = ConsoleTransport.client(sendsTokens);
     RaftoralNode node = builder.start();
     ConsoleProvider.Home home =
         new ConsoleProvider.Home("test", "n1", "127.0.0.1", directory.resolve("console"), null);
-    return new TestConsole(node, new ConsoleStarter().open(options, node.client(), home), options.tokens() != null);
+    return new TestConsole(
+        node, new ConsoleStarter().open(options, node.client(), home), options.tokens() != null);
   }
 
   /** Opens a console that uses {@code client}. Closing it also closes the node. */
@@ -71,8 +69,7 @@ http = ConsoleTransport.client(sendsTokens);
     return new TestConsole(
         node,
         new ConsoleStarter()
-            .open(
-                ConsoleTransport.options(), client, new ConsoleProvider.Home("test", null)));
+            .open(ConsoleTransport.options(), client, new ConsoleProvider.Home("test", null)));
   }
 
   /** Uses the console that a node was configured with. */
@@ -92,13 +89,15 @@ http = ConsoleTransport.client(sendsTokens);
   }
 
   /** Opens a connection for raw requests. */
-Socket connect() throws IOException {
-URI address = URI.create(console.url());
-Socket tcp = new Socket(address.getHost(), address.getPort());
-return console.url().startsWith("https") ? http.sslContext().getSocketFactory().createSocket(tcp, "127.0.0.1", tcp.getPort(), true) : tcp;
-}
+  Socket connect() throws IOException {
+    URI address = URI.create(console.url());
+    Socket tcp = new Socket(address.getHost(), address.getPort());
+    return console.url().startsWith("https")
+        ? http.sslContext().getSocketFactory().createSocket(tcp, "127.0.0.1", tcp.getPort(), true)
+        : tcp;
+  }
 
-RaftoralClient client() {
+  RaftoralClient client() {
     return node.client();
   }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.console.TestConsole.Reply;
 import io.raftoral.workflow.AesGcm;
-import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.EncryptionKeys;
 import io.raftoral.workflow.ObjectStore;

@@ -698,51 +698,67 @@ class ScheduleTest {
     assertThat(runs(cluster)).hasSize(4);
   }
 
-@Test void aBackfillIsBufferedCompletelyOrRefused() {
-TestCluster cluster = cluster(3);
-cluster.announceAll();
-create(cluster, everyMinute(OverlapPolicy.SKIP, 3_600));
-for (int i = 0; i < 2; i++) {
- change(cluster, "s", ChangeSchedule.Kind.BACKFILL, 0, 1_000 * MINUTE);
- assertThat(progress(cluster).waiting()).hasSize(999);
-}
-Schedule before = storedSchedule(cluster);
+  @Test
+  void aBackfillIsBufferedCompletelyOrRefused() {
+    TestCluster cluster = cluster(3);
+    cluster.announceAll();
+    create(cluster, everyMinute(OverlapPolicy.SKIP, 3_600));
+    for (int i = 0; i < 2; i++) {
+      change(cluster, "s", ChangeSchedule.Kind.BACKFILL, 0, 1_000 * MINUTE);
+      assertThat(progress(cluster).waiting()).hasSize(999);
+    }
+    Schedule before = storedSchedule(cluster);
 
-assertThatThrownBy(() -> change(cluster, "s", ChangeSchedule.Kind.BACKFILL, 1_000 * MINUTE, 1_002 * MINUTE)).isInstanceOf(LimitExceededException.class).hasMessageContaining("started no run");
-assertThat(storedSchedule(cluster)).isEqualTo(before);
+    assertThatThrownBy(
+            () ->
+                change(cluster, "s", ChangeSchedule.Kind.BACKFILL, 1_000 * MINUTE, 1_002 * MINUTE))
+        .isInstanceOf(LimitExceededException.class)
+        .hasMessageContaining("started no run");
+    assertThat(storedSchedule(cluster)).isEqualTo(before);
 
-change(cluster, "s", ChangeSchedule.Kind.BACKFILL, 500 * MINUTE, 1_001 * MINUTE);
-assertThatThrownBy(() -> change(cluster, "s", ChangeSchedule.Kind.TRIGGER, 7, 0)).isInstanceOf(LimitExceededException.class);
-assertThat(progress(cluster).waiting()).hasSize(1_000).doesNotHaveDuplicates();
-assertThat(progress(cluster).skipped()).isZero();
-assertReplicasAgree(cluster);
-}
+    change(cluster, "s", ChangeSchedule.Kind.BACKFILL, 500 * MINUTE, 1_001 * MINUTE);
+    assertThatThrownBy(() -> change(cluster, "s", ChangeSchedule.Kind.TRIGGER, 7, 0))
+        .isInstanceOf(LimitExceededException.class);
+    assertThat(progress(cluster).waiting()).hasSize(1_000).doesNotHaveDuplicates();
+    assertThat(progress(cluster).skipped()).isZero();
+    assertReplicasAgree(cluster);
+  }
 
-private void trigger(TestCluster cluster, String requestId, long atMs) {
-awaitSuccess(cluster, cluster.engine(cluster.leader()).requests().execute(new ChangeSchedule("s", ChangeSchedule.Kind.TRIGGER, atMs, 0, requestId, expectedRevision)));
-}
+  private void trigger(TestCluster cluster, String requestId, long atMs) {
+    awaitSuccess(
+        cluster,
+        cluster
+            .engine(cluster.leader())
+            .requests()
+            .execute(
+                new ChangeSchedule(
+                    "s", ChangeSchedule.Kind.TRIGGER, atMs, 0, requestId, expectedRevision)));
+  }
 
-@Test void aScheduleRemembersTheRequestIdsOfItsLastHundredTriggers() {
-TestCluster cluster = cluster(3);
-cluster.announceAll();
-create(cluster, everyMinute(OverlapPolicy.SKIP, 3_600));
-String firstRevision = storedSchedule(cluster).seen().revision();
-for (int i = 0; i <= 100; i++) { trigger(cluster, "t" + i, i); }
-cluster.elect(2);
-cluster.settle();
+  @Test
+  void aScheduleRemembersTheRequestIdsOfItsLastHundredTriggers() {
+    TestCluster cluster = cluster(3);
+    cluster.announceAll();
+    create(cluster, everyMinute(OverlapPolicy.SKIP, 3_600));
+    String firstRevision = storedSchedule(cluster).seen().revision();
+    for (int i = 0; i <= 100; i++) {
+      trigger(cluster, "t" + i, i);
+    }
+    cluster.elect(2);
+    cluster.settle();
 
-trigger(cluster, "t1", 200);
-expectedRevision = firstRevision;
-trigger(cluster, "t100", 201);
-expectedRevision = "";
-assertThat(progress(cluster).waiting()).hasSize(100);
-trigger(cluster, "t0", 202);
-assertThat(progress(cluster).waiting()).hasSize(101);
+    trigger(cluster, "t1", 200);
+    expectedRevision = firstRevision;
+    trigger(cluster, "t100", 201);
+    expectedRevision = "";
+    assertThat(progress(cluster).waiting()).hasSize(100);
+    trigger(cluster, "t0", 202);
+    assertThat(progress(cluster).waiting()).hasSize(101);
 
-change(cluster, "s", ChangeSchedule.Kind.DELETE);
-create(cluster, everyMinute(OverlapPolicy.SKIP, 1));
-trigger(cluster, "t0", 203);
-assertThat(progress(cluster).started()).isOne();
-assertReplicasAgree(cluster);
-}
+    change(cluster, "s", ChangeSchedule.Kind.DELETE);
+    create(cluster, everyMinute(OverlapPolicy.SKIP, 1));
+    trigger(cluster, "t0", 203);
+    assertThat(progress(cluster).started()).isOne();
+    assertReplicasAgree(cluster);
+  }
 }

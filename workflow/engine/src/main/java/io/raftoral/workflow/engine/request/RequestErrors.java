@@ -107,8 +107,12 @@ public final class RequestErrors {
               "nothing was done to schedule \""
                   + id
                   + "\": it was modified or triggered after you read it; reload it and try again");
-      case SCHEDULE_FULL -> new LimitExceededException("schedule \"" + id + "\" started no run: more than 1000 due times would wait for its previous run; try again when fewer are waiting, or backfill a shorter range");
-case TOO_MANY_SCHEDULES ->
+      case SCHEDULE_FULL ->
+          new LimitExceededException(
+              "schedule \""
+                  + id
+                  + "\" started no run: more than 1000 due times would wait for its previous run; try again when fewer are waiting, or backfill a shorter range");
+      case TOO_MANY_SCHEDULES ->
           new LimitExceededException(
               "schedule \"" + id + "\" was not created: the limit on schedules is reached");
       case BUSY ->

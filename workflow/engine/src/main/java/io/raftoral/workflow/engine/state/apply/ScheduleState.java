@@ -41,7 +41,7 @@ final class ScheduleState {
   private final StateWriter writer;
   private final Signals signals;
   private final QueueState queues;
-private final ScheduleTriggers triggers;
+  private final ScheduleTriggers triggers;
 
   /** The number of schedules, or -1 until it is needed: counting them reads all their inputs. */
   private long count = -1;
@@ -50,7 +50,7 @@ private final ScheduleTriggers triggers;
     this.writer = writer;
     this.signals = signals;
     this.queues = queues;
-triggers = new ScheduleTriggers(writer);
+    triggers = new ScheduleTriggers(writer);
   }
 
   void load() {
@@ -91,7 +91,7 @@ triggers = new ScheduleTriggers(writer);
       writer.batch.delete(writer.keys.scheduleDue(schedule.progress().nextMs(), schedule.id()));
     }
     writer.delete(writer.keys.schedule(schedule.id()));
-triggers.clear(schedule.id());
+    triggers.clear(schedule.id());
     if (count > 0) {
       count--;
     }
@@ -189,13 +189,14 @@ triggers.clear(schedule.id());
     }
     Schedule.Progress progress = schedule.progress();
     boolean isExact = FormatFeature.EXACT_BACKFILLS.isIn(writer.meta.format());
-// In the log, a trigger is a backfill of one time.
-boolean isTrigger = isExact && c.timesMs().size() == 1 && !c.requestId().isEmpty();
-if (isTrigger && triggers.contains(c.id(), c.requestId())) {
-writer.events.add(new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.KNOWN));
-return;
-}
-if (!schedule.isAs(c.expectedRevision(), c.action() == Command.ScheduleAction.BACKFILL)) {
+    // In the log, a trigger is a backfill of one time.
+    boolean isTrigger = isExact && c.timesMs().size() == 1 && !c.requestId().isEmpty();
+    if (isTrigger && triggers.contains(c.id(), c.requestId())) {
+      writer.events.add(
+          new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.KNOWN));
+      return;
+    }
+    if (!schedule.isAs(c.expectedRevision(), c.action() == Command.ScheduleAction.BACKFILL)) {
       Applied.RequestStatus status =
           isAlreadyApplied(c, schedule)
               ? Applied.RequestStatus.KNOWN
@@ -217,13 +218,21 @@ if (!schedule.isAs(c.expectedRevision(), c.action() == Command.ScheduleAction.BA
       }
       case DELETE -> remove(schedule);
       case BACKFILL -> {
-if (isExact && schedule.overlap() != OverlapPolicy.ALLOW && progress.waiting().size() + c.timesMs().stream().filter(timeMs -> !isHandled(schedule, timeMs)).count() > MAX_BUFFERED) {
-writer.events.add(new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.SCHEDULE_FULL));
-return;
-}
-if (isTrigger) { triggers.add(c.id(), c.requestId()); }
-backfillAll(schedule.with(progress.versioned(c.version())), c.timesMs());
-}
+        if (isExact
+            && schedule.overlap() != OverlapPolicy.ALLOW
+            && progress.waiting().size()
+                    + c.timesMs().stream().filter(timeMs -> !isHandled(schedule, timeMs)).count()
+                > MAX_BUFFERED) {
+          writer.events.add(
+              new Applied.RequestHandled(
+                  c.id(), c.requestId(), Applied.RequestStatus.SCHEDULE_FULL));
+          return;
+        }
+        if (isTrigger) {
+          triggers.add(c.id(), c.requestId());
+        }
+        backfillAll(schedule.with(progress.versioned(c.version())), c.timesMs());
+      }
     }
     writer.events.add(
         new Applied.RequestHandled(c.id(), c.requestId(), Applied.RequestStatus.ACCEPTED));
@@ -273,13 +282,16 @@ backfillAll(schedule.with(progress.versioned(c.version())), c.timesMs());
       case PAUSE -> schedule.progress().paused();
       case RESUME -> !schedule.progress().paused();
       case DELETE -> false;
-      case BACKFILL ->
-          c.timesMs().stream().allMatch(timeMs -> isHandled(schedule, timeMs)); }; }
+      case BACKFILL -> c.timesMs().stream().allMatch(timeMs -> isHandled(schedule, timeMs));
+    };
+  }
 
-/** Whether a due time is buffered or has a run. */
-private boolean isHandled(Schedule schedule, long timeMs) {
-return schedule.progress().waiting().contains(timeMs) || writer.info(RunInfo.scheduledWorkflowId(schedule.id(), Instant.ofEpochMilli(timeMs))) != null;
-}
+  /** Whether a due time is buffered or has a run. */
+  private boolean isHandled(Schedule schedule, long timeMs) {
+    return schedule.progress().waiting().contains(timeMs)
+        || writer.info(RunInfo.scheduledWorkflowId(schedule.id(), Instant.ofEpochMilli(timeMs)))
+            != null;
+  }
 
   /**
    * Advances a due schedule and starts a run, subject to its catch-up window and overlap policy.
@@ -373,7 +385,10 @@ return schedule.progress().waiting().contains(timeMs) || writer.info(RunInfo.sch
     };
   }
 
-  private Schedule backfill(Schedule schedule, long atMs) { if (FormatFeature.EXACT_BACKFILLS.isIn(writer.meta.format()) && isHandled(schedule, atMs)) { return schedule; }
+  private Schedule backfill(Schedule schedule, long atMs) {
+    if (FormatFeature.EXACT_BACKFILLS.isIn(writer.meta.format()) && isHandled(schedule, atMs)) {
+      return schedule;
+    }
     boolean free = openRun(schedule) == null && schedule.progress().waiting().isEmpty();
     return free || schedule.overlap() == OverlapPolicy.ALLOW
         ? startRun(schedule, atMs)

@@ -8,33 +8,53 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Remembers the request IDs of each schedule's last triggers. A trigger's due time cannot deduplicate it, because a repeated HTTP request has a later time.
+ * Remembers the request IDs of each schedule's last triggers. A trigger's due time cannot
+ * deduplicate it, because a repeated HTTP request has a later time.
  */
 record ScheduleTriggers(StateWriter writer) {
-/** Part of the state machine: it must be the same on every node. */
-private static final int MAX_REMEMBERED = 100;
+  /** Part of the state machine: it must be the same on every node. */
+  private static final int MAX_REMEMBERED = 100;
 
-private static final int DIGEST_BYTES = 16;
+  private static final int DIGEST_BYTES = 16;
 
-boolean contains(String schedule, String requestId) {
-byte[] digests = digests(schedule);
-byte[] digest = digest(requestId);
-for (int at = 0; at < digests.length; at += DIGEST_BYTES) { if (Arrays.equals(digests, at, at + DIGEST_BYTES, digest, 0, DIGEST_BYTES)) { return true; } }
-return false;
-}
+  boolean contains(String schedule, String requestId) {
+    byte[] digests = digests(schedule);
+    byte[] digest = digest(requestId);
+    for (int at = 0; at < digests.length; at += DIGEST_BYTES) {
+      if (Arrays.equals(digests, at, at + DIGEST_BYTES, digest, 0, DIGEST_BYTES)) {
+        return true;
+      }
+    }
+    return false;
+  }
 
-void add(String schedule, String requestId) {
-byte[] earlier = digests(schedule);
-int keptBytes = Math.min(earlier.length, (MAX_REMEMBERED - 1) * DIGEST_BYTES);
-writer.put(writer.keys.scheduleTriggers(schedule), ByteBuffer.allocate(DIGEST_BYTES + keptBytes).put(digest(requestId)).put(earlier, 0, keptBytes).array());
-}
+  void add(String schedule, String requestId) {
+    byte[] earlier = digests(schedule);
+    int keptBytes = Math.min(earlier.length, (MAX_REMEMBERED - 1) * DIGEST_BYTES);
+    writer.put(
+        writer.keys.scheduleTriggers(schedule),
+        ByteBuffer.allocate(DIGEST_BYTES + keptBytes)
+            .put(digest(requestId))
+            .put(earlier, 0, keptBytes)
+            .array());
+  }
 
-void clear(String schedule) { if (digests(schedule).length > 0) { writer.delete(writer.keys.scheduleTriggers(schedule)); } }
+  void clear(String schedule) {
+    if (digests(schedule).length > 0) {
+      writer.delete(writer.keys.scheduleTriggers(schedule));
+    }
+  }
 
-private byte[] digests(String schedule) { return Objects.requireNonNullElse(writer.get(writer.keys.scheduleTriggers(schedule)), new byte[0]); }
+  private byte[] digests(String schedule) {
+    return Objects.requireNonNullElse(
+        writer.get(writer.keys.scheduleTriggers(schedule)), new byte[0]);
+  }
 
-private static byte[] digest(String requestId) {
-UUID digest = UUID.nameUUIDFromBytes(requestId.getBytes(StandardCharsets.UTF_8));
-return ByteBuffer.allocate(DIGEST_BYTES).putLong(digest.getMostSignificantBits()).putLong(digest.getLeastSignificantBits()).array();
-}
+  private static byte[] digest(String requestId) {
+    UUID digest = UUID.nameUUIDFromBytes(requestId.getBytes(StandardCharsets.UTF_8));
+    return ByteBuffer.allocate(DIGEST_BYTES)
+        .putLong(digest.getMostSignificantBits())
+        .putLong(digest.getLeastSignificantBits())
+        .array();
+  }
 }

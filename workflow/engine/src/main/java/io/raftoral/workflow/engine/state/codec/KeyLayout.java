@@ -93,7 +93,7 @@ public final class KeyLayout {
   private static final byte OPEN = 'O';
   private static final byte RUN = 'R';
   private static final byte TIMER = 'T';
-private static final byte TRIGGERS = 'T';
+  private static final byte TRIGGERS = 'T';
   private static final byte DEFERRED = 'U';
   private static final byte WAITING_STEP = 'V';
   private static final byte EXPORTERS = 'X';
@@ -192,9 +192,12 @@ private static final byte TRIGGERS = 'T';
     return slotKey(GROUP_SLOT, SCHEDULE, bytes.length).put(bytes).array();
   }
 
-  public byte[] scheduleTriggers(String id) { byte[] bytes = bytes(id); return slotKey(GROUP_SLOT, TRIGGERS, bytes.length).put(bytes).array(); }
+  public byte[] scheduleTriggers(String id) {
+    byte[] bytes = bytes(id);
+    return slotKey(GROUP_SLOT, TRIGGERS, bytes.length).put(bytes).array();
+  }
 
-public Range schedules() {
+  public Range schedules() {
     return all(GROUP_SLOT, SCHEDULE);
   }
 

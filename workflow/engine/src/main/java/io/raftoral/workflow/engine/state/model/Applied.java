@@ -238,8 +238,8 @@ public sealed interface Applied {
     /** The schedule was changed or deleted, or started a run, after the caller read it. */
     SCHEDULE_CHANGED,
     TOO_MANY_SCHEDULES,
-/** A backfill or trigger does not fit in the schedule's buffer. */
-SCHEDULE_FULL,
+    /** A backfill or trigger does not fit in the schedule's buffer. */
+    SCHEDULE_FULL,
     /** A restart or a new start has replaced the target run. */
     REPLACED,
     /** The run has ended. */
