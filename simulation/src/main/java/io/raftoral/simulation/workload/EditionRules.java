@@ -53,7 +53,7 @@ final class EditionRules {
 
   private int expectedEdition(ReferenceState.Step step, RunInfo run) {
     if (step.command() instanceof Command.Restart restart
-        && run.origin().restartOf() == restart.sourceRun()
+        && run.lineage().restartOf() == restart.sourceRun()
         && restart.prefixes().stream().anyMatch(prefix -> !prefix.outcomes().isEmpty())) {
       return Objects.requireNonNull(editionByRun.get(restart.sourceRun()));
     }

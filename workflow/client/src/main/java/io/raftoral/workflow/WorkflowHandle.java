@@ -25,7 +25,8 @@ public interface WorkflowHandle<O extends @Nullable Object> extends Watchable {
   }
 
   /**
-   * Waits for the run to end, up to the client's default timeout, and returns its result.
+   * Waits for the run to end, up to the client's default timeout, and returns its result. A start's
+   * handle follows continuations and restarts, but not the reuse of its ID.
    *
    * @throws WorkflowFailedException if the run failed
    * @throws StillRunningException if the run did not end in time; it keeps running

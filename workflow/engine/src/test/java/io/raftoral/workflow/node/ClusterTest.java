@@ -16,6 +16,7 @@ import io.raftoral.workflow.RunPage;
 import io.raftoral.workflow.RunReplica;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
+import io.raftoral.workflow.StillRunningException;
 import io.raftoral.workflow.WorkflowFailedException;
 import io.raftoral.workflow.WorkflowHandle;
 import io.raftoral.workflow.WorkflowType;
@@ -317,15 +318,18 @@ class ClusterTest {
   @Test
   void aMinorityRejectsNewRequestsWithTheReason() {
     try (TestCluster cluster = cluster().startAll()) {
-      cluster.leader().client().start(ORDER, "1", new Order("x", 1)).result();
+      var started = cluster.leader().client().start(ORDER, "1", new Order("x", 1));
+      started.result();
       cluster.kill(cluster.follower());
       cluster.kill(cluster.follower());
       RaftoralNode alone = cluster.nodes().getFirst();
       try (RaftoralClient client =
           RaftoralClient.connect(
               List.of(cluster.address(alone.name())), Duration.ofMillis(1_500))) {
-        assertThat(client.handle("1", Receipt.class).result().paid()).isEqualTo(3);
         assertCode(() -> client.describe("1"), RefusedException.Code.NO_LEADER);
+        assertThat(started.result().paid()).isEqualTo(3);
+        // The node cannot know whether the majority has reused the ID.
+        assertThatThrownBy(client.handle("1")::result).isInstanceOf(StillRunningException.class);
         assertThat(client.clusterStatus().nodes()).filteredOn(NodeStatus::reachable).hasSize(1);
         assertThatThrownBy(() -> client.start(ORDER, "2", new Order("x", 1)))
             .isInstanceOfAny(RefusedException.class, RequestOutcomeUnknownException.class);

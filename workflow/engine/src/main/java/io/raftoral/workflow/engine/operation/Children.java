@@ -115,7 +115,7 @@ final class Children {
                   : RefusedException.Code.UNKNOWN_TYPE,
           refusal.message());
     }
-    if (context.info().origin().restartOf() != RunInfo.Origin.NO_RUN) {
+    if (context.info().lineage().wasRestarted()) {
       usedSinceRestart.add(id);
     }
     if (context.has(RunFeature.LOSERS_CANCEL_CHILDREN)
@@ -251,7 +251,7 @@ final class Children {
 
   /** Whether a restarted run would adopt a child that the failure of its source has cancelled. */
   private boolean isStillCompensating(String id) {
-    if (context.info().origin().restartOf() == RunInfo.Origin.NO_RUN
+    if (!context.info().lineage().wasRestarted()
         || !FormatFeature.CHILD_REPLACEMENT.isIn(context.services().capabilities().format())) {
       return false;
     }

@@ -259,7 +259,7 @@ final class SignalDispatcher {
    */
   private boolean mayBeFromAnotherBuild() {
     RunInfo run = context.info();
-    return run.origin().previous() != RunInfo.Origin.NO_RUN
+    return !run.lineage().isStart()
         || !context
             .services()
             .capabilities()

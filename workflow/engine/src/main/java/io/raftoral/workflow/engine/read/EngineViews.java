@@ -456,10 +456,7 @@ public final class EngineViews {
     while (copiedByRestart
         && executingRun != null
         && branchEntry.entry().timeMs() < executingRun.startedMs()) {
-      executingRun =
-          executingRun.origin().restartOf() == RunInfo.Origin.NO_RUN
-              ? null
-              : reader.info(info.workflowId(), executingRun.origin().restartOf());
+      executingRun = reader.lineages().restartSource(executingRun);
     }
     Runs localRuns = runs.get();
     long keyPosition = branchEntry.entry().tag().keyPosition();

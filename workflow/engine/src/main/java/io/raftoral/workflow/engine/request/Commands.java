@@ -250,7 +250,9 @@ final class Commands {
         signal.name(),
         sealSignal(id, json),
         signal.update(),
-        signal.run(),
+        FormatFeature.RUN_TARGETS.isIn(format())
+            ? StaleCompletions.targetRun(target, signal)
+            : signal.run(),
         isStrictEnabled(signal.strict()),
         storedRequester(signal.by()),
         validated);

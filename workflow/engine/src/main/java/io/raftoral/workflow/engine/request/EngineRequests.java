@@ -3,7 +3,6 @@ package io.raftoral.workflow.engine.request;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
-import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RaftoralException;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RequestOutcomeUnknownException;
@@ -374,9 +373,7 @@ public final class EngineRequests {
         isStart
             && (existingRun == null
                 || request instanceof Request.StartAgain start
-                    && start.reuse() != IdReuse.NEVER
-                    && !reader.isOpen(start.workflowId(), existingRun.run())
-                    && !reader.request(existingRun, start.requestId()).known());
+                    && commands.replacesFinishedRun(start, existingRun));
     // Queued runs do not count towards the limit on open runs: their queue has its own limit.
     boolean isQueued = command instanceof Command.StartWithOptions again && again.queue() != null;
     String rejection = !createsRun ? null : isQueued ? overloadReason() : startRejection();
@@ -621,7 +618,13 @@ public final class EngineRequests {
       if (!confirmOwnerOrFail(proposal)) {
         continue;
       }
-      RaftoralException refusal = RequestErrors.refusal(request, proposal.command);
+      RaftoralException refusal =
+          request.status() == Applied.RequestStatus.REPLACED
+                  && StaleCompletions.isBoundToCheckedRun(proposal.request)
+              ? new RefusedException(
+                  RefusedException.Code.NO_LEADER,
+                  "workflow " + request.workflowId() + " has just got a new run; try again")
+              : RequestErrors.refusal(request, proposal.command);
       if (refusal == null) {
         proposal.answer.complete(new Answer.Accepted());
       } else {

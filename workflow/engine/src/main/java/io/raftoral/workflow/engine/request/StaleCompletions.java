@@ -9,6 +9,7 @@ import io.raftoral.workflow.wire.CompletionToken;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.RunFeature;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Refuses responses to the completions of earlier runs. A completion is a result that a run awaits
@@ -31,6 +32,23 @@ final class StaleCompletions {
               + current.workflowId()
               + "\" has since continued as new, been restarted or been started again");
     }
+  }
+
+  /**
+   * Binds a response to the run that {@link #check} saw, because another run may replace that one
+   * before the command is applied. The response must then be checked again.
+   */
+  static long targetRun(@Nullable RunInfo checked, Request.Signal signal) {
+    if (!isBoundToCheckedRun(signal)) {
+      return signal.run();
+    }
+    return checked == null ? Long.MAX_VALUE : checked.run();
+  }
+
+  static boolean isBoundToCheckedRun(Request.Command request) {
+    return request instanceof Request.Signal signal
+        && signal.run() == Request.Command.ANY_RUN
+        && CompletionToken.isResponse(signal.name());
   }
 
   private static boolean isOfEarlierRun(UUID id, RunInfo current) {

@@ -209,10 +209,6 @@ public record RunInfo(
       return lineage.previous();
     }
 
-    public long restartOf() {
-      return lineage.restartOf();
-    }
-
     public Origin withDelayMs(long changed) {
       return new Origin(
           deadlineMs,

@@ -63,7 +63,7 @@ public final class WarningTable {
   public void countInheritedChild(RunInfo parent) {
     RunInfo.Origin origin = parent.origin();
     if (origin.lineage().family() == RunInfo.Origin.NO_RUN
-        || origin.previous() == origin.restartOf()
+        || !origin.lineage().isContinuation()
         || !FormatFeature.INHERITED_CHILD_COUNTS.isIn(writer.meta.format())) {
       return;
     }
