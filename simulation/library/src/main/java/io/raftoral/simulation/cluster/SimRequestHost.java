@@ -39,7 +39,7 @@ final class SimRequestHost implements HostedRequestServer.Host {
   private final SimProcess process;
   private final WorkflowEngine engine;
   private final SimRandom random;
-  private final boolean instant;
+  private boolean instant;
   private final HostedRequestServer server;
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private @Nullable Cancellable nextDrain;
@@ -57,6 +57,11 @@ final class SimRequestHost implements HostedRequestServer.Host {
             .mapToObj(id -> new Roster.Node(id, "n" + id, "n" + id + ":1", Roster.Standing.VOTER))
             .toList();
     server = new HostedRequestServer(engine, node.id, new Roster(1, nodes), this);
+  }
+
+  /** Gives a test the delays and read barriers of Raftoral's own simulations. */
+  void disableInstantRouting() {
+    instant = false;
   }
 
   CompletableFuture<Answer> serve(Request request, boolean local, long timeoutMs) {

@@ -116,6 +116,13 @@ final class RestorableCluster implements EngineSetup, Requester {
     return this;
   }
 
+  /** Lets any node serve reads correctly. Must be repeated after a restart. */
+  void disableInstantRouting() {
+    for (int node = 1; node <= 3; node++) {
+      Objects.requireNonNull(cluster.node(node).process).requests().disableInstantRouting();
+    }
+  }
+
   void addStandby() {
     Objects.requireNonNull(cluster.node(leader()).process)
         .group(SimCluster.GROUP)
