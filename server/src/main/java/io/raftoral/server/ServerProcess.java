@@ -31,6 +31,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.ToDoubleFunction;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Runs a {@link ServerReplica} on real threads, sockets and files, and owns their lifecycle. */
@@ -72,6 +73,7 @@ final class ServerProcess implements ReplicaHost {
   private final CompletableFuture<Boolean> closed = new CompletableFuture<>();
   private volatile long closingSinceNanos;
   private volatile boolean closeRequested;
+  private volatile @Nullable OutOfMemoryError taskFailure;
 
   /** Runs when the members have changed. */
   final List<Runnable> memberObservers = new CopyOnWriteArrayList<>();
@@ -132,6 +134,7 @@ final class ServerProcess implements ReplicaHost {
               settings.snapshotTransferBytesPerSecond(),
               settings.bootstrap());
       replication = assembly.openReplication(storage, options, members, state, this::failed);
+      replication.failures().watch("a timer or snapshot task failed", () -> taskFailure);
       ServerReplica.OpenGroup group =
           new ServerReplica.OpenGroup(replication.group(), replication.host());
       replica =
@@ -285,6 +288,8 @@ final class ServerProcess implements ReplicaHost {
   private void runOrFail(Runnable task) {
     try {
       task.run();
+    } catch (OutOfMemoryError e) {
+      taskFailure = e;
     } catch (RuntimeException | Error e) {
       failed(e);
     }
@@ -359,10 +364,16 @@ final class ServerProcess implements ReplicaHost {
     if (!closing.compareAndSet(false, true)) {
       return false;
     }
-    Thread.ofPlatform()
-        .daemon(false)
-        .name("raftoral-" + settings.name() + "-close")
-        .start(() -> shutDown(reason, lastEvent));
+    try {
+      Thread.ofPlatform()
+          .daemon(false)
+          .name("raftoral-" + settings.name() + "-close")
+          .start(() -> shutDown(reason, lastEvent));
+    } catch (OutOfMemoryError e) {
+      // Lets the caller try again.
+      closing.set(false);
+      throw e;
+    }
     return true;
   }
 
