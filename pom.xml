@@ -302,7 +302,7 @@
         <tests.package.phase>none</tests.package.phase>
         <enforcer.skip>true</enforcer.skip>
         <maven.source.skip>true</maven.source.skip>
-        <test>ElectionProperties,PartitionProperties,FailoverProperties,WorkflowProperties</test>
+        <test>ElectionProperties,PartitionProperties,FailoverProperties,WorkflowProperties,StateProperties</test>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
         <surefire.patience>0</surefire.patience>
         <surefire.to-files>false</surefire.to-files>

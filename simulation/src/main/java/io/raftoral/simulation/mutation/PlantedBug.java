@@ -623,6 +623,11 @@ public enum PlantedBug {
       "a run gives its place back while its side effect waits for one",
       Profile.QUEUES,
       new CallAnswers(Names.APPLIER, "putToSleep", "isEmpty", 1)),
+  UNORDERED_SCAN(
+      "a scan returns the keys of the open batch last",
+      Profile.QUEUES,
+      new CallAnswers(
+          Names.ENGINE + "state.store.MergingVisitor", "visit", "visitWritesBefore", 0)),
   ANY_NUMBER_MAY_WAIT(
       "a queue does not look how many wait",
       Profile.QUEUES,

@@ -1,6 +1,5 @@
 package io.raftoral.simulation.workload;
 
-import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyState;
 import static io.raftoral.simulation.workload.QueuedWork.EFFECT_QUEUE;
 import static io.raftoral.simulation.workload.QueuedWork.QUEUE;
 
@@ -10,6 +9,7 @@ import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyState;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
 import io.raftoral.workflow.wire.Schedule;
@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>In half of the seeds, runs are queued: they sleep, start children and continue as new, a
  * schedule starts some, and an operator restarts and cancels them. In the other half, parallel side
- * effects are queued, with keys and priorities, so that every node has waiters when one fails. Some of those start with a backlog that is longer than a key stores inline.
+ * effects are queued, with keys and priorities, so that every node has waiters when one fails. Some
+ * of those start with a backlog that is longer than a key stores inline.
  */
 final class MixedQueueClient implements QueueWorkload {
   private static final double THINK_NANOS = 40_000_000;
@@ -62,7 +63,7 @@ final class MixedQueueClient implements QueueWorkload {
   private final boolean usesKeys;
 
   private final boolean startsWithBacklog;
-private final QueueLimits runLimits;
+  private final QueueLimits runLimits;
   private final QueueLimits effectLimits;
   private final @Nullable Schedule schedule;
   private final List<String> ids = new ArrayList<>();
@@ -82,7 +83,13 @@ private final QueueLimits runLimits;
     this.runLimits = queuesEffects ? QueueLimits.NONE : drawLimitsOfRuns(random);
     this.effectLimits = drawLimitsOfEffects(random, queuesEffects);
     this.schedule = queuesEffects ? null : drawSchedule(random);
-this.startsWithBacklog = queuesEffects && usesKeys && effectLimits.rate() == 0 && effectLimits.waiting() == QueueLimits.DEFAULT_WAITING && shared.world().random("queue.backlog").chance(0.4); }
+    this.startsWithBacklog =
+        queuesEffects
+            && usesKeys
+            && effectLimits.rate() == 0
+            && effectLimits.waiting() == QueueLimits.DEFAULT_WAITING
+            && shared.world().random("queue.backlog").chance(0.4);
+  }
 
   private static QueueLimits drawLimitsOfRuns(SimRandom random) {
     return QueueLimits.atMost(random.pick(2, 3))
@@ -131,21 +138,30 @@ this.startsWithBacklog = queuesEffects && usesKeys && effectLimits.rate() == 0 &
                 runLimits,
                 () -> {
                   created = true;
-                  if (startsWithBacklog) { requests.change(EFFECT_QUEUE, Kind.PAUSE, this::buildBacklog); } else { createSchedule(this::next); }
+                  if (startsWithBacklog) {
+                    requests.change(EFFECT_QUEUE, Kind.PAUSE, this::buildBacklog);
+                  } else {
+                    createSchedule(this::next);
+                  }
                 }));
   }
 
   /** These runs fall asleep and wake at different times, which rewrites their waiters' records. */
-private void buildBacklog() {
-if (ids.size() * 5 > 2 * ConcurrencyKeyState.MAX_INLINE_TICKETS) {
-requests.later(10 * THINK_NANOS, () -> step(() -> requests.change(EFFECT_QUEUE, Kind.RESUME, this::next)));
-return;
-}
-ids.add("qk" + (ids.size() + 1));
-requests.start(QueueRequests.startOf(ids.getLast(), "(l|l|l|l|l|m)", QueueEntry.in(QUEUE)), _ -> buildBacklog());
-}
+  private void buildBacklog() {
+    // Five waiters per run on one key, which has to refill its inline tickets twice.
+    if (ids.size() == ConcurrencyKeyState.MAX_INLINE_TICKETS / 2) {
+      requests.later(
+          10 * THINK_NANOS,
+          () -> step(() -> requests.change(EFFECT_QUEUE, Kind.RESUME, this::next)));
+      return;
+    }
+    ids.add("qk" + (ids.size() + 1));
+    requests.start(
+        QueueRequests.startOf(ids.getLast(), "(l|l|l|l|l|m)", QueueEntry.in(QUEUE)),
+        _ -> buildBacklog());
+  }
 
-private void createSchedule(Runnable next) {
+  private void createSchedule(Runnable next) {
     if (schedule == null) {
       next.run();
     } else {

@@ -39,13 +39,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This replica restarts and installs snapshots far more often than a node can. It therefore
  * differs from the nodes as soon as the applier keeps anything only in memory, or depends on batch
- * boundaries. A second replica keeps its batches open far longer than a node, whose state the checks keep reading.
+ * boundaries. A second replica keeps its batches open far longer than a node, whose state the
+ * checks keep reading.
  */
 public final class ReferenceState implements ReferenceModel {
   private static final double RESTART_CHANCE = 0.05;
   private static final double SNAPSHOT_CHANCE = 0.01;
   private static final double LAZY_WRITE_CHANCE = 0.03;
-private static final KeyLayout KEYS = new KeyLayout(1);
+  private static final KeyLayout KEYS = new KeyLayout(1);
 
   private static final class Replica {
     final ObservedState table =
@@ -90,10 +91,10 @@ private static final KeyLayout KEYS = new KeyLayout(1);
   private Replica spare = new Replica();
 
   private final Replica lazy = new Replica();
-private final List<Committed> lazyBatch = new ArrayList<>();
-private final SimRandom lazyRandom;
+  private final List<Committed> lazyBatch = new ArrayList<>();
+  private final SimRandom lazyRandom;
 
-private @Nullable Command applying;
+  private @Nullable Command applying;
   private Consumer<Step> stepListener = _ -> {};
 
   /** The checksum of the real entries. */
@@ -108,8 +109,8 @@ private @Nullable Command applying;
     schedules = new ScheduleRules(this::require, marks, runs);
     queues = new QueueRules(this::require, marks, runs);
     current.applier.bootstrap(members);
-lazy.applier.bootstrap(members);
-lazyRandom = world.random("lazy replica");
+    lazy.applier.bootstrap(members);
+    lazyRandom = world.random("lazy replica");
   }
 
   /** Reports a violated rule. */
@@ -160,18 +161,18 @@ lazyRandom = world.random("lazy replica");
   public void onApplied(int node, Committed entry, long digest) {
     if (entry.index() == digests.size() + 1) {
       apply(entry);
-lazyBatch.add(entry);
-if (lazyRandom.chance(LAZY_WRITE_CHANCE)) {
-lazy.applier.apply(lazyBatch);
-lazyBatch.clear();
-compare(0, entry, lazy.table.digest());
-}
-}
-compare(node, entry, digest);
-}
+      lazyBatch.add(entry);
+      if (lazyRandom.chance(LAZY_WRITE_CHANCE)) {
+        lazy.applier.apply(lazyBatch);
+        lazyBatch.clear();
+        compare(0, entry, lazy.table.digest());
+      }
+    }
+    compare(node, entry, digest);
+  }
 
-private void compare(int node, Committed entry, long digest) {
-if (digest != 0
+  private void compare(int node, Committed entry, long digest) {
+    if (digest != 0
         && entry.index() <= digests.size()
         && digest != digests.get((int) entry.index() - 1)) {
       cluster.violated(

@@ -1,35 +1,25 @@
 package io.raftoral.simulation.properties;
 
-import io.raftoral.proto.Roster;
-import io.raftoral.workflow.engine.state.model.Announcement;
-import java.util.BitSet;
-import io.raftoral.workflow.engine.state.model.ExecutionRecord;
-import io.raftoral.workflow.engine.state.model.ExportPosition;
-import io.raftoral.workflow.engine.state.model.ExportProgress;
-import java.time.Instant;
-import io.raftoral.workflow.RunDivergence;
-import io.raftoral.workflow.RunProblem;
-import io.raftoral.workflow.wire.TypeVersion;
-import io.raftoral.proto.v1.WorkflowProto;
 import com.google.protobuf.ByteString;
-import io.raftoral.raft.driver.StateMachine.Committed;
-import io.raftoral.storage.memory.MemoryDisk;
-import io.raftoral.storage.memory.MemoryStateStore;
+import io.raftoral.proto.Roster;
+import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.RunDivergence;
+import io.raftoral.workflow.RunProblem;
 import io.raftoral.workflow.ScheduleTiming;
-import io.raftoral.workflow.engine.state.codec.CommandCodec;
-import io.raftoral.workflow.engine.state.codec.KeyLayout;
 import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
-import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.model.Announcement;
 import io.raftoral.workflow.engine.state.model.BranchPath;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
+import io.raftoral.workflow.engine.state.model.ExecutionRecord;
 import io.raftoral.workflow.engine.state.model.ExpiryPartition;
+import io.raftoral.workflow.engine.state.model.ExportPosition;
+import io.raftoral.workflow.engine.state.model.ExportProgress;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.Outcome.Author;
 import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
@@ -37,82 +27,157 @@ import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.ExpiryReader;
-import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.Schedule;
+import io.raftoral.workflow.wire.TypeVersion;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Generates commands of every kind, most of which are valid in a replica's current state. */
 final class RandomCommands {
-private static final byte[] JSON = {'1'};
+  private static final byte[] JSON = {'1'};
 
-private final Random random;
-private final StateReplica state;
-private final StateReader reader;
-private long nowMs;
+  private final Random random;
+  private final StateReplica state;
+  private final StateReader reader;
+  private long nowMs;
 
-RandomCommands(Random random, StateReplica state) { this.random = random; this.state = state; reader = state.reader; }
+  RandomCommands(Random random, StateReplica state) {
+    this.random = random;
+    this.state = state;
+    reader = state.reader;
+  }
 
-Command next() {
-// Sometimes skip minutes, so that request IDs and permits expire.
-nowMs = state.nowMs() + random.nextInt(random.nextInt(10) == 0 ? 400_000 : 50);
-Command command = null;
-while (command == null) { command = has(Format.SEVENTH) && random.nextInt(4) == 0 ? rareCommand() : commonCommand(); }
-return command;
-}
+  Command next() {
+    // Sometimes skip minutes, so that request IDs and permits expire.
+    nowMs = state.nowMs() + random.nextInt(random.nextInt(10) == 0 ? 400_000 : 50);
+    Command command = null;
+    while (command == null) {
+      command = has(Format.SEVENTH) && random.nextInt(4) == 0 ? rareCommand() : commonCommand();
+    }
+    return command;
+  }
 
-private boolean has(int format) { return state.applier.meta().format() >= format; }
+  private boolean has(int format) {
+    return state.applier.meta().format() >= format;
+  }
 
-private <T> T any(T[] values) { return values[random.nextInt(values.length)]; }
+  private <T> T any(T[] values) {
+    return values[random.nextInt(values.length)];
+  }
 
-private static Command.RunRef ref(RunInfo run) { return new Command.RunRef(run.run(), run.slot()); }
+  private static Command.RunRef ref(RunInfo run) {
+    return new Command.RunRef(run.run(), run.slot());
+  }
 
-private @Nullable Command rareCommand() {
-String id = "w" + random.nextInt(6);
-String request = "r" + random.nextInt(60);
-RunInfo run = reader.info(id);
-if (run == null) { return null; }
-Author author = state.author(run);
-long next = reader.head(run).main().next();
-String task = "task" + random.nextInt(4);
-Holder holder = new Holder(1, 1 + random.nextInt(2));
-Schedule schedule = reader.schedule("s0");
-ExportProgress export = state.applier.exporters().getOrDefault("e", ExportProgress.INITIAL);
-return switch (random.nextInt(18)) {
-case 0 -> new Command.Wake(nowMs, run.run(), run.slot());
-case 1 -> new Command.Intent(nowMs, run.run(), run.slot(), BranchPath.MAIN, author, next - 1, next);
-case 2 -> new Command.Progress(nowMs, run.run(), run.slot(), BranchPath.MAIN, author.epoch(), next, next, JSON);
-case 3 -> new Command.RecordExecution(nowMs, author.epoch(), holder, new ExecutionRecord(task, ref(run), run.ownerSlot(), BranchPath.MAIN, next, "e", "worker", 100, nowMs, RunHead.NEVER, random.nextInt(20)));
-case 4 -> new Command.EndExecution(nowMs, author.epoch(), task, random.nextBoolean());
-case 5 -> new Command.Diverged(nowMs, id, run.run(), new RunDivergence("n1", Instant.EPOCH, RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, "why")), request);
-case 6 -> new Command.Delete(nowMs, id, run.run(), request);
-case 7 -> new Command.DecideStep(nowMs, WorkflowProto.DecideStep.newBuilder().setWorkflowId(id).setRun(run.run()).setRequestId(request).build());
-case 8 -> new Command.AssignSlots(nowMs, state.applier.owners().version(), List.of(new Command.AssignSlots.Assignment(new BitSet(), holder)));
-case 9 -> new Command.UpdateRoster(nowMs, new Roster(state.applier.roster().revision() + random.nextInt(2), List.of()));
-case 10 -> new Command.Announce(nowMs, new Command.NodeTypes(1, "n1", List.of(Announcement.exporterEntry("e"), new TypeVersion("t", 1 + random.nextInt(2)))), request);
-case 11 -> new Command.AdvanceExport(nowMs, "e", export.watermark(), new ExportPosition(nowMs, 0));
-case 12 -> new Command.ChangeExporter(nowMs, new Request.ChangeExporter("e", any(Request.ChangeExporter.Kind.values()), id, run.run(), request));
-case 13 -> new Command.ChangeRecovery(nowMs, new Request.ChangeRecovery(any(Request.ChangeRecovery.Kind.values()), List.of(id, request), request));
-case 14 -> schedule == null ? null : new Command.RetimeSchedule(nowMs, "s0", schedule.progress().nextMs(), nowMs + 30);
-case 15 -> new Command.MigrateFinished(nowMs, 2);
-default -> has(Format.EIGHTH) ? new Command.ContinueWork(nowMs, state.applier.nextStep() + random.nextInt(2)) : null;
-};
-}
+  private @Nullable Command rareCommand() {
+    String id = "w" + random.nextInt(6);
+    String request = "r" + random.nextInt(60);
+    RunInfo run = reader.info(id);
+    if (run == null) {
+      return null;
+    }
+    Author author = state.author(run);
+    long next = reader.head(run).main().next();
+    String task = "task" + random.nextInt(4);
+    Holder holder = new Holder(1, 1 + random.nextInt(2));
+    Schedule schedule = reader.schedule("s0");
+    ExportProgress export = state.applier.exporters().getOrDefault("e", ExportProgress.INITIAL);
+    return switch (random.nextInt(18)) {
+      case 0 -> new Command.Wake(nowMs, run.run(), run.slot());
+      case 1 ->
+          new Command.Intent(nowMs, run.run(), run.slot(), BranchPath.MAIN, author, next - 1, next);
+      case 2 ->
+          new Command.Progress(
+              nowMs, run.run(), run.slot(), BranchPath.MAIN, author.epoch(), next, next, JSON);
+      case 3 ->
+          new Command.RecordExecution(
+              nowMs,
+              author.epoch(),
+              holder,
+              new ExecutionRecord(
+                  task,
+                  ref(run),
+                  run.ownerSlot(),
+                  BranchPath.MAIN,
+                  next,
+                  "e",
+                  "worker",
+                  100,
+                  nowMs,
+                  RunHead.NEVER,
+                  random.nextInt(20)));
+      case 4 -> new Command.EndExecution(nowMs, author.epoch(), task, random.nextBoolean());
+      case 5 ->
+          new Command.Diverged(
+              nowMs,
+              id,
+              run.run(),
+              new RunDivergence(
+                  "n1", Instant.EPOCH, RunProblem.of(RunProblem.Kind.ENGINE_FAILURE, "why")),
+              request);
+      case 6 -> new Command.Delete(nowMs, id, run.run(), request);
+      case 7 ->
+          new Command.DecideStep(
+              nowMs,
+              WorkflowProto.DecideStep.newBuilder()
+                  .setWorkflowId(id)
+                  .setRun(run.run())
+                  .setRequestId(request)
+                  .build());
+      case 8 ->
+          new Command.AssignSlots(
+              nowMs,
+              state.applier.owners().version(),
+              List.of(new Command.AssignSlots.Assignment(new BitSet(), holder)));
+      case 9 ->
+          new Command.UpdateRoster(
+              nowMs, new Roster(state.applier.roster().revision() + random.nextInt(2), List.of()));
+      case 10 ->
+          new Command.Announce(
+              nowMs,
+              new Command.NodeTypes(
+                  1,
+                  "n1",
+                  List.of(
+                      Announcement.exporterEntry("e"),
+                      new TypeVersion("t", 1 + random.nextInt(2)))),
+              request);
+      case 11 ->
+          new Command.AdvanceExport(nowMs, "e", export.watermark(), new ExportPosition(nowMs, 0));
+      case 12 ->
+          new Command.ChangeExporter(
+              nowMs,
+              new Request.ChangeExporter(
+                  "e", any(Request.ChangeExporter.Kind.values()), id, run.run(), request));
+      case 13 ->
+          new Command.ChangeRecovery(
+              nowMs,
+              new Request.ChangeRecovery(
+                  any(Request.ChangeRecovery.Kind.values()), List.of(id, request), request));
+      case 14 ->
+          schedule == null
+              ? null
+              : new Command.RetimeSchedule(nowMs, "s0", schedule.progress().nextMs(), nowMs + 30);
+      case 15 -> new Command.MigrateFinished(nowMs, 2);
+      default ->
+          has(Format.EIGHTH)
+              ? new Command.ContinueWork(nowMs, state.applier.nextStep() + random.nextInt(2))
+              : null;
+    };
+  }
 
   private @Nullable Command commonCommand() {
     String id = "w" + random.nextInt(6);
@@ -168,7 +233,13 @@ default -> has(Format.EIGHTH) ? new Command.ContinueWork(nowMs, state.applier.ne
           new Command.Expire(nowMs, info.run(), info.slot(), random.nextBoolean(), Epoch.NONE);
       case 10 ->
           new Command.Sleep(
-              nowMs, info.run(), info.slot(), state.author(info).epoch(), head.revision(), nowMs + 50, List.of());
+              nowMs,
+              info.run(),
+              info.slot(),
+              state.author(info).epoch(),
+              head.revision(),
+              nowMs + 50,
+              List.of());
       case 11 ->
           new Command.Restart(
               nowMs,
@@ -203,10 +274,7 @@ default -> has(Format.EIGHTH) ? new Command.ContinueWork(nowMs, state.applier.ne
     }
     List<Command.RunRef> runs = new ArrayList<>();
     reader.scanRuns(
-        0,
-        0,
-        (info, head) ->
-            random.nextInt(3) == 0 || runs.add(ref(info)) && runs.size() < 40);
+        0, 0, (info, head) -> random.nextInt(3) == 0 || runs.add(ref(info)) && runs.size() < 40);
     return new Command.RemoveFinished(
         nowMs, nowMs - random.nextInt(100), random.nextBoolean(), runs, List.of());
   }
@@ -288,8 +356,7 @@ default -> has(Format.EIGHTH) ? new Command.ContinueWork(nowMs, state.applier.ne
       case 1 ->
           new Command.ChangeQueue(
               nowMs,
-              new Request.ChangeQueue(
-                  name, any(Request.ChangeQueue.Kind.values()), request));
+              new Request.ChangeQueue(name, any(Request.ChangeQueue.Kind.values()), request));
       default ->
           new Command.PutQueue(
               nowMs, new Request.PutQueue(name, limits, random.nextBoolean(), request));
@@ -317,7 +384,16 @@ default -> has(Format.EIGHTH) ? new Command.ContinueWork(nowMs, state.applier.ne
       InboxEntry signal = inbox.poll();
       outcomes.add(
           switch (random.nextInt(remaining == 0 ? 10 : 8)) {
-            case 0 -> has(Format.FIFTH) && random.nextBoolean() ? encoded(new Outcome.MessageSent("w" + random.nextInt(6), random.nextBoolean() ? "s" : Outcome.MessageSent.CANCEL, JSON, false, null)) : assigned();
+            case 0 ->
+                has(Format.FIFTH) && random.nextBoolean()
+                    ? encoded(
+                        new Outcome.MessageSent(
+                            "w" + random.nextInt(6),
+                            random.nextBoolean() ? "s" : Outcome.MessageSent.CANCEL,
+                            JSON,
+                            false,
+                            null))
+                    : assigned();
             case 1 -> encoded(new Outcome.TimerSet(5, nowMs + 5));
             case 2 -> encoded(new Outcome.Answered(request, new Result.Value(JSON)));
             case 3 -> encoded(new Outcome.Forked(Outcome.Join.ALL, 1));
@@ -326,18 +402,11 @@ default -> has(Format.EIGHTH) ? new Command.ContinueWork(nowMs, state.applier.ne
               yield encoded(
                   new Outcome.ChildStarted(
                       new ChildStart(
-                          "w" + random.nextInt(6),
-                          "t",
-                          1,
-                          JSON,
-                          500_000,
-                          policy,
-                          childsEntry())));
+                          "w" + random.nextInt(6), "t", 1, JSON, 500_000, policy, childsEntry())));
             }
             case 5, 6, 7 -> signal == null ? assigned() : encoded(new Outcome.Received(signal));
             case 8 -> encoded(Outcome.Ended.of(new Result.Value(JSON)));
-            default ->
-                encoded(StateReplica.continued(random.nextBoolean()));
+            default -> encoded(StateReplica.continued(random.nextBoolean()));
           });
     }
     long next = reader.branch(run, branch).next();

@@ -1,194 +1,253 @@
 package io.raftoral.workflow.engine;
 
-import io.raftoral.workflow.RunWarning;
-import io.raftoral.workflow.engine.state.store.StateReader;
-import io.raftoral.workflow.wire.Answer;
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.ContinueOptions;
-import io.raftoral.workflow.wire.Format;
-import io.raftoral.workflow.engine.state.store.IdFilter;
-import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import java.util.List;
-import java.util.Objects;
 import io.raftoral.workflow.ParentClosePolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.engine.state.codec.RecordCodec;
 import io.raftoral.workflow.RefusedException;
-import io.raftoral.workflow.wire.Request;
-import java.util.Set;
-import io.raftoral.workflow.engine.state.store.StateWriter;
-import org.junit.jupiter.api.Test;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.WorkflowCode;
-import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.WorkflowType;
-import static org.assertj.core.api.Assertions.assertThat;
-import java.util.concurrent.CompletableFuture;
+import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.codec.RecordCodec;
+import io.raftoral.workflow.engine.state.store.IdFilter;
+import io.raftoral.workflow.engine.state.store.StateReader;
+import io.raftoral.workflow.engine.state.store.StateWriter;
+import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 
 /** Workloads that exceed what the applier scans or changes at once. */
 class LargeWorkTest {
-private static final QueueEntry QUEUE = QueueEntry.in("q");
+  private static final QueueEntry QUEUE = QueueEntry.in("q");
 
-private final List<String> calls = new ArrayList<>();
+  private final List<String> calls = new ArrayList<>();
 
-private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) { return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(2); }
+  private static WorkflowType<String, String> type(String name, WorkflowCode<String, String> code) {
+    return WorkflowType.of(name, 1, String.class, String.class, code).withEdition(2);
+  }
 
-private static TestCluster withPausedQueue(int nodes, int format, WorkflowType<?, ?>... types) {
-TestCluster cluster = TestCluster.unopened(nodes, config -> config, types);
-cluster.node(1).format = format;
-cluster.open().elect(1);
-cluster.settle();
-cluster.announceAll();
-execute(cluster, new Request.PutQueue("q", QueueLimits.NONE, false, "put"));
-execute(cluster, new Request.ChangeQueue("q", Kind.PAUSE, "pause"));
-return cluster;
-}
+  private static TestCluster withPausedQueue(int nodes, int format, WorkflowType<?, ?>... types) {
+    TestCluster cluster = TestCluster.unopened(nodes, config -> config, types);
+    cluster.node(1).format = format;
+    cluster.open().elect(1);
+    cluster.settle();
+    cluster.announceAll();
+    execute(cluster, new Request.PutQueue("q", QueueLimits.NONE, false, "put"));
+    execute(cluster, new Request.ChangeQueue("q", Kind.PAUSE, "pause"));
+    return cluster;
+  }
 
-/** Applies a request on the leader, but nothing that is proposed in response. */
-private static CompletableFuture<Answer> applyOnly(TestCluster cluster, Request.Command request) {
-CompletableFuture<Answer> answer = cluster.engine(cluster.leader()).requests().execute(request);
-cluster.runLater();
-cluster.commit();
-cluster.deliver(cluster.leader());
-return answer;
-}
+  /** Applies a request on the leader, but nothing that is proposed in response. */
+  private static CompletableFuture<Answer> applyOnly(TestCluster cluster, Request.Command request) {
+    CompletableFuture<Answer> answer = cluster.engine(cluster.leader()).requests().execute(request);
+    cluster.runLater();
+    cluster.commit();
+    cluster.deliver(cluster.leader());
+    return answer;
+  }
 
-private static void execute(TestCluster cluster, Request.Command request) {
-CompletableFuture<Answer> answer = applyOnly(cluster, request);
-cluster.advance(0);
-assertThat(answer).isCompleted();
-}
+  private static void execute(TestCluster cluster, Request.Command request) {
+    CompletableFuture<Answer> answer = applyOnly(cluster, request);
+    cluster.advance(0);
+    assertThat(answer).isCompleted();
+  }
 
-private static Request.Command signal(String name, String requestId, String value) { return new Request.Signal("w", requestId, name, Scenarios.json('"' + value + '"'), false); }
+  private static Request.Command signal(String name, String requestId, String value) {
+    return new Request.Signal("w", requestId, name, Scenarios.json('"' + value + '"'), false);
+  }
 
-private static void assertMustBeRetried(CompletableFuture<Answer> answer) {
-assertThat(answer.exceptionNow()).isInstanceOfSatisfying(RefusedException.class, refused -> assertThat(refused.retryable()).isTrue());
-}
+  private static void assertMustBeRetried(CompletableFuture<Answer> answer) {
+    assertThat(answer.exceptionNow())
+        .isInstanceOfSatisfying(
+            RefusedException.class, refused -> assertThat(refused.retryable()).isTrue());
+  }
 
-private WorkflowType<String, String> caller() {
-return type("caller", (context, key) -> context.sideEffect("call", String.class, _ -> { calls.add(key); return key; }).withLimit(QUEUE.withKey(key)).call());
-}
+  private WorkflowType<String, String> caller() {
+    return type(
+        "caller",
+        (context, key) ->
+            context
+                .sideEffect(
+                    "call",
+                    String.class,
+                    _ -> {
+                      calls.add(key);
+                      return key;
+                    })
+                .withLimit(QUEUE.withKey(key))
+                .call());
+  }
 
-private static void startCallers(TestCluster cluster, int from, int to) {
-for (int i = from; i < to; i++) { cluster.submit("caller", "w" + i, "\"k" + i % 2 + '"'); }
-cluster.settle();
-}
+  private static void startCallers(TestCluster cluster, int from, int to) {
+    for (int i = from; i < to; i++) {
+      cluster.submit("caller", "w" + i, "\"k" + i % 2 + '"');
+    }
+    cluster.settle();
+  }
 
-@Test
-void aKeyedQueueResumesWhileOnlyItsOlderWaitersSleep() {
-TestCluster cluster = withPausedQueue(3, Format.SEVENTH, caller());
-startCallers(cluster, 0, 80);
-cluster.advance(6_000);
-startCallers(cluster, 80, 150);
-// Reading writes the open batches.
-assertThat(Set.copyOf(cluster.digests())).hasSize(1);
-cluster.node(3).hangs = true;
-cluster.advance(6_000);
-assertThat(cluster.engine(1).status().asleepRuns()).isEqualTo(80);
+  @Test
+  void aKeyedQueueResumesWhileOnlyItsOlderWaitersSleep() {
+    TestCluster cluster = withPausedQueue(3, Format.SEVENTH, caller());
+    startCallers(cluster, 0, 80);
+    cluster.advance(6_000);
+    startCallers(cluster, 80, 150);
+    // Reading writes the open batches.
+    assertThat(Set.copyOf(cluster.digests())).hasSize(1);
+    cluster.node(3).hangs = true;
+    cluster.advance(6_000);
+    assertThat(cluster.engine(1).status().asleepRuns()).isEqualTo(80);
 
-execute(cluster, new Request.ChangeQueue("q", Kind.RESUME, "resume"));
-cluster.node(3).hangs = false;
-cluster.advance(1_000);
+    execute(cluster, new Request.ChangeQueue("q", Kind.RESUME, "resume"));
+    cluster.node(3).hangs = false;
+    cluster.advance(1_000);
 
-assertThat(calls).hasSize(150);
-assertThat(Set.copyOf(cluster.digests())).hasSize(1);
-}
+    assertThat(calls).hasSize(150);
+    assertThat(Set.copyOf(cluster.digests())).hasSize(1);
+  }
 
-@Test
-void waitersThatAnOlderReleaseSkippedAreStillDispatched() {
-TestCluster cluster = withPausedQueue(1, Format.SEVENTH, caller());
-startCallers(cluster, 0, 80);
-cluster.advance(20_000);
-cluster.engine(1).makeDurable();
-cluster.crash(1);
-StateWriter writer = new StateWriter(new KeyLayout(TestCluster.GROUP), cluster.node(1).store, new IdFilter());
-writer.load();
-byte[] key = writer.keys.queueKeys("q").key(1);
-WorkflowProto.QueueKey.Builder stored = RecordCodec.parse(WorkflowProto.QueueKey.parser(), Objects.requireNonNull(writer.get(key))).toBuilder();
-// The unordered scan could list the key's last ticket ahead of earlier ones.
-stored.getLinesBuilder(0).addKnown(79);
-writer.put(key, stored.build().toByteArray());
-writer.write();
-cluster.restart(1);
-cluster.elect(1);
-cluster.settle();
+  @Test
+  void waitersThatAnOlderReleaseSkippedAreStillDispatched() {
+    TestCluster cluster = withPausedQueue(1, Format.SEVENTH, caller());
+    startCallers(cluster, 0, 80);
+    cluster.advance(20_000);
+    cluster.engine(1).makeDurable();
+    cluster.crash(1);
+    StateWriter writer =
+        new StateWriter(new KeyLayout(TestCluster.GROUP), cluster.node(1).store, new IdFilter());
+    writer.load();
+    byte[] key = writer.keys.queueKeys("q").key(1);
+    WorkflowProto.QueueKey.Builder stored =
+        RecordCodec.parse(WorkflowProto.QueueKey.parser(), Objects.requireNonNull(writer.get(key)))
+            .toBuilder();
+    // The unordered scan could list the key's last ticket ahead of earlier ones.
+    stored.getLinesBuilder(0).addKnown(79);
+    writer.put(key, stored.build().toByteArray());
+    writer.write();
+    cluster.restart(1);
+    cluster.elect(1);
+    cluster.settle();
 
-execute(cluster, new Request.ChangeQueue("q", Kind.RESUME, "resume"));
-cluster.advance(1_000);
+    execute(cluster, new Request.ChangeQueue("q", Kind.RESUME, "resume"));
+    cluster.advance(1_000);
 
-assertThat(calls).hasSize(80);
-}
+    assertThat(calls).hasSize(80);
+  }
 
-@Test
-void aLargeInboxReachesTheNextRunInOrderThroughAFailover() {
-TestCluster cluster = withPausedQueue(2, Format.NEWEST, type("w", (context, input) -> {
-if (input.equals("first")) { context.receive("continue", String.class); return context.continueAsNew("second"); }
-return context.poll("item", String.class).orElse("none") + "," + context.poll("item", String.class).orElse("none");
-}));
-cluster.submit("w", "w", "\"first\"");
-cluster.settle();
-for (int i = 0; i < 27; i++) { execute(cluster, signal("ballast", "b" + i, "x".repeat(1_000_000))); }
-execute(cluster, signal("item", "old", "old"));
-long first = cluster.describe(1, "w").summary().run();
-assertThat(applyOnly(cluster, signal("continue", "continue", ""))).isCompleted();
-for (int round = 0; round < 10 && cluster.engine(1).status().endedRuns() == 0; round++) {
-cluster.runtime.runUntilIdle(); cluster.runLater(); cluster.commit(); cluster.deliver(1);
-}
+  @Test
+  void aLargeInboxReachesTheNextRunInOrderThroughAFailover() {
+    TestCluster cluster =
+        withPausedQueue(
+            2,
+            Format.NEWEST,
+            type(
+                "w",
+                (context, input) -> {
+                  if (input.equals("first")) {
+                    context.receive("continue", String.class);
+                    return context.continueAsNew("second");
+                  }
+                  return context.poll("item", String.class).orElse("none")
+                      + ","
+                      + context.poll("item", String.class).orElse("none");
+                }));
+    cluster.submit("w", "w", "\"first\"");
+    cluster.settle();
+    for (int i = 0; i < 27; i++) {
+      execute(cluster, signal("ballast", "b" + i, "x".repeat(1_000_000)));
+    }
+    execute(cluster, signal("item", "old", "old"));
+    long first = cluster.describe(1, "w").summary().run();
+    assertThat(applyOnly(cluster, signal("continue", "continue", ""))).isCompleted();
+    for (int round = 0; round < 10 && cluster.engine(1).status().endedRuns() == 0; round++) {
+      cluster.runtime.runUntilIdle();
+      cluster.runLater();
+      cluster.commit();
+      cluster.deliver(1);
+    }
 
-assertThat(applyOnly(cluster, signal("item", "old", "old"))).isCompleted();
-assertThat(applyOnly(cluster, signal("item", "new", "new"))).isCompleted();
-assertMustBeRetried(applyOnly(cluster, new Request.Delete("w", first, "delete")));
-cluster.sendSnapshot(1, 2);
-cluster.crash(1);
-cluster.elect(2);
-cluster.advance(1_000);
+    assertThat(applyOnly(cluster, signal("item", "old", "old"))).isCompleted();
+    assertThat(applyOnly(cluster, signal("item", "new", "new"))).isCompleted();
+    assertMustBeRetried(applyOnly(cluster, new Request.Delete("w", first, "delete")));
+    cluster.sendSnapshot(1, 2);
+    cluster.crash(1);
+    cluster.elect(2);
+    cluster.advance(1_000);
 
-assertThat(cluster.describe(2, "w").result()).isEqualTo("\"old,new\"");
-}
+    assertThat(cluster.describe(2, "w").result()).isEqualTo("\"old,new\"");
+  }
 
-private static List<RunWarning> warnings(TestCluster cluster) { cluster.engine(1).makeDurable(); StateReader reader = new StateReader(new KeyLayout(TestCluster.GROUP), cluster.node(1).store); return reader.warnings(Objects.requireNonNull(reader.info("w"))); }
+  private static List<RunWarning> warnings(TestCluster cluster) {
+    cluster.engine(1).makeDurable();
+    StateReader reader = new StateReader(new KeyLayout(TestCluster.GROUP), cluster.node(1).store);
+    return reader.warnings(Objects.requireNonNull(reader.info("w")));
+  }
 
-/** Workflow "w" continues with its children, and then starts this many in the paused queue. */
-private TestCluster withQueuedChildren(int count) {
-WorkflowType<String, String> child = caller();
-TestCluster cluster = withPausedQueue(1, Format.NEWEST, child, type("w", (context, input) -> {
-if (input.equals("first")) { return context.continueAsNew("second", ContinueOptions.DEFAULT.withChildren()); }
-for (int i = 0; i < count; i++) { context.startChild(child, "c" + i, "", ParentClosePolicy.TERMINATE, QUEUE); }
-return context.receive("never", String.class);
-}));
-cluster.submit("w", "w", "\"first\"");
-cluster.advance(100);
-assertThat(cluster.engine(1).status().openRuns()).isEqualTo(count + 1L);
-return cluster;
-}
+  /** Workflow "w" continues with its children, and then starts this many in the paused queue. */
+  private TestCluster withQueuedChildren(int count) {
+    WorkflowType<String, String> child = caller();
+    TestCluster cluster =
+        withPausedQueue(
+            1,
+            Format.NEWEST,
+            child,
+            type(
+                "w",
+                (context, input) -> {
+                  if (input.equals("first")) {
+                    return context.continueAsNew("second", ContinueOptions.DEFAULT.withChildren());
+                  }
+                  for (int i = 0; i < count; i++) {
+                    context.startChild(child, "c" + i, "", ParentClosePolicy.TERMINATE, QUEUE);
+                  }
+                  return context.receive("never", String.class);
+                }));
+    cluster.submit("w", "w", "\"first\"");
+    cluster.advance(100);
+    assertThat(cluster.engine(1).status().openRuns()).isEqualTo(count + 1L);
+    return cluster;
+  }
 
-@Test
-void aModerateFamilyHasEndedWhenTheTerminationReturns() {
-TestCluster cluster = withQueuedChildren(1_100);
-assertThat(warnings(cluster)).isEmpty();
+  @Test
+  void aModerateFamilyHasEndedWhenTheTerminationReturns() {
+    TestCluster cluster = withQueuedChildren(1_100);
+    assertThat(warnings(cluster)).isEmpty();
 
-assertThat(applyOnly(cluster, new Request.Cancel("w", "stop", "why", true))).isCompleted();
+    assertThat(applyOnly(cluster, new Request.Cancel("w", "stop", "why", true))).isCompleted();
 
-assertThat(cluster.engine(1).status().openRuns()).isZero();
-}
+    assertThat(cluster.engine(1).status().openRuns()).isZero();
+  }
 
-@Test
-void aLargeFamilyIsReportedAndEndsInStepsWithoutStartingAnyChild() {
-TestCluster cluster = withQueuedChildren(10_100);
-assertThat(warnings(cluster)).singleElement().asString().contains("withChildren() has accumulated at least 10000 children");
+  @Test
+  void aLargeFamilyIsReportedAndEndsInStepsWithoutStartingAnyChild() {
+    TestCluster cluster = withQueuedChildren(10_100);
+    assertThat(warnings(cluster))
+        .singleElement()
+        .asString()
+        .contains("withChildren() has accumulated at least 10000 children");
 
-assertThat(applyOnly(cluster, new Request.Cancel("w", "stop", "why", true))).isCompleted();
-assertThat(applyOnly(cluster, new Request.ChangeQueue("q", Kind.RESUME, "resume"))).isCompleted();
-assertThat(cluster.engine(1).status().openRuns()).isPositive();
-assertMustBeRetried(applyOnly(cluster, new Request.Restart("w", 0, 0, "restart")));
-cluster.engine(1).makeDurable();
-cluster.crash(1);
-cluster.restart(1);
-cluster.elect(1);
-cluster.advance(1_000);
+    assertThat(applyOnly(cluster, new Request.Cancel("w", "stop", "why", true))).isCompleted();
+    assertThat(applyOnly(cluster, new Request.ChangeQueue("q", Kind.RESUME, "resume")))
+        .isCompleted();
+    assertThat(cluster.engine(1).status().openRuns()).as("left to the steps").isGreaterThan(10_000);
+    assertMustBeRetried(applyOnly(cluster, new Request.Restart("w", 0, 0, "restart")));
+    cluster.engine(1).makeDurable();
+    cluster.crash(1);
+    cluster.restart(1);
+    cluster.elect(1);
+    cluster.advance(1_000);
 
-assertThat(cluster.engine(1).status().openRuns()).isZero();
-assertThat(cluster.engine(1).views().queues().getFirst().begun()).isZero();
-}
+    assertThat(cluster.engine(1).status().openRuns()).isZero();
+    assertThat(cluster.engine(1).views().queues().getFirst().begun()).isZero();
+  }
 }

@@ -51,12 +51,13 @@ public final class QueueState {
    */
   public static final int MAX_WAITERS_PER_COMMAND = 500;
 
-/**
- * After this many waiters that deferred work had yet to reach, a dispatch leaves the others to its steps. Continuing at once would fill the log with expensive commands.
- */
-private static final int MAX_CATCH_UPS = 16;
+  /**
+   * After this many waiters that deferred work had yet to reach, a dispatch leaves the others to
+   * its steps. Continuing at once would fill the log with expensive commands.
+   */
+  private static final int MAX_CATCH_UPS = 16;
 
-private static final long CATCH_UP_PAUSE_MS = 1_000;
+  private static final long CATCH_UP_PAUSE_MS = 1_000;
 
   private final StateWriter writer;
   private final BiConsumer<OpenRun, String> terminateRun;
@@ -78,7 +79,7 @@ private static final long CATCH_UP_PAUSE_MS = 1_000;
   /** How many more waiters the current command may dispatch or purge. */
   private int remainingBudget;
 
-private int remainingCatchUps;
+  private int remainingCatchUps;
 
   public QueueState(
       StateWriter writer,
@@ -379,7 +380,7 @@ private int remainingCatchUps;
    */
   public void resetCommandBudget() {
     remainingBudget = MAX_WAITERS_PER_COMMAND;
-remainingCatchUps = MAX_CATCH_UPS;
+    remainingCatchUps = MAX_CATCH_UPS;
   }
 
   /**
@@ -443,13 +444,15 @@ remainingCatchUps = MAX_CATCH_UPS;
         return Math.max(nextMs, writer.clockMs());
       }
       if (writer.deferred.isPending() && catchUp.test(runOf(scheduler.peek(queue, priority)))) {
-// Keeps the release from scheduling this dispatch again.
-boolean wasPending = queue.isDispatchPending;
-queue.isDispatchPending = true;
-releaseEndedRuns();
-queue.isDispatchPending = wasPending;
-if (--remainingCatchUps <= 0) { return writer.clockMs() + CATCH_UP_PAUSE_MS; }
-continue;
+        // Keeps the release from scheduling this dispatch again.
+        boolean wasPending = queue.isDispatchPending;
+        queue.isDispatchPending = true;
+        releaseEndedRuns();
+        queue.isDispatchPending = wasPending;
+        if (--remainingCatchUps <= 0) {
+          return writer.clockMs() + CATCH_UP_PAUSE_MS;
+        }
+        continue;
       }
       QueueScheduler.Dispatched next = scheduler.dispatchNext(queue, priority);
       if (QueueKeys.isRun(next.ref())) {

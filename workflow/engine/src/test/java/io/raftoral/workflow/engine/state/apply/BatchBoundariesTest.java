@@ -2,51 +2,25 @@ package io.raftoral.workflow.engine.state.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.raftoral.raft.driver.StateMachine.Committed;
 import io.raftoral.storage.memory.MemoryDisk;
 import io.raftoral.storage.memory.MemoryStateStore;
 import io.raftoral.workflow.IdReuse;
-import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
-import io.raftoral.workflow.RunStatus;
-import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
-import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
-import io.raftoral.workflow.engine.state.codec.RecordCodec;
-import io.raftoral.workflow.engine.state.model.BranchPath;
-import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command;
-import io.raftoral.workflow.engine.state.model.Epoch;
-import io.raftoral.workflow.engine.state.model.ExpiryPartition;
-import io.raftoral.workflow.engine.state.model.Outcome;
-import io.raftoral.workflow.engine.state.model.Outcome.Author;
-import io.raftoral.workflow.engine.state.model.Outcome.ChildStart;
-import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
-import io.raftoral.workflow.engine.state.model.RunHead;
-import io.raftoral.workflow.engine.state.model.RunInfo;
-import io.raftoral.workflow.engine.state.store.ExpiryReader;
 import io.raftoral.workflow.engine.state.store.StateImage;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
-import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.Schedule;
-import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Queue;
-import java.util.Random;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Examples of batch independence. The simulator's {@code StateProperties} generates more. */
 class BatchBoundariesTest {
@@ -124,5 +98,4 @@ class BatchBoundariesTest {
 
     assertThat(reader.isQueued(Objects.requireNonNull(reader.info("w1")))).isFalse();
   }
-
 }
