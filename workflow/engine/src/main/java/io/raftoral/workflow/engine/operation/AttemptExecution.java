@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.workflow.Current;
+import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.base.InheritedVariables;
@@ -117,6 +118,9 @@ final class AttemptExecution<R extends @Nullable Object> {
       runCode(effect);
     }
     branch.effects().end();
+String unreadable = progress.unreadableResult();
+// An at-most-once attempt could not be repeated by the next build.
+if (unreadable != null && options.delivery() == Delivery.AT_LEAST_ONCE) { throw new UnreadableHistory(context, "the committed result of effect " + options.name(), unreadable).block(); }
     end =
         running.isAbandoned()
             ? new End<>(null, new InterruptedException("it was cancelled, and did not end"), false)
