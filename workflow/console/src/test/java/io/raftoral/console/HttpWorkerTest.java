@@ -583,9 +583,8 @@ class HttpWorkerTest {
     await().until(() -> send(again, "heartbeat", "{}").status() == 410);
   }
 
-  private static Socket openPoll(TestConsole target, String task) throws IOException {
+  private static Socket openPoll(Socket socket, String task) throws IOException {
     String body = takeBody(task, 600_000);
-    Socket socket = target.connect();
     String request =
         "POST /api/v1/tasks/take HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer "
             + WORKER_TOKEN
@@ -599,7 +598,7 @@ class HttpWorkerTest {
 
   @Test
   void aDisconnectedWorkersPollLosesNoTask() throws IOException {
-    try (Socket socket = openPoll(console, "abandoned")) {
+    try (Socket socket = openPoll(console.connect(), "abandoned")) {
       await().until(() -> list("abandoned").get("workers").size() == 1);
       socket.shutdownOutput();
       // The server closes its side when it notices.
@@ -615,14 +614,16 @@ class HttpWorkerTest {
   void tooManyPollsAreRejectedAndResultsStillPass(@TempDir Path data) throws IOException {
     List<Socket> polls = new ArrayList<>();
     try (TestConsole busy = TestConsole.open(data, List.of(RENDER))) {
-      var run = busy.client().start(RENDER, "busy", "busy");
+      // Connect first: TLS handshakes could outlast the first polls.
+for (int i = 0; i < TaskRoutes.MAX_POLLS; i++) { polls.add(busy.connect()); }
+var run = busy.client().start(RENDER, "busy", "busy");
       String id =
           busy.post("/tasks/take", takeBody("busy", 600_000))
               .json()
               .at("/executions/0/id")
               .asString();
       for (int i = 0; i < TaskRoutes.MAX_POLLS; i++) {
-        polls.add(openPoll(busy, "idle-" + i));
+        openPoll(polls.get(i), "idle-" + i);
       }
       await()
           .until(() -> busy.get("/tasks").json().get("workers").size() == TaskRoutes.MAX_POLLS + 1);

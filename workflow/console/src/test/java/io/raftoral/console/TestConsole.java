@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
@@ -92,9 +93,11 @@ final class TestConsole implements AutoCloseable {
   Socket connect() throws IOException {
     URI address = URI.create(console.url());
     Socket tcp = new Socket(address.getHost(), address.getPort());
-    return console.url().startsWith("https")
-        ? http.sslContext().getSocketFactory().createSocket(tcp, "127.0.0.1", tcp.getPort(), true)
-        : tcp;
+    tcp.setTcpNoDelay(true);
+if (!console.url().startsWith("https")) { return tcp; }
+var tls = (SSLSocket) http.sslContext().getSocketFactory().createSocket(tcp, "127.0.0.1", tcp.getPort(), true);
+tls.startHandshake();
+return tls;
   }
 
   RaftoralClient client() {
