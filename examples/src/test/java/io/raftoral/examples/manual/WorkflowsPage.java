@@ -296,7 +296,9 @@ interface WorkflowsPage {
   final class Tenants implements ClientInterceptor, WorkflowInterceptor {
     @Override
     public <T> T intercept(ClientCall call, Supplier<T> next) {
-      call.header("tenant", Tenant.current());
+      if (!call.headers().containsKey("tenant")) {
+        call.header("tenant", Tenant.current());
+      }
       return next.get();
     }
 

@@ -615,8 +615,10 @@ class HttpWorkerTest {
     List<Socket> polls = new ArrayList<>();
     try (TestConsole busy = TestConsole.open(data, List.of(RENDER))) {
       // Connect first: TLS handshakes could outlast the first polls.
-for (int i = 0; i < TaskRoutes.MAX_POLLS; i++) { polls.add(busy.connect()); }
-var run = busy.client().start(RENDER, "busy", "busy");
+      for (int i = 0; i < TaskRoutes.MAX_POLLS; i++) {
+        polls.add(busy.connect());
+      }
+      var run = busy.client().start(RENDER, "busy", "busy");
       String id =
           busy.post("/tasks/take", takeBody("busy", 600_000))
               .json()

@@ -94,10 +94,16 @@ final class TestConsole implements AutoCloseable {
     URI address = URI.create(console.url());
     Socket tcp = new Socket(address.getHost(), address.getPort());
     tcp.setTcpNoDelay(true);
-if (!console.url().startsWith("https")) { return tcp; }
-var tls = (SSLSocket) http.sslContext().getSocketFactory().createSocket(tcp, "127.0.0.1", tcp.getPort(), true);
-tls.startHandshake();
-return tls;
+    if (!console.url().startsWith("https")) {
+      return tcp;
+    }
+    var tls =
+        (SSLSocket)
+            http.sslContext()
+                .getSocketFactory()
+                .createSocket(tcp, "127.0.0.1", tcp.getPort(), true);
+    tls.startHandshake();
+    return tls;
   }
 
   RaftoralClient client() {

@@ -118,9 +118,13 @@ final class AttemptExecution<R extends @Nullable Object> {
       runCode(effect);
     }
     branch.effects().end();
-String unreadable = progress.unreadableResult();
-// An at-most-once attempt could not be repeated by the next build.
-if (unreadable != null && options.delivery() == Delivery.AT_LEAST_ONCE) { throw new UnreadableHistory(context, "the committed result of effect " + options.name(), unreadable).block(); }
+    String unreadable = progress.unreadableResult();
+    // An at-most-once attempt could not be repeated by the next build.
+    if (unreadable != null && options.delivery() == Delivery.AT_LEAST_ONCE) {
+      throw new UnreadableHistory(
+              context, "the committed result of effect " + options.name(), unreadable)
+          .block();
+    }
     end =
         running.isAbandoned()
             ? new End<>(null, new InterruptedException("it was cancelled, and did not end"), false)

@@ -59,7 +59,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
    */
   private volatile boolean heartbeatTimedOut;
 
-private volatile @Nullable String unreadableResult;
+  private volatile @Nullable String unreadableResult;
 
   /**
    * Creates the progress of an attempt that has not reported yet.
@@ -257,10 +257,15 @@ private volatile @Nullable String unreadableResult;
     branch.effects().endCommit(running, committed);
   }
 
-@Override public void reportUnreadableResult(String reason) { unreadableResult = reason; }
+  @Override
+  public void reportUnreadableResult(String reason) {
+    unreadableResult = reason;
+  }
 
-/** Why this build cannot read the result that an earlier attempt has committed, or null. */
-@Nullable String unreadableResult() { return unreadableResult; }
+  /** Why this build cannot read the result that an earlier attempt has committed, or null. */
+  @Nullable String unreadableResult() {
+    return unreadableResult;
+  }
 
   /** Calls {@code onTimeout} if no progress is reported for {@code timeoutMs}, counted from now. */
   void watchHeartbeat(long timeoutMs, Runnable onTimeout) {
