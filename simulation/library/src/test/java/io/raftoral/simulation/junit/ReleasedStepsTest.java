@@ -1,0 +1,74 @@
+package io.raftoral.simulation.junit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.SideEffectFailedException;
+import io.raftoral.workflow.Verified;
+import io.raftoral.workflow.WorkflowCode;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.net.http.HttpTimeoutException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.junit.jupiter.api.Test;
+
+/** Correct programs that resemble a corrected wrong result. They also pass on release 0.7.0. */
+class ReleasedStepsTest {
+  private final List<String> calls = new ArrayList<>();
+
+  private static String run(WorkflowCode<String, String> code) {
+    var type = WorkflowType.of("order", 1, String.class, String.class, code).withEdition(2);
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
+      return cluster.start(type, "order", "").result();
+    }
+  }
+
+  private String charge(Exception failure, Verified<String> verified) {
+    return run((context, _) -> {
+      try {
+        return context.<String>sideEffect("charge", String.class, _ -> { throw failure; })
+            .withDelivery(Delivery.AT_MOST_ONCE).withVerify(_ -> verified).call();
+      } catch (SideEffectFailedException failed) {
+        return failed.failureMessage();
+      }
+    });
+  }
+
+  @Test
+  void aClientsTimeoutIsStillThrownIfTheVerifierFindsNoResult() {
+    assertThat(charge(new HttpTimeoutException("slow"), Verified.unknown())).isEqualTo("slow");
+    assertThat(charge(new HttpTimeoutException("slow"), Verified.ruledOut())).isEqualTo("slow");
+  }
+
+  @Test
+  void aResponseOrARefusedConnectionIsNotVerified() {
+    assertThat(charge(new IOException("402"), Verified.happened("old"))).isEqualTo("402");
+    assertThat(charge(new ConnectException("down"), Verified.happened("old"))).isEqualTo("down");
+  }
+
+  @Test
+  void aLosingSagaThatEndsWithAShieldedStepIsNotCompensated() {
+    String winner = run((context, _) -> {
+      Callable<String> booking = () -> context.saga(saga -> {
+        saga.compensateWith(() -> call(context, "undo", 0));
+        return context.shielded(() -> call(context, "confirm", 2));
+      });
+      return context.race(List.of(booking, () -> call(context, "quick", 1)));
+    });
+
+    assertThat(winner).isEqualTo("quick");
+    assertThat(calls).containsExactly("quick", "confirm");
+  }
+
+  private String call(WorkflowContext context, String name, int seconds) {
+    return context.sideEffect(name, String.class, _ -> {
+      SimulatedCall.taking(Duration.ofSeconds(seconds)).run(() -> calls.add(name));
+      return name;
+    }).call();
+  }
+}
