@@ -29,14 +29,23 @@ class ReleasedStepsTest {
   }
 
   private String charge(Exception failure, Verified<String> verified) {
-    return run((context, _) -> {
-      try {
-        return context.<String>sideEffect("charge", String.class, _ -> { throw failure; })
-            .withDelivery(Delivery.AT_MOST_ONCE).withVerify(_ -> verified).call();
-      } catch (SideEffectFailedException failed) {
-        return failed.failureMessage();
-      }
-    });
+    return run(
+        (context, _) -> {
+          try {
+            return context
+                .<String>sideEffect(
+                    "charge",
+                    String.class,
+                    _ -> {
+                      throw failure;
+                    })
+                .withDelivery(Delivery.AT_MOST_ONCE)
+                .withVerify(_ -> verified)
+                .call();
+          } catch (SideEffectFailedException failed) {
+            return failed.failureMessage();
+          }
+        });
   }
 
   @Test
@@ -53,22 +62,32 @@ class ReleasedStepsTest {
 
   @Test
   void aLosingSagaThatEndsWithAShieldedStepIsNotCompensated() {
-    String winner = run((context, _) -> {
-      Callable<String> booking = () -> context.saga(saga -> {
-        saga.compensateWith(() -> call(context, "undo", 0));
-        return context.shielded(() -> call(context, "confirm", 2));
-      });
-      return context.race(List.of(booking, () -> call(context, "quick", 1)));
-    });
+    String winner =
+        run(
+            (context, _) -> {
+              Callable<String> booking =
+                  () ->
+                      context.saga(
+                          saga -> {
+                            saga.compensateWith(() -> call(context, "undo", 0));
+                            return context.shielded(() -> call(context, "confirm", 2));
+                          });
+              return context.race(List.of(booking, () -> call(context, "quick", 1)));
+            });
 
     assertThat(winner).isEqualTo("quick");
     assertThat(calls).containsExactly("quick", "confirm");
   }
 
   private String call(WorkflowContext context, String name, int seconds) {
-    return context.sideEffect(name, String.class, _ -> {
-      SimulatedCall.taking(Duration.ofSeconds(seconds)).run(() -> calls.add(name));
-      return name;
-    }).call();
+    return context
+        .sideEffect(
+            name,
+            String.class,
+            _ -> {
+              SimulatedCall.taking(Duration.ofSeconds(seconds)).run(() -> calls.add(name));
+              return name;
+            })
+        .call();
   }
 }
