@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 final class CatchRules {
   private static final String CANCELLED = "io/raftoral/workflow/WorkflowCancelledException";
   private static final String EFFECT_FAILED = "io/raftoral/workflow/SideEffectFailedException";
+  private static final String UNCHECKED_IO = "java/io/UncheckedIOException";
 
   /** A mistake at a line of the method. */
   record Violation(Rule rule, int line, String what, String advice) {}
@@ -77,6 +78,24 @@ final class CatchRules {
                                 rules.lineOf(caught),
                                 "catch (RuntimeException) misses the timeout of " + step.name(),
                                 "the step throws the checked TimeoutException without declaring it; catch Exception and test Workflow.isStepFailure(e), or declare and catch TimeoutException")))
+        .toList();
+  }
+
+  /**
+   * Finds the {@code catch (UncheckedIOException e)} clauses around steps, which never throw that class.
+   * Other JDK exceptions are not rebuilt either, but workflow code may throw those itself, as when it parses a date.
+   */
+  static List<Violation> missedIoFailures(ClassIndex index, StepSites.InMethod steps) {
+    CatchRules rules = new CatchRules(index, steps);
+    return rules.flow.catches.stream()
+        .filter(caught -> type(caught).equals(UNCHECKED_IO))
+        .filter(caught -> rules.flow.clauses(caught).noneMatch(each -> type(each).equals(EFFECT_FAILED)))
+        .flatMap(caught -> rules.steps(at -> rules.flow.covers(caught, at))
+                    .filter(step -> step.failure() != Failure.NONE)
+                    .limit(1)
+                    .map(step -> new Violation(Rule.IO, rules.lineOf(caught),
+                                "catch (UncheckedIOException) misses the failures of " + step.name(),
+                                "that class is not rebuilt from the journal; catch SideEffectFailedException and test isA(UncheckedIOException.class)")))
         .toList();
   }
 
@@ -184,7 +203,20 @@ final class CatchRules {
   private boolean namesWrappedException(int element) {
     return flow.code.get(element) instanceof ConstantInstruction constant
         && constant.constantValue() instanceof ClassDesc type
-        && Catches.lostField(index, ClassIndex.internal(type)) != null;
+        && (Catches.lostField(index, ClassIndex.internal(type)) != null
+            || isWrappedJdkException(ClassIndex.internal(type)));
+  }
+
+  private static boolean isWrappedJdkException(String name) {
+    try {
+      Class<?> type = Class.forName(name.replace('/', '.'), false, ClassLoader.getPlatformClassLoader());
+      return Exception.class.isAssignableFrom(type)
+          && Stream.of(type.getConstructors())
+              .map(each -> List.of(each.getParameterTypes()))
+              .noneMatch(each -> each.isEmpty() || each.equals(List.of(String.class)) || each.equals(List.of(String.class, Throwable.class)));
+    } catch (ClassNotFoundException notInTheJdk) {
+      return false;
+    }
   }
 
   private Stream<Step> steps(IntPredicate where) {

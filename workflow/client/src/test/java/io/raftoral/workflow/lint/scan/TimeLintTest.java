@@ -12,7 +12,7 @@ import javax.tools.Diagnostic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Notes about timeouts and clocks, which must fail no build. */
+/** Notes about missed failures, timeouts and clocks, which must fail no build. */
 class TimeLintTest {
   private static final String STEPS =
       """
