@@ -60,7 +60,7 @@ public final class ExceptionFactory {
     }
   }
 
-  private static void tryInitCause(Throwable rebuilt, Throwable cause) {
+  static void tryInitCause(Throwable rebuilt, Throwable cause) {
     try {
       rebuilt.initCause(cause);
     } catch (IllegalStateException sealed) {

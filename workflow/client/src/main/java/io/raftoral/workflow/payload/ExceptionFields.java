@@ -161,6 +161,40 @@ public final class ExceptionFields {
       @Nullable String message,
       Map<String, String> json,
       Payloads payloads) {
+    return make(type, message, json, payloads, false);
+  }
+
+  /**
+   * Like {@link #make(Class, String, Map, Payloads)}, but leaves the fields that were not stored
+   * empty. The JSON may be that of a subclass.
+   */
+  static @Nullable Exception makePartial(
+      Class<? extends Exception> type,
+      @Nullable String message,
+      Map<String, String> json,
+      Payloads payloads) {
+    Map<String, String> own = new TreeMap<>();
+    fields(type)
+        .forEach(
+            (name, field) -> {
+              // A subclass may hide the field.
+              String recorded =
+                  json.getOrDefault(
+                      field.getDeclaringClass().getSimpleName() + "." + name,
+                      json.getOrDefault(name, OMITTED));
+              own.put(name, isStorable(field) ? recorded : OMITTED);
+            });
+    json.forEach(own::putIfAbsent);
+    own.values().removeIf(OMITTED::equals);
+    return make(type, message, own, payloads, true);
+  }
+
+  private static @Nullable Exception make(
+      Class<? extends Exception> type,
+      @Nullable String message,
+      Map<String, String> json,
+      Payloads payloads,
+      boolean mayLoseFields) {
     try {
       Map<String, Field> fields = fields(type);
       Class<?> platform = type;
@@ -169,7 +203,7 @@ public final class ExceptionFields {
       }
       boolean hasLostFields =
           json.isEmpty() && !fields.isEmpty() || isPartial(json) || !areStorable(fields);
-      if (hasLostFields || platform == type && !isSql(type)) {
+      if (hasLostFields && !mayLoseFields || platform == type && !isSql(type)) {
         return null;
       }
       Map<Field, Object> values = new LinkedHashMap<>();

@@ -5,6 +5,8 @@ import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import io.raftoral.workflow.base.ApplicationFrames;
 import io.raftoral.workflow.base.Texts;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.reflect.AnnotatedElement;
 import java.util.Arrays;
 import java.util.Collections;
@@ -16,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
@@ -50,6 +53,9 @@ final class ExceptionValues {
   /** The attribute of a writer whose JSON goes to a node or run of any release. */
   static final String REQUEST = "raftoral.request";
 
+  /** The attribute of a reader that prefers an incomplete exception to an unreadable value. */
+  static final String FALLBACKS = "raftoral.fallbacks";
+
   static final String CLASS = "@exception";
   static final String MESSAGE = "message";
   static final String STACK_TRACE = "stackTrace";
@@ -79,14 +85,25 @@ final class ExceptionValues {
   /** The bound for exceptions without a stack trace, which older releases write completely. */
   private static final int MAX_STACKLESS = 100_000;
 
-  private static final ClassValue<Boolean> HAS_OWN_MAPPING =
-      new ClassValue<>() {
-        @Override
-        protected Boolean computeValue(Class<?> type) {
-          return type != Object.class
-              && (get(type.getSuperclass())
-                  || Mappers.PRESENT.serializationConfig().findMixInClassFor(type) != null
-                  || Stream.of(
+  private static final OwnMappings OWN_MAPPINGS = new OwnMappings(true);
+  private static final OwnMappings SEVENTH_OWN_MAPPINGS = new OwnMappings(false);
+
+  /** Whether a class declares its own JSON. */
+  private static final class OwnMappings extends ClassValue<Boolean> {
+    /** Jackson 2's exceptions have an annotation only to hide their parser, which is transient. */
+    private final boolean exemptsJackson;
+
+    OwnMappings(boolean exemptsJackson) {
+      this.exemptsJackson = exemptsJackson;
+    }
+
+    @Override
+    protected Boolean computeValue(Class<?> type) {
+      return type != Object.class
+          && (get(type.getSuperclass())
+              || Mappers.PRESENT.serializationConfig().findMixInClassFor(type) != null
+              || !(exemptsJackson && type.getName().startsWith("com.fasterxml.jackson."))
+                  && Stream.of(
                           new AnnotatedElement[] {type},
                           type.getInterfaces(),
                           type.getDeclaredFields(),
@@ -97,14 +114,15 @@ final class ExceptionValues {
                       .anyMatch(
                           each ->
                               each.annotationType().isAnnotationPresent(JacksonAnnotation.class)));
-        }
-      };
+    }
+  }
 
   private ExceptionValues() {}
 
   /** Whether this is an exception class that does not declare its own JSON. */
-  static boolean handles(Class<?> type) {
-    return Throwable.class.isAssignableFrom(type) && !HAS_OWN_MAPPING.get(type);
+  static boolean handles(Class<?> type, boolean isEighth) {
+    return Throwable.class.isAssignableFrom(type)
+        && !(isEighth ? OWN_MAPPINGS : SEVENTH_OWN_MAPPINGS).get(type);
   }
 
   /**
@@ -122,7 +140,18 @@ final class ExceptionValues {
     return derived;
   }
 
-  static JacksonModule module() {
+  /** A rebuilt exception's message may throw, because its transient fields are empty. */
+  private static boolean hasReadableMessage(Throwable value) {
+    try {
+      var _ = value.getMessage();
+      return true;
+    } catch (RuntimeException needsLostState) {
+      return false;
+    }
+  }
+
+  /** Returns the module for format 7, or for format 8 and later. */
+  static JacksonModule module(boolean isEighth) {
     SimpleModule module = new SimpleModule("raftoral-exceptions");
     module.setSerializers(
         new SimpleSerializers() {
@@ -134,7 +163,7 @@ final class ExceptionValues {
               JavaType type,
               BeanDescription.Supplier bean,
               JsonFormat.Value format) {
-            return handles(type.getRawClass()) ? new Writer(Set.of()) : null;
+            return handles(type.getRawClass(), isEighth) ? new Writer(Set.of(), isEighth) : null;
           }
         });
     module.setDeserializers(
@@ -144,7 +173,7 @@ final class ExceptionValues {
           @Override
           public @Nullable ValueDeserializer<?> findBeanDeserializer(
               JavaType type, DeserializationConfig config, BeanDescription.Supplier bean) {
-            return handles(type.getRawClass()) ? new Reader(type) : null;
+            return handles(type.getRawClass(), isEighth) ? new Reader(type) : null;
           }
         });
     return module;
@@ -191,7 +220,10 @@ final class ExceptionValues {
     /** The names in a {@code @JsonIgnoreProperties} on the property that holds the exception. */
     private final Set<String> ignored;
 
-    Writer(Set<String> ignored) {
+    private final boolean isEighth;
+
+    Writer(Set<String> ignored, boolean isEighth) {
+      this.isEighth = isEighth;
       this.ignored = ignored;
     }
 
@@ -202,7 +234,8 @@ final class ExceptionValues {
           property == null ? null : property.getAnnotation(JsonIgnoreProperties.class);
       return annotation == null
           ? this
-          : new Writer(JsonIgnoreProperties.Value.from(annotation).findIgnoredForSerialization());
+          : new Writer(
+              JsonIgnoreProperties.Value.from(annotation).findIgnoredForSerialization(), isEighth);
     }
 
     @Override
@@ -224,12 +257,23 @@ final class ExceptionValues {
 
     private void write(
         Throwable value, JsonGenerator generator, SerializationContext context, Traversal seen) {
-      if (handles(value.getClass())) {
+      if (handles(value.getClass(), isEighth)) {
         generator.writeStartObject(value);
         writeProperties(value, generator, context, seen);
         generator.writeEndObject();
       } else {
         context.writeValue(generator, value);
+      }
+    }
+
+    private @Nullable String message(Supplier<@Nullable String> getter) {
+      try {
+        return getter.get();
+      } catch (RuntimeException needsLostState) {
+        if (!isEighth) {
+          throw needsLostState;
+        }
+        return null;
       }
     }
 
@@ -243,7 +287,8 @@ final class ExceptionValues {
       }
       // The JVM's own messages may name a twin, which a node with the weaving agent lacks.
       for (String name : List.of(MESSAGE, LOCALIZED_MESSAGE)) {
-        String text = name.equals(MESSAGE) ? value.getMessage() : value.getLocalizedMessage();
+        String text =
+            message(name.equals(MESSAGE) ? value::getMessage : value::getLocalizedMessage);
         if (!ignored.contains(name)) {
           context.defaultSerializeProperty(
               name, text == null ? null : ApplicationFrames.withOriginalNames(text), generator);
@@ -314,10 +359,7 @@ final class ExceptionValues {
     @Override
     public Throwable deserialize(JsonParser parser, DeserializationContext context) {
       try {
-        return read(
-            declared.getRawClass(),
-            remainingJson(parser),
-            context.getAttribute(TRUSTED) instanceof Boolean isTrusted && isTrusted);
+        return read(declared.getRawClass(), remainingJson(parser), context);
       } catch (JacksonException invalid) {
         throw invalid;
       } catch (RuntimeException failed) {
@@ -339,34 +381,43 @@ final class ExceptionValues {
       return rest;
     }
 
-    private Throwable read(Class<?> expected, Object json, boolean isTrusted) {
+    private static boolean has(DeserializationContext context, String attribute) {
+      return context.getAttribute(attribute) instanceof Boolean isSet && isSet;
+    }
+
+    private Throwable read(Class<?> expected, Object json, DeserializationContext context) {
       Map<String, Object> properties = JsonTrees.properties(json);
       if (properties == null || !(properties.get(CLASS) instanceof String name)) {
         return (Throwable) readPlain(expected, json);
       }
       boolean isDeclared = name.equals(expected.getName());
-      if (!isTrusted && !isDeclared) {
+      if (!has(context, TRUSTED) && !isDeclared) {
         String warning =
             "an exception in an input, message, progress or worker's result is read as a plain "
                 + expected.getName()
                 + ", because a sender must not choose the class. Declare its exact class, or a sealed type (docs/values.md#exceptions-in-values)";
         ValueWarnings.once(warning, warning);
-        return (Throwable) readPlain(expected, json);
+        return readAsDeclared(expected, properties, context);
       }
       String message = properties.get(MESSAGE) instanceof String text ? text : null;
       Throwable cause =
           properties.get(CAUSE) instanceof Map<?, ?> nested
-              ? read(Throwable.class, nested, isTrusted)
+              ? read(Throwable.class, nested, context)
               : null;
-      Map<String, String> fields = new TreeMap<>();
-      properties.forEach(
-          (key, value) -> {
-            if (!RESERVED.contains(key) && !properties.containsKey("." + key)) {
-              fields.put(key.replaceFirst("^[.]", ""), Payloads.text(JsonTrees.write(value)));
-            }
-          });
+      Map<String, String> fields = fields(properties);
       Class<? extends Exception> type = findSubclass(expected, name);
-      Throwable created = type == null ? null : create(type, message, fields, cause);
+      Throwable created =
+          type == null ? null : create(type, message, fields, cause, has(context, FALLBACKS));
+      if (created != null && !hasReadableMessage(created)) {
+        ValueWarnings.once(
+            name,
+            "exception "
+                + name
+                + " in a value is read as a plain "
+                + expected.getName()
+                + ", because its getMessage() fails without its transient fields. Pass the message to the superclass's constructor");
+        return readAsDeclared(expected, properties, context);
+      }
       if (created == null) {
         if (!isDeclared || type != null) {
           ValueWarnings.once(
@@ -380,16 +431,74 @@ final class ExceptionValues {
                       ? "its class is missing here, or is not an Exception of that type. Add it to the class path, or store your own exception instead"
                       : Texts.cut(ExceptionFields.explainFailure(fields), 1_000)));
         }
-        return (Throwable) readPlain(expected, json);
+        return readAsDeclared(expected, properties, context);
       }
       Throwable result =
           isDeclared && !ExceptionGetters.match(created, properties)
               ? readAsBean(created, properties, fields)
               : created;
+      if (message != null && !message.equals(result.getMessage())) {
+        ValueWarnings.once(
+            name,
+            "exception "
+                + name
+                + " in a value is read with another message, because that depends on state that is not stored. Pass the message to the superclass's constructor");
+      }
+      return withSuppressedAndFrames(result, properties, context);
+    }
+
+    private static Map<String, String> fields(Map<String, Object> properties) {
+      Map<String, String> fields = new TreeMap<>();
+      properties.forEach(
+          (key, value) -> {
+            if (!RESERVED.contains(key) && !properties.containsKey("." + key)) {
+              fields.put(key.replaceFirst("^[.]", ""), Payloads.text(JsonTrees.write(value)));
+            }
+          });
+      return fields;
+    }
+
+    /** Ignores the class that the JSON names. Jackson alone needs one of the usual constructors. */
+    private Throwable readAsDeclared(
+        Class<?> expected, Map<String, Object> properties, DeserializationContext context) {
+      try {
+        return (Throwable) readPlain(expected, properties);
+      } catch (JacksonException notABean) {
+        Throwable created =
+            has(context, FALLBACKS) && Exception.class.isAssignableFrom(expected)
+                ? createPartial(expected.asSubclass(Exception.class), properties, context)
+                : null;
+        if (created == null) {
+          throw notABean;
+        }
+        return withSuppressedAndFrames(created, properties, context);
+      }
+    }
+
+    private @Nullable Throwable createPartial(
+        Class<? extends Exception> type,
+        Map<String, Object> properties,
+        DeserializationContext context) {
+      String message = properties.get(MESSAGE) instanceof String text ? text : null;
+      Object cause = JsonTrees.properties(properties.get(CAUSE));
+      if (type == UncheckedIOException.class && cause != null) {
+        return new UncheckedIOException(
+            message, (IOException) read(IOException.class, cause, context));
+      }
+      Throwable created =
+          ExceptionFields.makePartial(type, message, fields(properties), Payloads.SEVENTH_REQUESTS);
+      if (created != null && cause != null) {
+        ExceptionFactory.tryInitCause(created, read(Throwable.class, cause, context));
+      }
+      return created;
+    }
+
+    private Throwable withSuppressedAndFrames(
+        Throwable result, Map<String, Object> properties, DeserializationContext context) {
       if (properties.get(SUPPRESSED) instanceof List<?> suppressed) {
         suppressed.stream()
             .filter(Map.class::isInstance)
-            .forEach(each -> result.addSuppressed(read(Throwable.class, each, isTrusted)));
+            .forEach(each -> result.addSuppressed(read(Throwable.class, each, context)));
       }
       Object frames = properties.get(STACK_TRACE) instanceof List<?> list ? list : List.of();
       result.setStackTrace(
@@ -409,7 +518,7 @@ final class ExceptionValues {
       own.keySet().removeAll(Set.of(CAUSE, SUPPRESSED));
       try {
         Throwable bean = readPlain(created.getClass(), own);
-        ExceptionFields.restore(bean, fields, Payloads.ofRequests());
+        ExceptionFields.restore(bean, fields, Payloads.SEVENTH_REQUESTS);
         if (created.getCause() != null) {
           bean.initCause(created.getCause());
         }
@@ -450,10 +559,15 @@ final class ExceptionValues {
         Class<? extends Exception> type,
         @Nullable String message,
         Map<String, String> fields,
-        @Nullable Throwable cause) {
+        @Nullable Throwable cause,
+        boolean hasFallbacks) {
       Throwable result =
-          ExceptionFactory.create(type, message, fields, all -> all, cause, Payloads.ofRequests());
-      String shown = result == null ? null : result.getMessage();
+          ExceptionFactory.create(
+              type, message, fields, all -> all, cause, Payloads.SEVENTH_REQUESTS);
+      String shown =
+          result == null || hasFallbacks && !hasReadableMessage(result)
+              ? null
+              : result.getMessage();
       if (message != null
           && shown != null
           && !shown.equals(message)
@@ -463,7 +577,7 @@ final class ExceptionValues {
         int prefix = shown.indexOf(message);
         String plain = message.substring(prefix, prefix + 2 * message.length() - shown.length());
         return ExceptionFactory.create(
-            type, plain, fields, all -> all, cause, Payloads.ofRequests());
+            type, plain, fields, all -> all, cause, Payloads.SEVENTH_REQUESTS);
       }
       return result;
     }

@@ -48,11 +48,25 @@ final class Mappers {
 
   /** From format 7 on, exceptions in values also keep their classes. */
   static final JsonMapper SEVENTH =
-      lossless(new ImpliedAnnotations(false, false), ExceptionValues.module());
+      lossless(new ImpliedAnnotations(false, false), ExceptionValues.module(false));
+
+  /** From format 8 on, no integer is truncated, and more exceptions can be stored. */
+  static final JsonMapper EIGHTH =
+      lossless(
+          new ImpliedAnnotations(false, false),
+          ExceptionValues.module(true),
+          ExactIntegers.module());
 
   /** For clients, whose values any release may read. */
   static final JsonMapper REQUESTS =
-      lossless(new ImpliedAnnotations(false, true), ExceptionValues.module());
+      lossless(
+          new ImpliedAnnotations(false, true),
+          ExceptionValues.module(true),
+          ExactIntegers.module());
+
+  /** For the signals that runs before format 8 send. */
+  static final JsonMapper SEVENTH_REQUESTS =
+      lossless(new ImpliedAnnotations(false, true), ExceptionValues.module(false));
 
   private Mappers() {}
 

@@ -49,6 +49,9 @@ public final class Payloads {
   /** The first format whose runs use {@link ExceptionValues}. */
   private static final int EXCEPTIONS_FORMAT = 7;
 
+  /** The first format whose runs use {@link ExactIntegers}. */
+  private static final int EXACT_FORMAT = 8;
+
   /** The maximum length of a property path in an error. A cyclic value has an endless path. */
   private static final int MAX_PATH = 12;
 
@@ -72,6 +75,8 @@ public final class Payloads {
   private static final Payloads SECOND = new Payloads(Mappers.SECOND, OnLoss.IGNORE);
   private static final Payloads PRESENT = new Payloads(Mappers.PRESENT, OnLoss.WARN);
   private static final Payloads SEVENTH = new Payloads(Mappers.SEVENTH, OnLoss.WARN);
+  private static final Payloads EIGHTH = new Payloads(Mappers.EIGHTH, OnLoss.WARN);
+  static final Payloads SEVENTH_REQUESTS = new Payloads(Mappers.SEVENTH_REQUESTS, OnLoss.WARN);
   private static final Payloads REQUESTS = new Payloads(Mappers.REQUESTS, OnLoss.WARN);
 
   /** The codecs of release 0.6.0, which few nodes ever need. */
@@ -121,10 +126,7 @@ public final class Payloads {
             ? new Payloads(mapper, OnLoss.REJECT, isTrusted, hasFirstChecks)
             : this;
     this.mapper = mapper;
-    writer =
-        mapper
-            .writer()
-            .withAttribute(ExceptionValues.REQUEST, !isTrusted && mapper.equals(Mappers.REQUESTS));
+    writer = mapper.writer().withAttribute(ExceptionValues.REQUEST, !isTrusted && isForRequests());
     stableWriter =
         writer
             .with(SerializationFeature.FAIL_ON_ORDER_MAP_BY_INCOMPARABLE_KEY)
@@ -133,14 +135,20 @@ public final class Payloads {
 
   /** Returns the codec for runs of a format. */
   public static Payloads of(int format) {
-    return of(format, format >= LOSSLESS_FORMAT);
+    return of(format, format >= LOSSLESS_FORMAT, format >= EXACT_FORMAT);
   }
 
   /**
    * Returns the codec of a run.
    *
    * @param isLossless whether it has {@code RunFeature.LOSSLESS_VALUES}
+   * @param isEighth whether it has {@code RunFeature.EIGHTH_CODEC}
    */
+  public static Payloads of(int format, boolean isLossless, boolean isEighth) {
+    return isEighth ? EIGHTH : of(format, isLossless);
+  }
+
+  /** Returns the codec of a run whose journal started before format 8. */
   public static Payloads of(int format, boolean isLossless) {
     if (isLossless && format >= EXCEPTIONS_FORMAT) {
       return SEVENTH;
@@ -166,7 +174,20 @@ public final class Payloads {
 
   /** Returns the codec that encodes and refuses values as this one did in release 0.6.0. */
   public Payloads withFirstChecks() {
-    return mapper.equals(Mappers.REQUESTS) ? FirstChecks.REQUESTS : FirstChecks.RUNS;
+    return isForRequests() ? FirstChecks.REQUESTS : FirstChecks.RUNS;
+  }
+
+  /** Returns the codec with which a run that has this one encodes its signals to other runs. */
+  public Payloads forSignals() {
+    return isEighth() ? REQUESTS : SEVENTH_REQUESTS;
+  }
+
+  private boolean isForRequests() {
+    return mapper.equals(Mappers.REQUESTS) || mapper.equals(Mappers.SEVENTH_REQUESTS);
+  }
+
+  private boolean isEighth() {
+    return mapper.equals(Mappers.EIGHTH) || mapper.equals(Mappers.REQUESTS);
   }
 
   boolean hasFirstChecks() {
@@ -243,7 +264,7 @@ public final class Payloads {
 
   /** Whether this is an exception class that this codec stores by its name and fields. */
   boolean rebuilds(Class<?> type) {
-    return ExceptionValues.handles(type)
+    return ExceptionValues.handles(type, isEighth())
         && isLossless()
         && !hasFirstChecks
         && !mapper.equals(Mappers.PRESENT);
@@ -417,6 +438,9 @@ public final class Payloads {
         valueType ->
             mapper
                 .readerFor(mapper.constructType(valueType))
+                // A node must not accept a request that a run of an older format cannot read.
+                .withAttribute(
+                    ExceptionValues.FALLBACKS, isEighth() && (equals(trusted) || !isForRequests()))
                 .withAttribute(ExceptionValues.TRUSTED, equals(trusted)));
   }
 
@@ -549,6 +573,10 @@ public final class Payloads {
    * @return the problem; empty if there is none, or if no sample can be created
    */
   public String roundTrip(Type type) {
+    if (mapper.equals(Mappers.EIGHTH)) {
+      // A sample that only format 8 can read must not reject a type that was accepted before.
+      return SEVENTH.roundTrip(type);
+    }
     JavaType valueType = mapper.constructType(type);
     Object sample = SampleValues.of(type);
     if (rebuilds(valueType.getRawClass())) {

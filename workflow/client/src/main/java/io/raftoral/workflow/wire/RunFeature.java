@@ -167,6 +167,12 @@ public enum RunFeature {
   /** A bulk operation of a replicated list is one checkpoint. */
   BULK_CHECKPOINTS(Format.SEVENTH, Scope.JOURNAL),
 
+  /**
+   * No fraction is truncated to an integer, and values may hold exceptions that cannot be fully
+   * rebuilt.
+   */
+  EIGHTH_CODEC(Format.EIGHTH, Scope.JOURNAL),
+
   /** A saga compensates if its branch is cancelled between its last event and its resumption. */
   LATE_LOSERS_COMPENSATE(Format.EIGHTH, Scope.JOURNAL),
 

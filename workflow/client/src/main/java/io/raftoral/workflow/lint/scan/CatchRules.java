@@ -82,19 +82,30 @@ final class CatchRules {
   }
 
   /**
-   * Finds the {@code catch (UncheckedIOException e)} clauses around steps, which never throw that class.
-   * Other JDK exceptions are not rebuilt either, but workflow code may throw those itself, as when it parses a date.
+   * Finds the {@code catch (UncheckedIOException e)} clauses around steps, which never throw that
+   * class. Other JDK exceptions are not rebuilt either, but workflow code may throw those itself,
+   * as when it parses a date.
    */
   static List<Violation> missedIoFailures(ClassIndex index, StepSites.InMethod steps) {
     CatchRules rules = new CatchRules(index, steps);
     return rules.flow.catches.stream()
         .filter(caught -> type(caught).equals(UNCHECKED_IO))
-        .filter(caught -> rules.flow.clauses(caught).noneMatch(each -> type(each).equals(EFFECT_FAILED)))
-        .flatMap(caught -> rules.steps(at -> rules.flow.covers(caught, at))
+        .filter(
+            caught ->
+                rules.flow.clauses(caught).noneMatch(each -> type(each).equals(EFFECT_FAILED)))
+        .flatMap(
+            caught ->
+                rules
+                    .steps(at -> rules.flow.covers(caught, at))
                     .filter(step -> step.failure() != Failure.NONE)
                     .limit(1)
-                    .map(step -> new Violation(Rule.IO, rules.lineOf(caught),
-                                "catch (UncheckedIOException) misses the failures of " + step.name(),
+                    .map(
+                        step ->
+                            new Violation(
+                                Rule.IO,
+                                rules.lineOf(caught),
+                                "catch (UncheckedIOException) misses the failures of "
+                                    + step.name(),
                                 "that class is not rebuilt from the journal; catch SideEffectFailedException and test isA(UncheckedIOException.class)")))
         .toList();
   }
@@ -209,11 +220,16 @@ final class CatchRules {
 
   private static boolean isWrappedJdkException(String name) {
     try {
-      Class<?> type = Class.forName(name.replace('/', '.'), false, ClassLoader.getPlatformClassLoader());
+      Class<?> type =
+          Class.forName(name.replace('/', '.'), false, ClassLoader.getPlatformClassLoader());
       return Exception.class.isAssignableFrom(type)
           && Stream.of(type.getConstructors())
               .map(each -> List.of(each.getParameterTypes()))
-              .noneMatch(each -> each.isEmpty() || each.equals(List.of(String.class)) || each.equals(List.of(String.class, Throwable.class)));
+              .noneMatch(
+                  each ->
+                      each.isEmpty()
+                          || each.equals(List.of(String.class))
+                          || each.equals(List.of(String.class, Throwable.class)));
     } catch (ClassNotFoundException notInTheJdk) {
       return false;
     }

@@ -353,7 +353,8 @@ public final class StateLint {
           CatchRules.check(trace.index, steps, edition));
       reportCatches(
           steps.method(), Enforcement.NEVER, CatchRules.missedTimeouts(trace.index, steps));
-      reportCatches(steps.method(), Enforcement.NEVER, CatchRules.missedIoFailures(trace.index, steps));
+      reportCatches(
+          steps.method(), Enforcement.NEVER, CatchRules.missedIoFailures(trace.index, steps));
     }
   }
 

@@ -68,7 +68,7 @@ final class MessageSender {
     RunEnvironment.checkName("signal", signal);
     String what = "the value of signal " + signal + " for " + id;
     // Encoded as a client would, because the target may have another format than the sender.
-    Payloads payloads = context.checked(Payloads.ofRequests());
+    Payloads payloads = context.checked(context.payloads().forSignals());
     byte[] json = payloads.encodeStable(what, type, value);
     if (context.checkPayloadSize(what, json) instanceof Result.Failure tooLarge) {
       throw RunEnvironment.toException(what, tooLarge);
@@ -164,9 +164,7 @@ final class MessageSender {
       return message;
     }
     try {
-      var _ =
-          Payloads.of(target.format(), target.has(RunFeature.LOSSLESS_VALUES))
-              .decode("a signal", declared, message.value());
+      var _ = target.payloads().decode("a signal", declared, message.value());
       return new MessageSent(id, message.signal(), message.value(), true, null);
     } catch (PayloadException _) {
       // The exception may quote the value, and refusals are not encrypted.

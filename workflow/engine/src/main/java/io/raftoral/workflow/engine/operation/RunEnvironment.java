@@ -36,7 +36,7 @@ abstract class RunEnvironment {
     this.incarnation = incarnation;
     this.info = info;
     this.services = services;
-    payloads = Payloads.of(info.format(), info.has(RunFeature.LOSSLESS_VALUES));
+    payloads = info.payloads();
   }
 
   public String workflowId() {

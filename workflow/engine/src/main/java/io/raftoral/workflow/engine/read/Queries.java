@@ -31,7 +31,6 @@ import io.raftoral.workflow.weave.ObjectQueries;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.SealedResults;
 import java.lang.reflect.Type;
 import java.time.Instant;
@@ -356,7 +355,7 @@ final class Queries {
     }
 
     private Payloads payloads() {
-      return Payloads.of(info.format(), info.has(RunFeature.LOSSLESS_VALUES));
+      return info.payloads();
     }
 
     private @Nullable Object decodeInput(Type type) {

@@ -35,7 +35,6 @@ import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Request.ChangeSchedule;
 import io.raftoral.workflow.wire.Result;
-import io.raftoral.workflow.wire.RunFeature;
 import io.raftoral.workflow.wire.Schedule;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.lang.reflect.Type;
@@ -381,9 +380,7 @@ final class Commands {
       return;
     }
     try {
-      var _ =
-          Payloads.of(info.format(), info.has(RunFeature.LOSSLESS_VALUES))
-              .decode("the value of signal " + signal, type, json);
+      var _ = info.payloads().decode("the value of signal " + signal, type, json);
       if (CompletionToken.isResponse(signal)) {
         PropertyNames.check("the response", type, json);
       }

@@ -4,6 +4,7 @@ import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.payload.Envelopes;
+import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.RunFeature;
@@ -575,5 +576,10 @@ public record RunInfo(
   /** Whether the run has a behaviour that depends on its format or edition. */
   public boolean has(RunFeature feature) {
     return rules.has(feature, format);
+  }
+
+  /** Returns the codec of this run's values. */
+  public Payloads payloads() {
+    return Payloads.of(format, has(RunFeature.LOSSLESS_VALUES), has(RunFeature.EIGHTH_CODEC));
   }
 }

@@ -1,0 +1,172 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.wire.Format;
+import io.raftoral.workflow.wire.Request;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** New runs read integers exactly and store unusual exceptions. Open runs replay as they ran. */
+@SuppressWarnings("serial")
+class RunCodecTest {
+  sealed interface Payment {}
+
+  record Card(long cents) implements Payment {}
+
+  private static final WorkflowType<String, String> PAYING =
+      Rules.EDITION_2.type(
+          (context, _) -> {
+            Payment payment = context.receive("pay", Payment.class);
+            RacingCluster.call(context, new ArrayList<>(), "charge");
+            return payment + context.receive("go", String.class);
+          });
+
+  private static void pay(RacingCluster cluster, String cents) {
+    cluster.propose(
+        new Request.Signal(
+            "w",
+            cluster.deployed.nextRequestId(),
+            "pay",
+            DeployedCluster.json("{'cents':" + cents + ",'@type':'Card'}"),
+            false));
+    cluster.nodes.settle();
+  }
+
+  @Test
+  void aNewRunNeverReceivesATruncatedAmount() {
+    RacingCluster cluster = RacingCluster.running(PAYING);
+    pay(cluster, "19.99");
+    pay(cluster, "1999.0");
+    cluster.signal("go", "");
+
+    cluster.assertResult("Card[cents=1999]");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOlderJournalKeepsItsTruncatedAmount(boolean isRestarted) {
+    RacingCluster cluster = new RacingCluster(Format.SEVENTH, PAYING).start();
+    pay(cluster, "19.99");
+    cluster.deployed.deploy(PAYING);
+    if (isRestarted) {
+      cluster.cancel();
+      cluster.deployed.execute(new Request.Restart("w", 2, 0, "restart"));
+    }
+    cluster.signal("go", "");
+
+    cluster.assertResult("Card[cents=19]");
+  }
+
+  static final class Invalid extends Exception {
+    private final transient List<String> problems;
+
+    Invalid(List<String> problems) {
+      this.problems = problems;
+    }
+
+    @Override
+    public String getMessage() {
+      return String.join(", ", problems);
+    }
+  }
+
+  record Err(Exception e) {}
+
+  record Rejected(Invalid e) {}
+
+  @Test
+  void aMessageFromATransientFieldIsKept() {
+    RacingCluster.running(
+            Rules.EDITION_2.type(
+                (context, _) -> {
+                  Err result =
+                      context
+                          .sideEffect(
+                              "check", Err.class, _ -> new Err(new Invalid(List.of("a", "b"))))
+                          .call();
+                  return String.valueOf(result.e().getMessage());
+                }))
+        .assertResult("a, b");
+  }
+
+  @Test
+  void anExceptionThatHasLostItsTransientFieldCanBeStoredAgain() {
+    RacingCluster.running(
+            Rules.EDITION_2.type(
+                (context, _) -> {
+                  Rejected result =
+                      context
+                          .sideEffect(
+                              "check", Rejected.class, _ -> new Rejected(new Invalid(List.of("a"))))
+                          .call();
+                  context.replicated("last", Rejected.class, result).set(result);
+                  return result.e().getClass().getSimpleName();
+                }))
+        .assertResult("Invalid");
+  }
+
+  static class Declined extends Exception {
+    private final int code;
+    final Object response;
+
+    Declined(int code, Object response) {
+      super("declined", new IOException("bank"));
+      this.code = code;
+      this.response = response;
+    }
+  }
+
+  static final class Stolen extends Declined {
+    final String code = String.valueOf("stolen");
+
+    Stolen() {
+      super(43, "");
+    }
+  }
+
+  record Retry(@Nullable Declined last, @Nullable UncheckedIOException io) {}
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anExceptionWithoutAUsualConstructorReachesTheNextRun(boolean isSubclass) {
+    WorkflowType<Retry, String> type =
+        WorkflowType.of(
+            "w",
+            1,
+            Retry.class,
+            String.class,
+            (context, input) -> {
+              Declined last = input.last();
+              return last == null
+                  ? context.continueAsNew(
+                      new Retry(
+                          isSubclass ? new Stolen() : new Declined(43, ""),
+                          new UncheckedIOException(new IOException("disk"))))
+                  : last.getMessage()
+                      + " "
+                      + last.code
+                      + " "
+                      + last.getCause()
+                      + " "
+                      + Objects.requireNonNull(input.io()).getCause();
+            });
+    RacingCluster cluster = new RacingCluster(Format.NEWEST, type.withEdition(2));
+    cluster.deployed.start("w", "{}");
+    cluster.assertResult("declined 43 java.lang.Throwable: bank java.io.IOException: disk");
+
+    RacingCluster older = new RacingCluster(Format.SEVENTH, type.withEdition(2));
+    older.deployed.start("w", "{}");
+    older.nodes.advance(1_000);
+    assertThat(older.run().problem()).contains("the run's input");
+  }
+}
