@@ -168,9 +168,10 @@ public final class RocksStateStore extends TableStateStore {
     }
   }
 
-  /** Describes the corrupt file that a read has found, with the remedy; null if none has. */
+  @Override
   public @Nullable String damage() {
-    return rocks.damage();
+    String corruptFile = rocks.damage();
+    return corruptFile != null ? corruptFile : super.damage();
   }
 
   /** Whether blob garbage collection is enabled. */

@@ -29,6 +29,7 @@ public class TableStateStore implements StateStore {
   private final ReentrantLock writeLock = new ReentrantLock();
   private volatile @Nullable RuntimeException failure;
   private volatile boolean closed;
+  private volatile @Nullable String damage;
 
   /**
    * Takes over the table.
@@ -84,10 +85,24 @@ public class TableStateStore implements StateStore {
     return Arrays.copyOf(stored, stored.length - RawBatch.CHECKSUM_BYTES);
   }
 
+  private byte[] unwrap(byte[] key, byte[] stored) {
+    try {
+      return verifyAndUnwrap(name, key, stored);
+    } catch (StorageException e) {
+      damage = e.getMessage();
+      throw e;
+    }
+  }
+
+  /** Describes the corruption that a read has found, with the remedy; null if none has. */
+  public @Nullable String damage() {
+    return damage;
+  }
+
   @Override
   public byte @Nullable [] get(byte[] key) {
     byte[] stored = table.get(Family.STATE, key);
-    return stored == null ? null : verifyAndUnwrap(name, key, stored);
+    return stored == null ? null : unwrap(key, stored);
   }
 
   @Override
@@ -126,10 +141,7 @@ public class TableStateStore implements StateStore {
   @Override
   public void skipScan(byte[] from, byte[] to, SeekingVisitor visitor) {
     table.skipScan(
-        Family.STATE,
-        from,
-        to,
-        (key, stored) -> visitor.visit(key, verifyAndUnwrap(name, key, stored)));
+        Family.STATE, from, to, (key, stored) -> visitor.visit(key, unwrap(key, stored)));
   }
 
   @Override
@@ -138,7 +150,7 @@ public class TableStateStore implements StateStore {
   }
 
   private Visitor verifyingVisitor(Visitor visitor) {
-    return (key, stored) -> visitor.visit(key, verifyAndUnwrap(name, key, stored));
+    return (key, stored) -> visitor.visit(key, unwrap(key, stored));
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.raftoral.workflow.node;
 import io.raftoral.node.ClusterMember;
 import io.raftoral.raft.driver.StateMachine.RoleChange;
 import io.raftoral.raft.message.Message;
+import io.raftoral.storage.StorageException;
 import io.raftoral.workflow.ClusterStatus;
 import io.raftoral.workflow.NodeStatus;
 import io.raftoral.workflow.RunPage;
@@ -244,7 +245,13 @@ final class ClusterReads {
       lastDigest = replica.digest();
       computation.complete(lastDigest);
     } catch (RuntimeException e) {
-      computation.completeExceptionally(e);
+      if (e instanceof StorageException storage
+          && storage.kind() == StorageException.Kind.DAMAGED) {
+        // The status warns of the corruption. An error would make this node look unreachable.
+        computation.complete(lastDigest);
+      } else {
+        computation.completeExceptionally(e);
+      }
     }
   }
 

@@ -71,7 +71,7 @@ class NodeResourceFaultsTest {
                   assertThat(node.health().problems())
                       .extracting(NodeProblem::kind)
                       .contains("corrupt-state"));
-      assertThat(node.client().clusterStatus(false).nodes().getFirst().warnings())
+      assertThat(node.client().clusterStatus().nodes().getFirst().warnings())
           .anyMatch(warning -> warning.contains("move the directory aside"));
     }
   }
