@@ -212,6 +212,45 @@ class RetryElsewhereTest {
     assertThat(tableChanges()).isZero();
   }
 
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void anOperatorsRetryLeavesTheOnlyNodeThatIsStillBroken(long seed) {
+    backoffMs = 0;
+    applyStalls = false;
+    options = Effect::thenWait;
+    fails = _ -> true;
+    start(seed).place(1);
+    cluster.run(6_000);
+    String id = ids.getFirst();
+    sick = (int) cluster.control.ownerOf(id);
+    fails = this::isOnSickNode;
+    for (int peer : List.of(1 + sick % 3, 1 + (sick + 1) % 3)) {
+      cluster.client.start(order, firstId("new-", each -> cluster.control.ownerOf(each) == peer), "");
+    }
+    cluster.run(1_000);
+    cluster.client.retryStep(id, "");
+    cluster.run(6_000);
+
+    assertThat(status(id)).isEqualTo(RunStatus.COMPLETED);
+    assertNoAttemptRanTwice();
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aRetriedStepWithOneAttemptMovesForTheNextRetry(long seed) {
+    options = effect -> effect.withRetry(RetryPolicy.NONE);
+    start(seed);
+    String id = firstId("order-", each -> cluster.control.ownerOf(each) == sick);
+    cluster.client.start(order, id, "");
+    for (int retry = 0; retry < 2; retry++) {
+      cluster.run(2_000);
+      cluster.client.retryStep(id, "");
+    }
+    cluster.run(2_000);
+
+    assertThat(status(id)).isEqualTo(RunStatus.COMPLETED);
+  }
+
   /** Starts an order on the sick node, in a slot where another run has a long effect. */
   private String failInBusySlot(long seed) {
     backoffMs = 0;

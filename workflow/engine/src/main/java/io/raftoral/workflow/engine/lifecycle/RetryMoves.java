@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.lifecycle;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.replica.HandoffBarrier;
 import io.raftoral.workflow.engine.replica.RunServices;
@@ -44,6 +45,10 @@ final class RetryMoves {
   @GuardedBy("this")
   private final Map<Integer, Long> pinnedUntilNanos = new TreeMap<>();
 
+  /** For slots in which an operator has retried a step, how many later attempts may still move. */
+  @GuardedBy("this")
+  private final Map<Integer, Integer> renewedMoves = new TreeMap<>();
+
   private record Failure(String effect, int attempt, long untilNanos) {}
 
   RetryMoves(RunServices services) {
@@ -55,16 +60,21 @@ final class RetryMoves {
   boolean onApplied(Applied.Advanced advanced) {
     boolean requested = false;
     for (int i = 0; i < advanced.entries().size(); i++) {
-      if (advanced.entries().get(i).outcome() instanceof Outcome.EffectDone done
+      Outcome.JournalEntry entry = advanced.entries().get(i);
+      if (entry.outcome() instanceof Outcome.TimerFired fired
+          && fired.action() == StepAction.STEP_ACTION_RETRY) {
+        renewMoves(advanced.info().ownerSlot());
+      } else if (entry.outcome() instanceof Outcome.EffectDone done
           && done.handling() != null
-          && done.handling().allowsRetry()
-          && done.attempt() <= HandoffBarrier.MOVED_RETRIES
+          // An operator who has retried a failed run is likely to do so again.
+          && (done.handling().allowsRetry() || !entry.tag().notes().getInheritedKey().isEmpty())
           && done.worker().isEmpty()
           && services.capabilities().avoidsSlowNodes()
-          && ownership.isShared()) {
-        long validMs =
-            Math.min(done.handling().backoffMs(), MAX_BACKOFF_MS)
-                + HandoffBarrier.MAX_RETRY_DELAY_MS;
+          && ownership.isShared()
+          && (done.attempt() <= HandoffBarrier.MOVED_RETRIES
+              || takeRenewedMove(advanced.info().ownerSlot()))) {
+        long backoffMs = done.handling().allowsRetry() ? done.handling().backoffMs() : MAX_BACKOFF_MS;
+        long validMs = Math.min(backoffMs, MAX_BACKOFF_MS) + HandoffBarrier.MAX_RETRY_DELAY_MS;
         requested |=
             add(
                 advanced.info().ownerSlot(),
@@ -75,6 +85,18 @@ final class RetryMoves {
       }
     }
     return requested;
+  }
+
+  private synchronized void renewMoves(int slot) {
+    renewedMoves.put(slot, HandoffBarrier.MOVED_RETRIES);
+  }
+
+  private synchronized boolean takeRenewedMove(int slot) {
+    Integer left = renewedMoves.remove(slot);
+    if (left != null && left > 1) {
+      renewedMoves.put(slot, left - 1);
+    }
+    return left != null;
   }
 
   private synchronized boolean add(int slot, Failure failure) {

@@ -68,7 +68,6 @@ final class AttemptRunner<T extends @Nullable Object> {
 
   private boolean mayMove() {
     return attempt.number > 1
-        && attempt.number <= 1 + HandoffBarrier.MOVED_RETRIES
         && options.task() == null
         && context.services().capabilities().avoidsSlowNodes();
   }

@@ -16,7 +16,7 @@ import java.util.BitSet;
  * finding a slot idle and blocking it.
  */
 public final class HandoffBarrier {
-  /** How many retries of one call may move its slot to another node. */
+  /** How many retries of one call may move its slot, until an operator retries it. */
   public static final int MOVED_RETRIES = 2;
 
   /** How long a retry may wait for that move after its backoff. */
