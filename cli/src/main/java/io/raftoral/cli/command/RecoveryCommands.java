@@ -250,12 +250,24 @@ public final class RecoveryCommands extends ClientCommands.Group {
       if (dryRun) {
         preview(client, held, selected);
       }
+      if (except != null) {
+        warnOfLargeRuns(client, held);
+      }
       List<String> warnings = overdue(client, selected);
       warnings.forEach(screen.err()::println);
       if (!warnings.isEmpty() && !allowOverdue) {
         throw new ConfigurationException(
             "nothing was resumed: to accept this, add --allow-overdue");
       }
+    }
+
+    /** The report lacks the IDs that were added by hand, and the messages resent since. */
+    private void warnOfLargeRuns(RaftoralClient client, Set<String> held) {
+      long firstLostRun = client.recovery().status().firstLostRun();
+      held.stream()
+          .sorted()
+          .filter(id -> ResolveCommand.isTooLarge(client, findRun(client, id), firstLostRun))
+          .forEach(id -> screen.err().println("Workflow \"" + id + "\" " + ResolveCommand.TOO_LARGE + "."));
     }
 
     private void preview(RaftoralClient client, Set<String> held, Predicate<String> selected) {

@@ -30,6 +30,11 @@ import picocli.CommandLine.Parameters;
     description = "End the hold of reviewed workflows that lost steps. This cannot be undone.",
     mixinStandardHelpOptions = true)
 final class ResolveCommand implements Callable<Integer> {
+  static final String TOO_LARGE =
+      "is too large for --redo: its journal and pending messages exceed the 3 MiB that a restart can copy."
+          + " Undo nothing, and neither resume nor restart it. Use recovery resolve --terminate, then do its"
+          + " remaining work, and any step that you have already undone, by hand or in a new workflow";
+
   private final Screen screen;
   @Mixin private final ConnectionOptions options;
 
@@ -80,7 +85,13 @@ final class ResolveCommand implements Callable<Integer> {
       }
       List<String> selected = select(client, recovery.heldIds().collect(Collectors.toSet()));
       if (!skipped.isEmpty()) {
-        skip(recovery, selected.getFirst());
+        String id = selected.getFirst();
+        if (isTooLarge(client, RecoveryCommands.findRun(client, id), status.firstLostRun())
+            && recovery.exceedsRestartLimit(id, false)) {
+          print(id, "still held: it " + TOO_LARGE);
+          return ExitCode.REFUSED;
+        }
+        skip(recovery, id);
       }
       int exitCode = ExitCode.OK;
       for (String id : selected) {
@@ -176,17 +187,41 @@ final class ResolveCommand implements Callable<Integer> {
       printDiscarded(id, pending);
       outcome = "terminated";
     } else {
-      // Other services remember the lost keys. A run that started since the restore has new ones,
-      // unless it is a retry.
-      if (run.run() < firstLostRun
-          || description.previous() != 0
-          || RecoveryCommands.isOverdue(run)) {
-        client.forRun(run.run()).restart(id, lastPosition(client, run));
+      if (needsRestart(description, firstLostRun)) {
+        restart(client, run);
       }
       outcome = "resumed with new operation keys";
     }
     client.recovery().resume(List.of(id));
     return outcome;
+  }
+
+  /**
+   * Other services remember the lost keys. A run that started since the restore has new ones,
+   * unless it is a retry.
+   */
+  private static boolean needsRestart(RunDescription run, long firstLostRun) {
+    return run.summary().run() < firstLostRun
+        || run.previous() != 0
+        || RecoveryCommands.isOverdue(run.summary());
+  }
+
+  /** Whether {@code --redo} would be refused because of the run's size. */
+  static boolean isTooLarge(RaftoralClient client, @Nullable RunDescription run, long firstLostRun) {
+    return run != null
+        && (run.summary().endedAt() == null || hasFailed(run.summary()))
+        && needsRestart(run, firstLostRun)
+        && ((ProtocolRecovery) client.recovery())
+            .exceedsRestartLimit(run.summary().workflowId(), true);
+  }
+
+  private static void restart(RaftoralClient client, RunSummary run) {
+    try {
+      client.forRun(run.run()).restart(run.workflowId(), lastPosition(client, run));
+    } catch (LimitExceededException _) {
+      // The node suggests an earlier position, which would repeat steps that were not lost.
+      throw new LimitExceededException("it " + TOO_LARGE);
+    }
   }
 
   /** Branches share one sequence of positions, except under the THREADS scheduler. */

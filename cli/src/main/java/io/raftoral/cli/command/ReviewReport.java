@@ -132,6 +132,11 @@ final class ReviewReport {
           .pendingMessages(id)
           .forEach(message -> lines.add("  pending  " + line(message, envelopes)));
     }
+    if (ResolveCommand.isTooLarge(client, run, firstLostRun)) {
+      lines.add("  This workflow " + ResolveCommand.TOO_LARGE + ":");
+      lines.add(command("--terminate", id));
+      return lines;
+    }
     if (run != null && ResolveCommand.hasFailed(run.summary())) {
       lines.add("  Before --redo, repeat the lost retry-step, restart or start.");
     }

@@ -55,6 +55,7 @@ final class DrillService {
       type(
           "account",
           (context, _) -> {
+            context.onSignal("note", String.class, _ -> {});
             while (true) {
               String message = context.receive("message", String.class);
               if (message.equals("close")) {

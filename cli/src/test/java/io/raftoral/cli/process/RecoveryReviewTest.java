@@ -74,7 +74,7 @@ class RecoveryReviewTest {
             "provider.csv: b,shop-",
             "pending  message(\"c\")",
             "--skip REQUEST-ID skip",
-            "--terminate -- 'it'\\''s done'")
+            "--terminate 'it'\\''s done'")
         .doesNotContain("untouched", "provider.csv: a,");
     assertThat(recovery("resolve", "--redo", "undo").err()).contains("all workflows are held");
     String except = "--except=" + directory.resolve("held.txt");
@@ -176,6 +176,42 @@ class RecoveryReviewTest {
       assertThat(recovery("resolve", "--redo", id).exitCode()).isZero();
       close(id);
       assertThat(service.ledger().get(id)).as(id).containsExactly("paid fee");
+    }
+  }
+
+  @Test
+  void aRunThatIsTooLargeToRestartIsReportedBeforeAnythingIsUndone() throws IOException {
+    String large = "x".repeat(800_000);
+    List<String> ids = List.of("journal", "inbox");
+    try (var _ = service.transactions.dispatch(client)) {
+      ids.forEach(id -> deposit(id, "a"));
+      IntStream.range(0, 4).forEach(_ -> client.handle("journal").signal("note", large));
+      ids.forEach(id -> deposit(id, "b"));
+      client.backup(directory.resolve("backup"), false);
+      ids.forEach(id -> deposit(id, "c"));
+    }
+    restore();
+
+    assertThat(reconcile())
+        .contains("Undo nothing", "--terminate journal", "--redo inbox")
+        .doesNotContain("--redo journal", "--skip REQUEST-ID journal");
+    IntStream.range(0, 4).forEach(_ -> client.handle("inbox").signal("note", large));
+    ids.forEach(id -> client.signal(id, "message", "late", "\"d\""));
+    assertThat(recovery("resume", "--except=" + directory.resolve("held.txt")).err())
+        .contains("\"journal\" is too large", "\"inbox\" is too large", "Undo nothing");
+    assertThat(recovery("resolve", "--skip=late", "journal").out())
+        .contains("still held")
+        .doesNotContain("discarded");
+    for (String id : ids) {
+      assertThat(recovery("resolve", "--redo", id).out())
+          .contains("still held", "--terminate")
+          .doesNotContain("earlier position");
+      assertThat(recovery("resolve", "--terminate", id).out()).contains("discarded message(\"d\")");
+      client.start(service.account, id + "-rest", "").signal("message", "d");
+      close(id + "-rest");
+      assertThat(service.ledger().get(id))
+          .containsExactly("a", "b", "c", "paid a", "paid b", "paid c");
+      assertThat(service.ledger().get(id + "-rest")).containsExactly("d", "paid d");
     }
   }
 

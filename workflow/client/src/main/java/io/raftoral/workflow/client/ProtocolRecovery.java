@@ -74,6 +74,14 @@ public record ProtocolRecovery(Function<Request, Answer> sender) implements Clus
                 InboxPage.Entry::getRequestId, InboxPage.Entry::getSequence, Math::min));
   }
 
+  /** Whether the newest run is known to be too large to restart at the end of its journal. */
+  public boolean exceedsRestartLimit(String workflowId, boolean withMessages) {
+    Answer answer = sender.apply(new Request.AskInbox(workflowId, Request.AskInbox.SIZES_ONLY));
+    InboxPage sizes = ProtocolClient.expected(Answer.Inbox.class, answer).page();
+    return sizes.getJournalBytes() + (withMessages ? sizes.getMessageBytes() : 0)
+        > Request.Restart.MAX_COPIED_BYTES;
+  }
+
   private List<InboxPage.Entry> inbox(String workflowId, long afterSequence) {
     Answer answer = sender.apply(new Request.AskInbox(workflowId, afterSequence));
     return ProtocolClient.expected(Answer.Inbox.class, answer).page().getEntriesList();

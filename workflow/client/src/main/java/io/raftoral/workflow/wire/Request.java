@@ -474,6 +474,9 @@ public sealed interface Request {
       String by,
       boolean dropsSignals)
       implements Command {
+    /** The maximum size of the copied entries and signals, which must fit in one log command. */
+    public static final int MAX_COPIED_BYTES = 3 << 20;
+
     /** Targets the workflow's current run. */
     public Restart(String workflowId, long position, int version, String requestId) {
       this(workflowId, position, version, requestId, ANY_RUN);
@@ -698,7 +701,10 @@ public sealed interface Request {
   }
 
   /** Reads a page of the messages that the newest run of a workflow has not received. */
-  record AskInbox(String workflowId, long afterSequence) implements Read {}
+  record AskInbox(String workflowId, long afterSequence) implements Read {
+    /** As {@code afterSequence}, asks how much a restart would copy. Older nodes report zero. */
+    public static final long SIZES_ONLY = Long.MAX_VALUE;
+  }
 
   /** An operator's change to a restored cluster. Every kind is idempotent. */
   record ChangeRecovery(ChangeRecovery.Kind kind, List<String> ids, String requestId)

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.read;
 
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.workflow.base.Texts;
 import io.raftoral.workflow.engine.state.model.RunInfo;
@@ -21,6 +22,9 @@ final class InboxPages {
     if (info == null) {
       return Answer.unknown(request.workflowId());
     }
+    if (request.afterSequence() == Request.AskInbox.SIZES_ONLY) {
+      return new Answer.Inbox(sizes(reader, info));
+    }
     InboxPage.Builder page = InboxPage.newBuilder();
     long last = reader.head(info).requests().signals();
     var _ =
@@ -37,5 +41,28 @@ final class InboxPages {
               return page.getEntriesCount() == MAX_ENTRIES;
             });
     return new Answer.Inbox(page.build());
+  }
+
+  private static InboxPage sizes(StateReader reader, RunInfo info) {
+    long bytes = 0;
+    byte[] cursor = {};
+    do {
+      StateReader.JournalPage page = reader.journalPage(info, cursor, MAX_ENTRIES);
+      for (StateReader.JournalPage.BranchEntry each : page.entries()) {
+        bytes += OutcomeCodec.encode(each.entry().outcome(), each.entry().tag()).length;
+      }
+      cursor = page.next();
+    } while (cursor.length > 0 && bytes <= Request.Restart.MAX_COPIED_BYTES);
+    InboxPage.Builder sizes = InboxPage.newBuilder().setJournalBytes(bytes);
+    var _ =
+        reader.findSignal(
+            info,
+            1,
+            reader.head(info).requests().signals(),
+            entry -> {
+              sizes.setMessageBytes(sizes.getMessageBytes() + entry.value().length);
+              return sizes.getMessageBytes() > Request.Restart.MAX_COPIED_BYTES;
+            });
+    return sizes.build();
   }
 }

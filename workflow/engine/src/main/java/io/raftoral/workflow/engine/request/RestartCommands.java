@@ -35,9 +35,7 @@ import java.util.function.BiFunction;
  * thread; reads the store.
  */
 final class RestartCommands {
-  /** The maximum size of the copied part of a journal, in bytes. It must fit in one command. */
-  static final int MAX_BYTES = 3 << 20;
-
+  private static final int MAX_BYTES = Request.Restart.MAX_COPIED_BYTES;
   private static final int PAGE_SIZE = 1_000;
 
   private final Commands commands;
@@ -149,7 +147,7 @@ final class RestartCommands {
                 + source.workflowId()
                 + "\" up to that position, plus the signals after it, exceeds the copy limit of "
                 + MAX_BYTES
-                + " bytes; restart from an earlier position");
+                + " bytes; restart from an earlier position only if all later steps may run again");
       }
     }
 
