@@ -267,7 +267,11 @@ public final class RecoveryCommands extends ClientCommands.Group {
       held.stream()
           .sorted()
           .filter(id -> ResolveCommand.isTooLarge(client, findRun(client, id), firstLostRun))
-          .forEach(id -> screen.err().println("Workflow \"" + id + "\" " + ResolveCommand.TOO_LARGE + "."));
+          .forEach(
+              id ->
+                  screen
+                      .err()
+                      .println("Workflow \"" + id + "\" " + ResolveCommand.TOO_LARGE + "."));
     }
 
     private void preview(RaftoralClient client, Set<String> held, Predicate<String> selected) {

@@ -207,7 +207,8 @@ final class ResolveCommand implements Callable<Integer> {
   }
 
   /** Whether {@code --redo} would be refused because of the run's size. */
-  static boolean isTooLarge(RaftoralClient client, @Nullable RunDescription run, long firstLostRun) {
+  static boolean isTooLarge(
+      RaftoralClient client, @Nullable RunDescription run, long firstLostRun) {
     return run != null
         && (run.summary().endedAt() == null || hasFailed(run.summary()))
         && needsRestart(run, firstLostRun)

@@ -5,7 +5,6 @@ import io.raftoral.transactions.jdbc.ConnectionSource;
 import io.raftoral.workflow.ClientProvider;
 import io.raftoral.workflow.ClusterRecovery;
 import io.raftoral.workflow.ClusterStatus;
-import io.raftoral.workflow.HistoryEntry;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -30,7 +29,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,10 +42,6 @@ import org.jspecify.annotations.Nullable;
  */
 @SuppressWarnings("InvalidBlockTag") // @hidden is a standard tag
 public final class RestoreReconciler {
-  /** The start of a JSON or encrypted value. A history shows a failure as its stack trace. */
-  private static final Pattern SUCCESS =
-      Pattern.compile("[-{\\[\"\\d]|encrypted \\(|(null|true|false)?$");
-
   private static final int MAX_RESULT_CHARS = 2_000;
 
   /**
@@ -320,16 +314,17 @@ public final class RestoreReconciler {
   private Set<String> succeededKeys(String workflowId, long run) {
     Set<String> succeeded = new HashSet<>();
     Map<String, List<String>> attemptsByEffect = new HashMap<>();
-    for (var journal = client.history(workflowId, run).iterator(); journal.hasNext(); ) {
-      HistoryEntry entry = journal.next();
-      if (!entry.key().isEmpty()) {
-        String effect = entry.branch() + "/" + entry.name();
-        add(attemptsByEffect, effect, StepKey.of(entry.key()));
-        if (SUCCESS.matcher(entry.value()).lookingAt()) {
-          succeeded.addAll(attemptsByEffect.remove(effect));
-        }
-      }
-    }
+    RecordedAttempts.forEach(
+        client,
+        workflowId,
+        run,
+        (entry, isSuccess) -> {
+          String effect = entry.branch() + "/" + entry.name();
+          add(attemptsByEffect, effect, StepKey.of(entry.key()));
+          if (isSuccess) {
+            succeeded.addAll(attemptsByEffect.remove(effect));
+          }
+        });
     return succeeded;
   }
 

@@ -180,11 +180,15 @@ final class StepPurge {
       boolean retryable = failed && (next == null || next.startedAt().toEpochMilli() >= cutoffMs);
       if (run.run() == source.number()) {
         if (retryable) {
-          client
-              .history(id, run.run())
-              .filter(
-                  entry -> entry.kind().equals("effect") && !HistoryFacts.isSuccess(entry.value()))
-              .forEach(entry -> keys.add(StepKey.of(entry.key())));
+          RecordedAttempts.forEach(
+              client,
+              id,
+              run.run(),
+              (entry, succeeded) -> {
+                if (!succeeded) {
+                  keys.add(StepKey.of(entry.key()));
+                }
+              });
         }
       } else if ((retryable || endedAt == null || endedAt.toEpochMilli() >= cutoffMs)
           && client.historyDetails(id, run.run() + ".", 1) instanceof HistoryFacts facts) {

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * the main branch: that of the entry itself, or of the fork or message that led to it.
  */
 final class RestartJournal {
+  private static final Set<String> EXCEPTIONAL_ENDS = Set.of("failed", "cancelled", "timed-out");
   private static final Set<String> WAIT_KINDS =
       Set.of("timer-set", "signal", "update", "child-end", "cancel");
   private static final Set<String> BETWEEN_ATTEMPT_KINDS =
@@ -163,10 +164,22 @@ final class RestartJournal {
     return journal.finish();
   }
 
+  /** Returns an empty journal if the run was deleted. */
+  static RestartJournal readIfRetained(RaftoralClient client, String id, long run) {
+    try {
+      return read(client, id, run);
+    } catch (RefusedException refused) {
+      if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
+        throw refused;
+      }
+      return new RestartJournal();
+    }
+  }
+
   void add(HistoryEntry entry, Map<String, RestartFacts> pageFacts) {
     String branch = entry.branch();
     String location = branch + entry.position();
-    RestartFacts facts = pageFacts.getOrDefault(location, RestartFacts.getDefaultInstance());
+    RestartFacts facts = HistoryFacts.of(location, entry.value(), pageFacts);
     // A branch with its own journal counts from 1 again, and is kept or dropped with its fork.
     long position = entry.position() == ++count ? count : path(location)[0];
     switch (entry.kind()) {
@@ -196,13 +209,13 @@ final class RestartJournal {
       case "child-end" -> {
         childEnds.put(entry.name(), position);
         Step child = children.get(entry.name());
-        if (child != null && !HistoryFacts.isSuccess(entry.value())) {
+        if (child != null && !HistoryFacts.isSuccess(facts)) {
           child.childFailedAt = position;
         }
       }
       case "branch-end", "answer" -> {
         if (!branch.isEmpty()) {
-          branchFailed.put(branch, !HistoryFacts.isSuccess(entry.value()));
+          branchFailed.put(branch, !HistoryFacts.isSuccess(facts));
         }
       }
       case "timer-fired" -> {
@@ -238,13 +251,15 @@ final class RestartJournal {
   private void addStep(Step step, String value) {
     if (step.kind.equals("child-start")) {
       children.put(step.name, step);
-    } else if (step.kind.equals("effect") && !HistoryFacts.isSuccess(value)) {
+    } else if (step.kind.equals("effect") && !HistoryFacts.isSuccess(step.facts)) {
       step.state = State.FAILED;
       step.unsettled = !step.facts.getRejected();
-      step.mayHaveSucceeded = value.equals("unknown") || value.contains("TimeoutException");
+      boolean unknown = step.facts.getResult() == RestartFacts.Result.RESULT_UNKNOWN;
+      // A wrapper may name the timeout only in its message, which a node may be unable to decrypt.
+      step.mayHaveSucceeded = unknown || value.contains("TimeoutException");
       // Without the key, only the stack frames of a failure are legible.
       step.failure =
-          value.equals("unknown")
+          unknown
               ? List.of(OutcomeUnknownException.class.getName())
               : value
                   .lines()
@@ -327,6 +342,24 @@ final class RestartJournal {
     return endedDuringEffect
         || interrupted.stream().anyMatch(effect -> effect.mayHaveSucceeded)
         || steps.stream().anyMatch(step -> step.state == State.DONE || step.mayHaveSucceeded);
+  }
+
+  boolean endsWithException() {
+    return EXCEPTIONAL_ENDS.contains(end);
+  }
+
+  /** Whether a step compensates for what happened at a position, or for the whole run. */
+  boolean compensatesAfter(Step step, long position) {
+    return step.facts.hasCompensation() && (step.position >= position || endsWithException());
+  }
+
+  boolean compensatesWithChild(String id) {
+    Step start = children.get(id);
+    return start != null && start.facts.hasCompensation();
+  }
+
+  boolean mentionsChild(String id) {
+    return startsChild(id) || childEnds.containsKey(id);
   }
 
   boolean startsChild(String id) {

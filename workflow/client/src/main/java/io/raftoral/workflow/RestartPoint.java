@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
  * the result.
  */
 final class RestartPoint {
-  private static final Set<String> EXCEPTIONAL_ENDS = Set.of("failed", "cancelled", "timed-out");
   private static final int MAX_LOGGED_STEPS = 10;
 
   private final RestartJournal journal;
@@ -98,7 +97,7 @@ final class RestartPoint {
 
   static String keyWarning(RaftoralClient client, String id, long run) {
     RunDescription description = run == 0 ? client.describe(id) : client.describe(id, run);
-    return suggest(client, id, run, description).newKeyWarning(client, description.summary());
+    return suggest(client, id, run, description).warning(client, description);
   }
 
   static RestartPlan plan(RaftoralClient client, String id, long run) {
@@ -106,7 +105,7 @@ final class RestartPoint {
     RestartPoint point = suggest(client, id, run, description);
     point.logAssumptions(id);
     // Not part of the plan: released programs restart only if its warning is empty.
-    String newKey = point.newKeyWarning(client, description.summary());
+    String newKey = point.warning(client, description);
     if (!newKey.isEmpty()) {
       QueuedLog.of(RestartPoint.class).warn("the suggested {}", newKey);
     }
@@ -114,10 +113,20 @@ final class RestartPoint {
 
     return new RestartPlan(
         point.position,
-        point.doubt.isEmpty() ? "" : warning + point.doubt,
+        point.doubt.isEmpty() ? "" : warning + point.doubt + point.childAdvice(client),
         point.positionRequired
             || (!point.doubt.isEmpty() && client.edition(id, description.summary().run()) >= 2),
         point.steps.stream().map(Step::preview).toList());
+  }
+
+  /** Returns the risk that does not refuse the restart; empty if there is none. */
+  private String warning(RaftoralClient client, RunDescription run) {
+    String conflict = RestartAncestors.findConflict(client, run);
+    String newKey = newKeyWarning(client, run.summary());
+    return conflict.isEmpty()
+        ? newKey
+        : RestartWarnings.ancestorContinued(run.summary().workflowId(), conflict)
+            + (newKey.isEmpty() ? "" : ". Also, the " + newKey);
   }
 
   /** Names a repeated step that may take effect twice; empty if there is none. */
@@ -217,7 +226,7 @@ final class RestartPoint {
     RestartPoint point =
         new RestartPoint(RestartJournal.read(client, id, run.summary().run()), false);
     if (point.cause == null) {
-      point.doubt(true, "no failed step has ended it");
+      point.doubt(true, "no failed step has ended it" + point.childAdvice(client));
     } else {
       point.moveBeforeAttempts(point.cause);
       point.checkRetriedSteps(point.cause, name);
@@ -227,12 +236,60 @@ final class RestartPoint {
       }
       point.checkChildren(client);
       point.checkParent(client, run);
+      String conflict = RestartAncestors.findConflict(client, run);
+      // A failed refund is still owed, whatever the ancestors have done since.
+      if (!conflict.isEmpty() && !point.cause.facts.hasCompensation()) {
+        point.doubt(true, conflict + ", so recover that workflow instead");
+      }
     }
     if (!point.doubt.isEmpty()) {
       throw new RefusedException(
           RefusedException.Code.BAD_REQUEST, RestartWarnings.notRetried(id, point.doubt));
     }
     return point.position;
+  }
+
+  /**
+   * Explains how to finish a run that failed with its child; empty if that would repeat a step. The
+   * position keeps the child's start, because starting it again would give its steps new keys.
+   */
+  private String childAdvice(RaftoralClient client) {
+    long before =
+        steps.stream()
+            .filter(this::hasFailedRun)
+            .mapToLong(step -> step.childFailedAt - 1)
+            .min()
+            .orElse(0);
+    if (before == 0
+        || journal.endedDuringEffect
+        || journal.lastDoubtfulCancel > before
+        || Stream.concat(steps.stream(), journal.interrupted.stream())
+            .anyMatch(step -> step.position > before || (step.retrying && step.next == null))) {
+      return "";
+    }
+    List<String> repairs =
+        steps.stream()
+            .filter(step -> step.kind.equals("child-start"))
+            .filter(step -> journal.childEnds.getOrDefault(step.name, Long.MAX_VALUE) > before)
+            .map(step -> repairOf(client, step.name))
+            .filter(repair -> !repair.isEmpty())
+            .limit(MAX_LOGGED_STEPS)
+            .toList();
+    return ". To finish this workflow, "
+        + String.join("", repairs)
+        + (repairs.size() == MAX_LOGGED_STEPS ? "do the same for its other children, then " : "")
+        + "restart it from position "
+        + before
+        + ", which repeats no step and awaits its children again";
+  }
+
+  private static String repairOf(RaftoralClient client, String id) {
+    RunDescription child = RestartAncestors.describeIfRetained(client, id, 0);
+    return switch (child == null ? RunStatus.COMPLETED : child.summary().status()) {
+      case FAILED, TIMED_OUT -> "use retryStep on child \"" + id + "\", then ";
+      case CANCELLED, TERMINATED -> "restart child \"" + id + "\", then ";
+      default -> "";
+    };
   }
 
   /** Drops as many attempts as possible, while keeping what other branches did between them. */
@@ -280,7 +337,7 @@ final class RestartPoint {
     if (journal.isInAnsweredUpdate(step)) {
       return false;
     }
-    boolean endsWithException = EXCEPTIONAL_ENDS.contains(journal.end);
+    boolean endsWithException = journal.endsWithException();
     if (step.retrying && !failed && !journal.end.equals("completed")) {
       // A branch that has ended in an open run has lost a race.
       return (endsWithException
@@ -297,7 +354,7 @@ final class RestartPoint {
   }
 
   private boolean hasEndedRun(Step step) {
-    return EXCEPTIONAL_ENDS.contains(journal.end)
+    return journal.endsWithException()
         && !step.failure.isEmpty()
         && step.failure.stream().allMatch(journal.endValue::contains);
   }
@@ -305,7 +362,7 @@ final class RestartPoint {
   private void moveBeforeSagas() {
     // A saga also fails through a cancellation, a child or an exception of its own code.
     long endingFrom =
-        cause == null && EXCEPTIONAL_ENDS.contains(journal.end)
+        cause == null && journal.endsWithException()
             ? Math.max(lastProgress, journal.lastWait)
             : Long.MAX_VALUE;
     for (Step step : steps.reversed()) {
@@ -377,15 +434,18 @@ final class RestartPoint {
   }
 
   private void checkKeptChildFailure(Step step) {
-    // The code may have replaced the exception, but has not continued.
-    boolean isLast =
-        cause == null && Math.max(lastProgress, journal.lastWait) <= step.childFailedAt;
-    if (journal.end.equals("failed")
-        && step.childFailedAt > 0
-        && step.childFailedAt <= position
-        && (isLast || journal.endValue.contains("child workflow \"" + step.name + "\""))) {
+    if (hasFailedRun(step) && step.childFailedAt <= position) {
       doubt(false, "the failure of " + step + " would end it again");
     }
+  }
+
+  private boolean hasFailedRun(Step child) {
+    // The code may have replaced the exception, but has not continued.
+    boolean isLast =
+        cause == null && Math.max(lastProgress, journal.lastWait) <= child.childFailedAt;
+    return journal.end.equals("failed")
+        && child.childFailedAt > 0
+        && (isLast || journal.endValue.contains("child workflow \"" + child.name + "\""));
   }
 
   /** A compensation without a successful step of its own may be meant for the preceding one. */
@@ -441,7 +501,7 @@ final class RestartPoint {
   /** Reads the children that a saga would start again, or that the run's end may have cancelled. */
   private void checkChildren(RaftoralClient client) {
     boolean cancelsChildren =
-        EXCEPTIONAL_ENDS.contains(journal.end)
+        journal.endsWithException()
             && (!journal.end.equals("cancelled") || position < journal.lastPosition);
     boolean terminated = journal.end.equals("terminated");
     for (Step step : steps) {
@@ -462,7 +522,7 @@ final class RestartPoint {
               || (child.end.isEmpty() && step.facts.getCancelledWithParent()))) {
         doubt(compensated, step + " would be kept, although that child was cancelled");
       } else if (!kept
-          && EXCEPTIONAL_ENDS.contains(child.end)
+          && child.endsWithException()
           && !child.mayHaveLeftEffects()
           && client.describe(step.name).previous() == 0) {
         step.unsettled =
@@ -482,14 +542,12 @@ final class RestartPoint {
     String id = run.summary().workflowId();
     long end = parent.childEnds.getOrDefault(id, Long.MAX_VALUE);
     for (Step step : parent.steps) {
-      boolean compensates =
-          step.facts.hasCompensation()
-              && (step.position >= end || EXCEPTIONAL_ENDS.contains(parent.end));
+      boolean compensates = parent.compensatesAfter(step, end);
       if (compensates || step.position > end) {
         doubt(compensates, "its parent \"" + run.parent() + "\" has continued with " + step);
       }
     }
-    if (!parent.childEnds.containsKey(id) && !parent.startsChild(id)) {
+    if (!parent.mentionsChild(id)) {
       checkRestartedParent(client, run);
     }
   }
@@ -502,7 +560,7 @@ final class RestartPoint {
             .reduce((earlier, later) -> later)
             .orElse(null);
     if (starter != null && starter.successor() != 0) {
-      RestartJournal parent = readIfRetained(client, run.parent(), starter.run());
+      RestartJournal parent = RestartJournal.readIfRetained(client, run.parent(), starter.run());
       if (parent.startsChild(run.summary().workflowId())
           && !Set.of("completed", "continued-as-new").contains(parent.end)) {
         doubt(
@@ -513,18 +571,7 @@ final class RestartPoint {
   }
 
   private static RestartJournal readIfRetained(RaftoralClient client, String id) {
-    return readIfRetained(client, id, 0);
-  }
-
-  private static RestartJournal readIfRetained(RaftoralClient client, String id, long run) {
-    try {
-      return RestartJournal.read(client, id, run);
-    } catch (RefusedException refused) {
-      if (refused.code() != RefusedException.Code.UNKNOWN_WORKFLOW) {
-        throw refused;
-      }
-      return new RestartJournal();
-    }
+    return RestartJournal.readIfRetained(client, id, 0);
   }
 
   /** Without {@code evidence} of a wrong result, an edition 1 run keeps its released position. */

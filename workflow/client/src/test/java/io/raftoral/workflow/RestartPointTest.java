@@ -2,8 +2,11 @@ package io.raftoral.workflow;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.proto.v1.ClientProto.RestartFacts;
+import io.raftoral.workflow.base.HistoryFacts;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests the choice of the journal position from which a run is restarted. */
@@ -71,6 +74,16 @@ class RestartPointTest {
                 entry("2.0.", 1, "effect", "hotel", "1"),
                 entry("2.1.", 1, "effect", "flight", DECLINED)))
         .isEqualTo(1);
+  }
+
+  @Test
+  void aRecordedResultOverridesTheDisplayText() {
+    RestartFacts value =
+        RestartFacts.newBuilder().setResult(RestartFacts.Result.RESULT_VALUE).build();
+
+    assertThat(HistoryFacts.isSuccess(HistoryFacts.of("1", "(hidden)", Map.of("1", value))))
+        .isTrue();
+    assertThat(HistoryFacts.isSuccess(HistoryFacts.of("1", "(hidden)", Map.of()))).isFalse();
   }
 
   @Test

@@ -222,10 +222,11 @@ class RetryElsewhereTest {
     start(seed).place(1);
     cluster.run(6_000);
     String id = ids.getFirst();
-    sick = (int) cluster.control.ownerOf(id);
+    sick = cluster.control.ownerOf(id);
     fails = this::isOnSickNode;
     for (int peer : List.of(1 + sick % 3, 1 + (sick + 1) % 3)) {
-      cluster.client.start(order, firstId("new-", each -> cluster.control.ownerOf(each) == peer), "");
+      cluster.client.start(
+          order, firstId("new-", each -> cluster.control.ownerOf(each) == peer), "");
     }
     cluster.run(1_000);
     cluster.client.retryStep(id, "");

@@ -20,10 +20,29 @@ public interface HistoryFacts {
         .getInheritedKeysList();
   }
 
-  /** Whether an outcome is a JSON result. A failure begins with an exception's class name. */
-  static boolean isSuccess(String value) {
-    return value.isEmpty()
-        || "{[\"-0123456789".indexOf(value.charAt(0)) >= 0
-        || Set.of("null", "true", "false").contains(value);
+  /** Returns an entry's facts. Nodes older than 0.8.0 send its result only as display text. */
+  static RestartFacts of(String location, String text, Map<String, RestartFacts> pageFacts) {
+    RestartFacts facts = pageFacts.getOrDefault(location, RestartFacts.getDefaultInstance());
+    return facts.getResult() == RestartFacts.Result.RESULT_UNSPECIFIED
+        ? facts.toBuilder().setResult(parseResult(text)).build()
+        : facts;
+  }
+
+  /** Whether an attempt, child, branch or update has returned a value. */
+  static boolean isSuccess(RestartFacts facts) {
+    return facts.getResult() == RestartFacts.Result.RESULT_VALUE;
+  }
+
+  /** A value is JSON or encrypted. A failure begins with an exception's class name. */
+  private static RestartFacts.Result parseResult(String text) {
+    if (text.isEmpty()
+        || "{[\"-0123456789".indexOf(text.charAt(0)) >= 0
+        || text.startsWith("encrypted (")
+        || Set.of("null", "true", "false").contains(text)) {
+      return RestartFacts.Result.RESULT_VALUE;
+    }
+    return text.equals("unknown")
+        ? RestartFacts.Result.RESULT_UNKNOWN
+        : RestartFacts.Result.RESULT_FAILURE;
   }
 }

@@ -29,6 +29,15 @@ public final class RestartWarnings {
         + "\" repeats a saga with new operation keys, although a compensation did not finish; check the run's compensation-incomplete warning, and undo the step by hand first";
   }
 
+  /** Returns the warning that an ancestor has acted on the failure of a restarted run. */
+  public static String ancestorContinued(String workflowId, String conflict) {
+    return NEW_KEY
+        + workflowId
+        + "\" may do work that was repeated or compensated elsewhere: "
+        + conflict
+        + "; check that workflow's history";
+  }
+
   /** Returns the message that refuses to retry a step of a finished run. */
   public static String notRetried(String workflowId, String reason) {
     return "workflow \""

@@ -73,7 +73,8 @@ final class RetryMoves {
           && ownership.isShared()
           && (done.attempt() <= HandoffBarrier.MOVED_RETRIES
               || takeRenewedMove(advanced.info().ownerSlot()))) {
-        long backoffMs = done.handling().allowsRetry() ? done.handling().backoffMs() : MAX_BACKOFF_MS;
+        long backoffMs =
+            done.handling().allowsRetry() ? done.handling().backoffMs() : MAX_BACKOFF_MS;
         long validMs = Math.min(backoffMs, MAX_BACKOFF_MS) + HandoffBarrier.MAX_RETRY_DELAY_MS;
         requested |=
             add(

@@ -401,6 +401,7 @@ public final class EngineViews {
   private @Nullable RestartFacts restartFacts(RunInfo info, Outcome.JournalEntry entry) {
     RestartFacts.Builder facts =
         RestartFacts.newBuilder()
+            .setResult(resultOf(entry.outcome()))
             .setEffectInFlight(entry.tag().notes().getEffectInFlight())
             .setEffectMayHaveBegun(entry.tag().notes().getEffectMayHaveBegun());
     if (entry.tag().notes().hasCompensation()) {
@@ -427,6 +428,24 @@ public final class EngineViews {
     }
     RestartFacts built = facts.build();
     return built.getSerializedSize() == 0 ? null : built;
+  }
+
+  private static RestartFacts.Result resultOf(Outcome outcome) {
+    return switch (outcome) {
+      case Outcome.EffectDone effect -> resultOf(effect.result());
+      case Outcome.ChildEnded child -> resultOf(child.result());
+      case Outcome.BranchEnded branch -> resultOf(branch.result());
+      case Outcome.Answered update -> resultOf(update.result());
+      default -> RestartFacts.Result.RESULT_UNSPECIFIED;
+    };
+  }
+
+  private static RestartFacts.Result resultOf(Result result) {
+    return switch (result) {
+      case Result.Value _ -> RestartFacts.Result.RESULT_VALUE;
+      case Result.Failure _ -> RestartFacts.Result.RESULT_FAILURE;
+      case Result.Unknown _ -> RestartFacts.Result.RESULT_UNKNOWN;
+    };
   }
 
   private static BranchPath branchOf(
@@ -502,8 +521,8 @@ public final class EngineViews {
 
   private static String displayValue(Result result) {
     return switch (result) {
-      // Quote the reference: clients treat an outcome that is not JSON as a failure, and would
-      // restart a run there.
+      // Quote the reference: older clients treat an outcome that is not JSON as a failure, and
+      // would restart a run there.
       case Result.Value v when ValueReference.is(v.json()) -> "\"" + Payloads.text(v.json()) + "\"";
       case Result.Value v -> Payloads.text(v.json());
       case Result.Failure f -> f.trace();

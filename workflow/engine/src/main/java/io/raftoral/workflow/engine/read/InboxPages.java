@@ -1,8 +1,8 @@
 package io.raftoral.workflow.engine.read;
 
-import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.proto.v1.ClientProto.InboxPage;
 import io.raftoral.workflow.base.Texts;
+import io.raftoral.workflow.engine.state.codec.OutcomeCodec;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.store.StateReader;
 import io.raftoral.workflow.payload.Payloads;

@@ -1,0 +1,224 @@
+package io.raftoral.workflow.engine;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.raftoral.workflow.ClientProvider;
+import io.raftoral.workflow.ParentClosePolicy;
+import io.raftoral.workflow.RefusedException;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.WorkflowContext;
+import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.engine.RacingCluster.Rules;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A child's step is retried only while no ancestor has acted on its failure. */
+class ChildStepRetryTest {
+  private static final Pattern CHILD = Pattern.compile("retryStep on child \"(.*?)\"");
+  private static final Pattern POSITION = Pattern.compile("restart it from position (\\d+)");
+
+  private final OutageCluster cluster = new OutageCluster();
+
+  /** The input is the number of generations down to "c0", which charges. */
+  private final WorkflowType<String, String> child =
+      Rules.EDITION_2.type(
+          "child",
+          (context, depth) ->
+              depth.equals("0")
+                  ? call(context, "charge")
+                  : pay(context, Integer.parseInt(depth) - 1));
+
+  enum Reaction {
+    SLEEPS,
+    AWAITS_SIGNAL,
+    RETURNS,
+    CONTINUES_AS_NEW,
+    REFUNDS
+  }
+
+  static Stream<Arguments> reactions() {
+    return Stream.of(Reaction.values())
+        .flatMap(reaction -> Stream.of(0, 1, 2).map(depth -> Arguments.of(reaction, depth)));
+  }
+
+  @ParameterizedTest
+  @MethodSource("reactions")
+  void aRetryIsRefusedOnceAnAncestorHasContinued(Reaction reaction, int depth) {
+    run(
+        context -> {
+          try {
+            return pay(context, depth);
+          } catch (RuntimeException failure) {
+            switch (reaction) {
+              case SLEEPS -> context.sleep(Duration.ofDays(1));
+              case AWAITS_SIGNAL -> context.receive("card", String.class);
+              case RETURNS -> {}
+              case CONTINUES_AS_NEW -> context.continueAsNew("next");
+              case REFUNDS -> {
+                call(context, "refund");
+                throw failure;
+              }
+            }
+            return "unpaid";
+          }
+        });
+
+    assertThatThrownBy(() -> cluster.client.retryStep("c0", ""))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining("\"w\" has continued");
+    if (reaction != Reaction.REFUNDS || depth > 0) {
+      // Earlier releases allowed this restart, so it only gets a warning.
+      assertThat(cluster.client.restartPlan("c0", 0).warning()).isEmpty();
+      assertThat(ClientProvider.restartKeyWarning(cluster.client, "c0", 0))
+          .contains("\"w\" has continued");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void theAdviceFinishesAnOrderThatFailedWithItsChild(int depth) {
+    run(context -> call(context, "reserve") + pay(context, depth) + call(context, "ship"));
+    assertThat(cluster.client.restartPlan("w", 0).warning()).containsPattern(POSITION);
+
+    followAdvice("w");
+    cluster.assertBooked("reserve", "charge", "ship");
+  }
+
+  @Test
+  void theAdviceCoversAChildInABranchAndAReplacedException() {
+    run(
+        context -> {
+          try {
+            context.all(List.of(0, 1), i -> i == 0 ? pay(context, 0) : call(context, "reserve"));
+          } catch (RuntimeException _) {
+            throw new IllegalStateException("unpaid");
+          }
+          return call(context, "ship");
+        });
+
+    followAdvice("w");
+    cluster.assertBooked("reserve", "charge", "ship");
+  }
+
+  @Test
+  void theAdviceCoversEveryFailedChild() {
+    run(
+        context -> {
+          var second = context.startChild(child, "second", "0");
+          context.sleep(Duration.ofSeconds(3));
+          return pay(context, 0) + second.result() + call(context, "ship");
+        });
+
+    followAdvice("w");
+    cluster.assertBooked("charge", "charge", "ship");
+  }
+
+  @Test
+  void aChildOfAFailedParentCanBeRetriedFirst() {
+    run(context -> pay(context, 1) + call(context, "ship"));
+
+    followAdvice("c0");
+    cluster.assertBooked("charge");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aFailureThatTheParentHasNotReceivedIsRetried(boolean awaitsLater) {
+    run(
+        context -> {
+          var payment = context.startChild(child, "c0", "0", ParentClosePolicy.ABANDON);
+          if (awaitsLater) {
+            context.sleep(Duration.ofSeconds(15));
+            payment.result();
+          }
+          return call(context, "ship");
+        });
+
+    followAdvice("c0");
+    cluster.assertBooked("charge", "ship");
+  }
+
+  @Test
+  void aDescendantOfACompensationIsRetried() {
+    run(
+        context ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(() -> pay(context, 1));
+                  call(context, "reserve");
+                  throw new IllegalStateException("sold out");
+                }));
+
+    followAdvice("c0");
+    cluster.assertBooked("reserve", "charge");
+  }
+
+  @Test
+  void aChildsFailedRefundIsRetriedAfterItsParentHasReturned() {
+    var payment =
+        Rules.EDITION_2.type(
+            "payment",
+            (context, _) ->
+                context.saga(
+                    saga -> {
+                      saga.compensateWith(() -> call(context, "refund"));
+                      return call(context, "charge");
+                    }));
+    cluster.down.add("refund");
+    cluster.run(
+        payment,
+        Rules.EDITION_2.type(
+            (context, _) -> {
+              try {
+                return context.startChild(payment, "c0", "").result();
+              } catch (RuntimeException _) {
+                return "unpaid";
+              }
+            }));
+    cluster.down.clear();
+    cluster.client.retryStep("c0", "refund");
+
+    cluster.assertBooked("charge", "refund");
+    assertThat(cluster.calls).hasSize(5);
+  }
+
+  private void followAdvice(String id) {
+    try {
+      cluster.client.retryStep(id, "");
+    } catch (RefusedException refused) {
+      String advice = String.valueOf(refused.getMessage());
+      Matcher position = POSITION.matcher(advice);
+      assertThat(position.find()).as(advice).isTrue();
+      CHILD.matcher(advice).results().forEach(each -> followAdvice(each.group(1)));
+      cluster.client.restart(id, Long.parseLong(position.group(1)));
+    }
+    cluster.racing.finish();
+    assertThat(cluster.client.describe(id).summary().status()).isEqualTo(RunStatus.COMPLETED);
+  }
+
+  /** Runs an order during an outage, which then ends. */
+  private void run(Function<WorkflowContext, String> order) {
+    cluster.run(
+        child,
+        Rules.EDITION_2.type((context, input) -> input.isEmpty() ? order.apply(context) : input));
+    cluster.down.clear();
+  }
+
+  private String pay(WorkflowContext context, int depth) {
+    return context.startChild(child, "c" + depth, String.valueOf(depth)).result();
+  }
+
+  private String call(WorkflowContext context, String name) {
+    return cluster.step(context, name).call();
+  }
+}
