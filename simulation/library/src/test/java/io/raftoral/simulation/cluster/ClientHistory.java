@@ -219,7 +219,14 @@ final class ClientHistory {
       String response = perform(client, call, Duration.ofMinutes(1));
       onResponse.accept(Objects.requireNonNullElse(response, "no response"));
     }
-    CheckResult result = new LinearizabilityChecker().check(new ClientModel(), operations);
+    LinearizabilityChecker checker = new LinearizabilityChecker(100_000);
+    List<String> responses =
+        operations.stream().map(each -> String.valueOf(each.output())).toList();
+    CheckResult result = checker.check(new ClientModel(responses), operations);
+    if (result.verdict() != CheckResult.Verdict.LINEARIZABLE) {
+      // Forgotten requests may be redelivered in another order, so only a full search can refute.
+      result = checker.check(new ClientModel(List.of()), operations);
+    }
     assertThat(result.verdict())
         .as("%s", result.explained())
         .isEqualTo(CheckResult.Verdict.LINEARIZABLE);

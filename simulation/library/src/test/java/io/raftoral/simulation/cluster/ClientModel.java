@@ -193,6 +193,30 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     }
   }
 
+  private final List<String> ledgers;
+
+  /**
+   * A wrong order of concurrent signals shows only in a much later result, which makes the search
+   * exponential. Orders that contradict one of these responses are therefore not tried.
+   */
+  ClientModel(List<String> responses) {
+    ledgers =
+        responses.stream().filter(each -> each.contains("+")).map(each -> each + "+").toList();
+  }
+
+  private boolean contradictsALedger(State state) {
+    List<String> messages = state.isFree() ? List.of() : state.runs.getLast().messages;
+    for (int i = 1; i < messages.size(); i++) {
+      for (String ledger : ledgers) {
+        int later = ledger.lastIndexOf(messages.get(i) + "+");
+        if (later >= 0 && later < ledger.indexOf(messages.get(i - 1) + "+")) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
   @Override
   public Set<State> initial() {
     return Set.of(new State());
@@ -200,7 +224,9 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
 
   @Override
   public Optional<Set<State>> step(Set<State> states, Call call, String response) {
-    return Optional.of(successors(states, call, response)).filter(next -> !next.isEmpty());
+    Set<State> next = successors(states, call, response);
+    next.removeIf(this::contradictsALedger);
+    return next.isEmpty() ? Optional.empty() : Optional.of(next);
   }
 
   @Override

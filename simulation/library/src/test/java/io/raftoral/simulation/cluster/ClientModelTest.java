@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ClientModelTest {
   private static final long FIRST_SEED = Long.getLong("histories.seed", 1);
-  private static final int HISTORIES = Integer.getInteger("histories", 16);
+  private static final int HISTORIES = Integer.getInteger("histories", 24);
   private static final Duration RETENTION = Duration.ofDays(1);
 
   /** What the simulator does before a round or, for a crash, during it. */
@@ -74,7 +74,7 @@ class ClientModelTest {
     return Combinators.combine(events, actions.list().ofMinSize(1).ofMaxSize(4))
         .as(Round::new)
         .list()
-        .ofSize(16);
+        .ofSize(10);
   }
 
   private interface Driver {
