@@ -272,6 +272,17 @@ class LineageTest {
   }
 
   @Test
+  void aWaitForADeletedRunDoesNotGetTheResultOfALaterStart() {
+    long first = send(start("", "a"));
+    signals("end");
+    send(new Request.Delete("w", first, "delete"));
+    var wait = cluster.engine(1).waits().awaitEnd("w", first);
+    send(start("", "b"));
+    assertThat(finish()).isEqualTo("b");
+    assertRefused(wait, RefusedException.Code.UNKNOWN_WORKFLOW);
+  }
+
+  @Test
   void anUnansweredUpdateDoesNotWaitForARunThatReusesTheId() {
     send(start("", "a"));
     send(new Request.Signal("w", "update", "unhandled", json("1"), true));

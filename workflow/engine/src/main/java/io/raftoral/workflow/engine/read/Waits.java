@@ -204,11 +204,13 @@ public final class Waits {
     if (newest.equals(last)) {
       return null;
     }
-    throw new RefusedException(
+    throw resultDeleted(id);
+  }
+
+  private static RefusedException resultDeleted(String id) {
+    return new RefusedException(
         RefusedException.Code.UNKNOWN_WORKFLOW,
-        "the result of run "
-            + key.run
-            + " of workflow \""
+        "the awaited run of workflow \""
             + id
             + "\" has been deleted, and its ID has been reused; handle(id) addresses the latest run");
   }
@@ -270,6 +272,7 @@ public final class Waits {
     }
     if (ended.status() != RunStatus.CONTINUED_AS_NEW) {
       failPendingUpdates(ended.info().workflowId());
+      failEarlierLineages(ended.info());
       onRunEnded(
           new RunEnd(
               ended.info().workflowId(),
@@ -285,6 +288,15 @@ public final class Waits {
   void onRunEnded(RunEnd end) {
     ends.complete(
         new EndKey(end.workflowId(), 0), new EndKey(end.workflowId(), end.run() + 1), end);
+  }
+
+  /** Fails the waits for deleted runs that began while the workflow ID was free. */
+  private void failEarlierLineages(RunInfo run) {
+    String id = run.workflowId();
+    long first = run.lineage().isStart() ? run.run() : run.lineage().first();
+    if (first > 1) {
+      ends.fail(new EndKey(id, 1), new EndKey(id, first), () -> resultDeleted(id));
+    }
   }
 
   /** Fails the pending updates of a run that ended without continuing as new. */
