@@ -9,8 +9,10 @@ import io.raftoral.workflow.QueueDescription;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.engine.state.codec.QueueKeys;
 import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.Command;
+import io.raftoral.workflow.engine.state.model.Outcome.InboxEntry;
 import io.raftoral.workflow.engine.state.model.RunHead;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyState;
@@ -18,8 +20,12 @@ import io.raftoral.workflow.engine.state.queue.ConcurrencyKeyTable;
 import io.raftoral.workflow.engine.state.queue.QueueState;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request.ChangeQueue.Kind;
+import io.raftoral.workflow.wire.Request.ChangeRecovery;
 import io.raftoral.workflow.wire.Schedule;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -35,7 +41,9 @@ final class Bursts {
     PARKED_EFFECTS,
     MANY_KEYS,
     LARGE_INPUTS,
+    KEY_LIMITS,
     INBOX,
+    HELD_INBOX,
     CHILDREN,
     BACKFILL
   }
@@ -68,6 +76,8 @@ final class Bursts {
         RunInfo root = state.run("root");
         repeat(count, i -> requestPermit(root, i, "k" + i));
       }
+      case KEY_LIMITS -> keyLimits();
+      case HELD_INBOX -> heldInbox();
       case LARGE_INPUTS ->
           repeat(
               above(QueueState.MAX_WAITERS_PER_COMMAND),
@@ -128,9 +138,7 @@ final class Bursts {
 
   /** Completes the work, and checks that none was lost. */
   void finish(Burst burst) {
-    while (state.hasDeferredWork() || state.isDue(QUEUE)) {
-      add(state.hasDeferredWork() ? state.step() : state.dispatch(QUEUE));
-    }
+    settle();
     QueueDescription queue = Objects.requireNonNull(state.reader.queue(QUEUE, state.nowMs()));
     assertThat(queue.waiting()).isZero();
     switch (burst) {
@@ -138,7 +146,7 @@ final class Bursts {
           assertThat(state.reader.inbox(state.run("root")))
               .hasSizeGreaterThan(1_000)
               .hasSize((int) state.reader.head(state.run("root")).requests().pending());
-      case CHILDREN -> assertThat(queue.begun()).isZero();
+      case CHILDREN, HELD_INBOX -> assertThat(queue.begun()).isZero();
       case BACKFILL ->
           assertThat(Objects.requireNonNull(state.reader.schedule("b")).progress().started())
               .isEqualTo(200);
@@ -146,6 +154,82 @@ final class Bursts {
     }
     add(new Command.RevokePermits(state.nowMs() + 3_600_000, List.of(HOLDER, Holder.NOBODY)));
     add(state.changeQueue(QUEUE, Kind.DELETE));
+    if (queue.running() > ConcurrencyKeyTable.MAX_NUMBERED) {
+      add(state.putQueue(QUEUE, QueueLimits.NONE));
+      assertThat(state.reader.queue(QUEUE, state.nowMs()))
+          .as("a queue during its deletion")
+          .isNull();
+      add(new Command.Cancel(state.nowMs(), "b0", "stop", "why", true));
+    }
+    settle();
+    QueueKeys keys = StateReplica.KEYS.queueKeys(QUEUE);
+    state.store.scan(
+        keys.ticket(0),
+        keys.numberedKeys().to(),
+        (key, _) -> {
+          throw new AssertionError("the deleted queue has left " + Arrays.toString(key));
+        });
+  }
+
+  private void settle() {
+    while (state.hasDeferredWork() || state.isDue(QUEUE)) {
+      add(state.hasDeferredWork() ? state.step() : state.dispatch(QUEUE));
+    }
+  }
+
+  /** A run holds a permit of every key, and side effects wait behind some of them. */
+  private void keyLimits() {
+    int count = above(ConcurrencyKeyTable.MAX_NUMBERED + 300);
+    RunInfo root = state.run("root");
+    add(state.changeQueue(QUEUE, Kind.RESUME));
+    repeat(
+        count,
+        i ->
+            new Command.StartWithOptions(
+                new Command.Start(state.nowMs(), "b" + i, "t", 1, JSON),
+                "start",
+                IdReuse.NEVER,
+                "",
+                JSON,
+                false,
+                QueueEntry.in(QUEUE).withKey("k" + i)));
+    add(state.changeQueue(QUEUE, Kind.PAUSE));
+    repeat(400, i -> requestPermit(root, i, "k" + (count - 1 - i)));
+    add(state.putQueue(QUEUE, QueueLimits.NONE.withRunningPerKey(1)));
+    assertThat(state.hasDeferredWork()).isTrue();
+    add(state.changeQueue(QUEUE, Kind.RESUME));
+    settle();
+    assertThat(Objects.requireNonNull(state.reader.queue(QUEUE, state.nowMs())).waiting())
+        .isEqualTo(400);
+    add(state.putQueue(QUEUE, QueueLimits.NONE));
+  }
+
+  /** Needs a state in which all workflows are held. */
+  private void heldInbox() {
+    List<String> ids =
+        new ArrayList<>(IntStream.range(0, above(200)).mapToObj(i -> "b" + i).toList());
+    repeat(ids.size(), i -> new Command.Signal(state.nowMs(), "root", "b" + i, "s", LARGE, false));
+    Collections.shuffle(ids, random);
+    changeRecovery(ChangeRecovery.Kind.REQUEUE_MESSAGES, ids);
+    add(new Command.Signal(state.nowMs(), "root", "new", "s", JSON, false));
+    ids.add("new");
+    changeRecovery(ChangeRecovery.Kind.RESUME_OTHERS, List.of());
+    assertThat(state.applier.recovery().getAllHeld()).isTrue();
+    settle();
+    changeRecovery(ChangeRecovery.Kind.DISCARD_MESSAGES, ids.subList(50, 150));
+    ids.subList(50, 150).clear();
+    settle();
+    RunInfo root = state.run("root");
+    assertThat(state.reader.inbox(root))
+        .map(InboxEntry::requestId)
+        .isEqualTo(ids)
+        .hasSize((int) state.reader.head(root).requests().pending());
+  }
+
+  private void changeRecovery(ChangeRecovery.Kind kind, List<String> requestIds) {
+    List<String> ids = new ArrayList<>(requestIds);
+    ids.addFirst("root");
+    add(new Command.ChangeRecovery(state.nowMs(), new ChangeRecovery(kind, ids, "edit")));
   }
 
   /** A run that falls asleep rewrites its waiter's record, in the middle of a per-key queue. */

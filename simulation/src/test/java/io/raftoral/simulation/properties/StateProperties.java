@@ -76,6 +76,9 @@ class StateProperties {
     Replicas replicas = new Replicas(seed, SMALL_STEP_BYTES);
     replicas.raiseFormat(format);
     replicas.addRandom(30);
+    if (burst == Bursts.Burst.HELD_INBOX) {
+      replicas.holdAll();
+    }
     Bursts bursts = new Bursts(replicas.random, replicas.reference, replicas::add);
     bursts.run(burst);
     replicas.addRandom(100);
@@ -227,6 +230,12 @@ class StateProperties {
       add(List.of(new Command.RaiseFormat(reference.nowMs(), format, "id")));
     }
 
+    void holdAll() {
+      compare();
+      reference.holdAll();
+      followers.forEach(follower -> follower.state.holdAll());
+    }
+
     void addRandom(int count) {
       RandomCommands commands = new RandomCommands(random, reference);
       for (int i = 0; i < count; i++) {
@@ -272,6 +281,7 @@ class StateProperties {
       follower.batch.clear();
       follower.expected.clear();
       if (random.nextInt(4) == 0) {
+        follower.state.cacheBytes = 1L << random.nextInt(26);
         follower.state.restart();
       }
     }

@@ -11,6 +11,7 @@ import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.engine.state.apply.Applier;
+import io.raftoral.workflow.engine.state.apply.Restores;
 import io.raftoral.workflow.engine.state.apply.TestAppliers;
 import io.raftoral.workflow.engine.state.codec.CommandCodec;
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
@@ -51,14 +52,22 @@ final class StateReplica {
   Applier applier;
   private final long stepBytes;
 
+  /** The size of the cache of open runs, from the next restart on. */
+  long cacheBytes = Long.MAX_VALUE;
+
   StateReplica(long stepBytes) {
     this.stepBytes = stepBytes;
-    applier = TestAppliers.withBudget(KEYS, store, stepBytes);
+    applier = TestAppliers.withBudget(KEYS, store, stepBytes, cacheBytes);
     applier.apply(List.of(new Committed.Configuration(1, 1, ConfState.ofVoters(List.of(1L)))));
   }
 
   void restart() {
-    applier = TestAppliers.withBudget(KEYS, store, stepBytes);
+    applier = TestAppliers.withBudget(KEYS, store, stepBytes, cacheBytes);
+  }
+
+  void holdAll() {
+    var _ = Restores.record(KEYS, store, true, "id");
+    restart();
   }
 
   void installSnapshotOf(StateReplica sender) {

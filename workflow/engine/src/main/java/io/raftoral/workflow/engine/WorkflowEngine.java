@@ -879,6 +879,9 @@ public final class WorkflowEngine implements StateMachine {
     List<Applied> events = openBatch.apply(entries, bytes(entries), writesAtOnce);
     List<Committed> batch = entries.subList(0, (int) (applier.applied().index() - indexBefore));
     long bytes = bytes(batch);
+    if (applier.nextStep() != DeferredWork.NO_STEP) {
+      capabilities.setDeferredWork(true);
+    }
     if (applier.hasChangedGroup()) {
       components().runs.setClusterId(applier.meta().clusterId());
     }
@@ -1006,6 +1009,7 @@ public final class WorkflowEngine implements StateMachine {
   }
 
   private void publishAppliedState() {
+    capabilities.setDeferredWork(applier.nextStep() != DeferredWork.NO_STEP);
     capabilities.setOwners(applier.owners());
     appliedIndex = applier.applied().index();
     leadership.onApplied(applier.applied().term());
@@ -1085,6 +1089,7 @@ public final class WorkflowEngine implements StateMachine {
     durability.throwIfFailed();
     openBatch.write();
     applier.restore((StateImage.Staging) staging);
+    capabilities.setDeferredWork(applier.nextStep() != DeferredWork.NO_STEP);
     components().runs.setClusterId(applier.meta().clusterId());
     durability.markDurable(applier.applied().index());
     clock.applied(applier.meta().clockMs());

@@ -26,6 +26,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Workloads that exceed what the applier scans or changes at once. */
 class LargeWorkTest {
@@ -116,8 +118,10 @@ class LargeWorkTest {
     assertThat(Set.copyOf(cluster.digests())).hasSize(1);
   }
 
-  @Test
-  void waitersThatAnOlderReleaseSkippedAreStillDispatched() {
+  /** After ticket 73, the key has as many waiters as the queue has later tickets. */
+  @ParameterizedTest
+  @ValueSource(ints = {73, 79})
+  void waitersThatAnOlderReleaseSkippedAreStillDispatched(int ticket) {
     TestCluster cluster = withPausedQueue(1, Format.SEVENTH, caller());
     startCallers(cluster, 0, 80);
     cluster.advance(20_000);
@@ -130,8 +134,8 @@ class LargeWorkTest {
     WorkflowProto.QueueKey.Builder stored =
         RecordCodec.parse(WorkflowProto.QueueKey.parser(), Objects.requireNonNull(writer.get(key)))
             .toBuilder();
-    // The unordered scan could list the key's last ticket ahead of earlier ones.
-    stored.getLinesBuilder(0).addKnown(79);
+    // The unordered scan could list a later ticket ahead of earlier ones.
+    stored.getLinesBuilder(0).addKnown(ticket);
     writer.put(key, stored.build().toByteArray());
     writer.write();
     cluster.restart(1);
@@ -179,6 +183,9 @@ class LargeWorkTest {
     assertThat(applyOnly(cluster, signal("item", "old", "old"))).isCompleted();
     assertThat(applyOnly(cluster, signal("item", "new", "new"))).isCompleted();
     assertMustBeRetried(applyOnly(cluster, new Request.Delete("w", first, "delete")));
+    // A restart that copied the incomplete inbox could be applied after the last step.
+    assertMustBeRetried(
+        cluster.engine(1).requests().execute(new Request.Restart("w", 0, 0, "restart")));
     cluster.sendSnapshot(1, 2);
     cluster.crash(1);
     cluster.elect(2);
@@ -216,6 +223,67 @@ class LargeWorkTest {
     cluster.advance(100);
     assertThat(cluster.engine(1).status().openRuns()).isEqualTo(count + 1L);
     return cluster;
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aDescendantStartsNoSideEffectBeforeTheStepsReachIt(boolean terminate) {
+    WorkflowType<String, String> leaf =
+        type(
+            "leaf",
+            (context, name) ->
+                context
+                    .sideEffect(
+                        "call",
+                        String.class,
+                        _ -> {
+                          calls.add(name);
+                          return name;
+                        })
+                    .call());
+    WorkflowType<String, String> middle =
+        type(
+            "middle",
+            (context, _) -> {
+              context.startChild(leaf, "stopped", "stopped", QUEUE);
+              context.startChild(leaf, "abandoned", "abandoned", ParentClosePolicy.ABANDON, QUEUE);
+              return context.receive("never", String.class);
+            });
+    TestCluster cluster =
+        withPausedQueue(
+            1,
+            Format.NEWEST,
+            leaf,
+            middle,
+            type(
+                "w",
+                (context, input) -> {
+                  for (int i = 0; i < 1_100; i++) {
+                    context.startChild(leaf, input + i, "", QueueEntry.in("idle"));
+                  }
+                  if (input.equals("w")) {
+                    context.startChild(middle, "middle", "");
+                  }
+                  return context.receive("never", String.class);
+                }));
+    execute(cluster, new Request.PutQueue("idle", QueueLimits.NONE, false, "put"));
+    execute(cluster, new Request.ChangeQueue("idle", Kind.PAUSE, "pause"));
+    cluster.submit("w", "other", "\"other\"");
+    cluster.submit("w", "w", "\"w\"");
+    cluster.advance(100);
+
+    assertThat(applyOnly(cluster, new Request.ChangeQueue("q", Kind.RESUME, "resume")))
+        .isCompleted();
+    // This leaves the next command with the smaller budget.
+    assertThat(applyOnly(cluster, new Request.Cancel("other", "stop", "why", true))).isCompleted();
+    assertThat(applyOnly(cluster, new Request.Cancel("w", "stop", "why", terminate))).isCompleted();
+    cluster.runtime.runUntilIdle();
+
+    assertThat(cluster.engine(1).status().openRuns()).as("left to the steps").isGreaterThan(1_100);
+    assertThat(calls).containsExactly("abandoned");
+    cluster.advance(1_000);
+    assertThat(calls).containsExactly("abandoned");
+    assertThat(cluster.engine(1).status().openRuns()).isZero();
   }
 
   @Test

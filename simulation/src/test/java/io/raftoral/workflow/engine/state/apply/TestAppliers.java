@@ -7,7 +7,8 @@ import io.raftoral.workflow.engine.state.codec.KeyLayout;
 public final class TestAppliers {
   private TestAppliers() {}
 
-  public static Applier withBudget(KeyLayout keys, StateStore store, long stepBytes) {
-    return new Applier(keys, store, stepBytes);
+  public static Applier withBudget(
+      KeyLayout keys, StateStore store, long stepBytes, long cacheBytes) {
+    return new Applier(keys, store, stepBytes, cacheBytes);
   }
 }

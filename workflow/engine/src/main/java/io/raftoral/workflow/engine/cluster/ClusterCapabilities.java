@@ -64,6 +64,7 @@ public final class ClusterCapabilities implements Ownership.Policy {
   private volatile Set<Long> standbys = Set.of();
   private volatile List<TypeVersion> limitedTypes = List.of();
   private volatile boolean gated;
+  private volatile boolean deferredWork;
   private volatile boolean localAvoidance;
   private volatile boolean avoidanceAgreed;
   private final SharedSettings settings = new SharedSettings();
@@ -186,6 +187,15 @@ public final class ClusterCapabilities implements Ownership.Policy {
         ExportProgress.announcedBy(nodes.values().stream().filter(node -> isMember(node.node())));
     return !announced.containsAll(localExporters)
         || !FormatFeature.EXPORTERS.isIn(format) && !announced.isEmpty();
+  }
+
+  /** Whether the applier has deferred work, or the replicas have yet to learn its results. */
+  public boolean hasDeferredWork() {
+    return deferredWork;
+  }
+
+  public void setDeferredWork(boolean pending) {
+    deferredWork = pending;
   }
 
   /** Sets the owner table. */

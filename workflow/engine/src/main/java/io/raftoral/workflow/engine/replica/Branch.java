@@ -419,6 +419,9 @@ public final class Branch implements LingerBuffer.Sender, EffectCaller {
     }
     if (outcome == null) {
       var _ = host.awaitOverdueAncestors(this, operation, () -> false);
+      if (operation instanceof Operation.Effect) {
+        CascadeWait.await(this, host, services);
+      }
       var _ = host.awaitIfOverdue(this, operation, () -> mayRepeatSagaStep(operation, keyPosition));
       // An effect with a recorded intent may already have run. Record that before the cancellation.
       String cancel =

@@ -289,6 +289,8 @@ public final class BranchEffects {
    */
   public void begin(RunningEffect effect, @Nullable Supplier<Outcome> timeoutOutcome) {
     effect.timeoutOutcome = timeoutOutcome;
+    // The attempt may have waited for a permit or a worker since the last check.
+    CascadeWait.await(branch, host, services);
     branch.parkUntil(() -> tryBegin(effect));
   }
 

@@ -120,7 +120,7 @@ public final class RequestErrors {
               RefusedException.Code.OVERLOADED,
               "the request for \""
                   + id
-                  + "\" was rejected: a large change to its children, signals or backfill is still in progress; try again shortly");
+                  + "\" was rejected: a large change to children, signals, permits or scheduled runs is still in progress; try again shortly");
       case FULL ->
           new RefusedException(
               RefusedException.Code.OVERLOADED,

@@ -226,12 +226,12 @@ final class RestartCommands {
     checkRun(source, request);
     checkPosition(source, position);
     checkQueue(source);
-    if (DeferredWork.awaitsInbox(reader, source)) {
+    if (DeferredWork.awaitsInbox(reader, source) || DeferredWork.isEditingInbox(reader)) {
       // The applier cannot notice the missing signals if their transfer finishes first.
       throw new RefusedException(
           RefusedException.Code.OVERLOADED,
           request.shown()
-              + " was rejected: the run is still taking over its signals; try again shortly");
+              + " was rejected: pending signals are still being moved; try again shortly");
     }
     // Read the count before the signals, so that any signal that is missing from the command
     // changes it.

@@ -98,9 +98,13 @@ public final class Applier {
     load();
   }
 
-  /** Creates an applier with another budget for a step of deferred work. For tests. */
-  Applier(KeyLayout keys, StateStore store, long stepBytes) {
+  /**
+   * Creates an applier with another budget for a step of deferred work, and another cache size. For
+   * tests.
+   */
+  Applier(KeyLayout keys, StateStore store, long stepBytes, long cacheBytes) {
     this(keys, store);
+    writer.setMaxCachedBytes(cacheBytes);
     writer.deferred.setStepBytes(stepBytes);
   }
 
@@ -379,6 +383,10 @@ public final class Applier {
       signals.cascade.step();
       writer.deferred.renewBudget();
       schedules.step();
+      writer.deferred.renewBudget();
+      queues.step();
+      writer.deferred.renewBudget();
+      InboxEdit.step(writer);
       writer.deferred.renewBudget();
       writer.deferred.endStep();
     }

@@ -28,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * queue acts on it. A stored visit may therefore reach a child twice, which changes nothing.
  */
 final class ChildCascade {
-  /** A run that is further below a stored visit does not catch up with it. Part of the format. */
-  private static final int MAX_ANCESTORS = 10_000;
 
   private final StateWriter writer;
   private final Signals signals;
@@ -190,7 +188,7 @@ final class ChildCascade {
     int events = writer.events.size();
     Deque<OpenRun> path = new ArrayDeque<>();
     for (OpenRun run = writer.openRun(ref.slot(), ref.run());
-        run != null && path.size() < MAX_ANCESTORS;
+        run != null && path.size() < DeferredWork.MAX_ANCESTORS;
         run = writer.openParent(run.info)) {
       path.push(run);
     }

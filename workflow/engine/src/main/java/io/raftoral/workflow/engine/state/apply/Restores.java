@@ -71,6 +71,13 @@ public final class Restores {
   }
 
   static void change(StateWriter writer, QueueState queues, Request.ChangeRecovery request) {
+    if (writer.deferred.isEditingInbox()
+        && request.kind() != Request.ChangeRecovery.Kind.ASSIGN_ID) {
+      writer.events.add(
+          new Applied.RequestHandled(
+              request.workflowId(), request.requestId(), RequestStatus.BUSY));
+      return;
+    }
     RecoveryState.Builder next = writer.recovery.toBuilder();
     RequestStatus status = RequestStatus.ACCEPTED;
     switch (request.kind()) {
@@ -121,7 +128,9 @@ public final class Restores {
     if (run != null && writer.deferred.awaitsInbox(run.info)) {
       return RequestStatus.BUSY;
     }
-    if (run != null) {
+    if (run != null && writer.deferred.isLimited()) {
+      InboxEdit.begin(writer, run, request);
+    } else if (run != null) {
       Set<String> requestIds = Set.copyOf(ids.subList(1, ids.size()));
       Signals signals = new Signals(writer);
       writer.recordChange(run);

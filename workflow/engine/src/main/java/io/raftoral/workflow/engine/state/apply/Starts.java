@@ -304,6 +304,7 @@ final class Starts {
     } else if (source.run() != r.sourceRun()) {
       status = Applied.RequestStatus.REPLACED;
     } else if (writer.deferred.awaitsInbox(source)
+        || writer.deferred.isEditingInbox()
         || signals.cascade.isVisitingChildrenOf(source)) {
       status = Applied.RequestStatus.BUSY;
     } else if (r.signalCount()

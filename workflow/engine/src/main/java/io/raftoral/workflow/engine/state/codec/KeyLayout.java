@@ -54,6 +54,8 @@ import org.jspecify.annotations.Nullable;
  * group:8 0xFFFF 'U' 1 family:8                                ChildVisits
  * group:8 0xFFFF 'U' 2 source run:8                            InboxTransfer
  * group:8 0xFFFF 'U' 3 schedule's id                           PendingBackfill
+ * group:8 0xFFFF 'U' 4 queue's name                            the key at which the queue's sweep continues
+ * group:8 0xFFFF 'U' 5                                         run:8 next:8 last:8 ChangeRecovery: an unfinished inbox edit
  * group:8 0xFFFF 'V' run:8 depth:1 (fork:4 child:4)*           WaitingStep: a step that waits for an operator
  * group:8 0xFFFF 'X'                                           Exporters: their watermarks
  * group:8 0xFFFF 'W' execution id                              ExecutionRecord: a task that is running on a worker
@@ -119,6 +121,8 @@ public final class KeyLayout {
   private static final byte CHILD_VISITS = 1;
   private static final byte INBOX_TRANSFER = 2;
   private static final byte BACKFILL = 3;
+  private static final byte QUEUE_SWEEP = 4;
+  private static final byte INBOX_EDIT = 5;
 
   /** The keys in {@code [from, to)}. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
@@ -248,7 +252,7 @@ public final class KeyLayout {
   }
 
   public Range deferredWork() {
-    return new Range(childVisits(0), backfills().to());
+    return new Range(childVisits(0), all(GROUP_SLOT, DEFERRED).to());
   }
 
   public byte[] childVisits(long family) {
@@ -273,7 +277,26 @@ public final class KeyLayout {
   }
 
   public Range backfills() {
-    return new Range(backfill(""), all(GROUP_SLOT, DEFERRED).to());
+    return new Range(backfill(""), queueSweep(""));
+  }
+
+  public byte[] queueSweep(String queue) {
+    byte[] bytes = bytes(queue);
+    return deferredKey(QUEUE_SWEEP, bytes.length).put(bytes).array();
+  }
+
+  public Range queueSweeps() {
+    return new Range(queueSweep(""), inboxEdit());
+  }
+
+  /** The inverse of {@link #queueSweep}. */
+  public String sweptQueue(byte[] key) {
+    int start = queueSweep("").length;
+    return new String(key, start, key.length - start, StandardCharsets.UTF_8);
+  }
+
+  public byte[] inboxEdit() {
+    return deferredKey(INBOX_EDIT, 0).array();
   }
 
   private ByteBuffer deferredKey(byte part, int extraBytes) {

@@ -104,6 +104,16 @@ public final class QueueKeys {
     return newKey(KEY, bytes.length).put(bytes).array();
   }
 
+  public Range namedKeys() {
+    return new Range(key(""), newKey(RUN_PERMIT, 0).array());
+  }
+
+  /** The inverse of {@link #key(String)}. */
+  public String keyName(byte[] key) {
+    int start = prefix.length + 1;
+    return new String(key, start, key.length - start, StandardCharsets.UTF_8);
+  }
+
   public byte[] key(long number) {
     return newKey(NUMBERED_KEY, Long.BYTES).putLong(number).array();
   }

@@ -157,7 +157,9 @@ final class QueueScheduler {
    * did.
    */
   boolean tryGrantImmediately(LiveQueue queue, String keyName) {
-    if (!queue.hasCapacity(writer.clockMs()) || queue.hasEligibleWaiters()) {
+    if (!queue.hasCapacity(writer.clockMs())
+        || queue.hasEligibleWaiters()
+        || writer.deferred.isSweeping(queue.name)) {
       return false;
     }
     // If the key is below its limit, it has no waiters: their per-key queue would have a position.
@@ -213,9 +215,10 @@ final class QueueScheduler {
   private long firstTicket(
       LiveQueue queue, ConcurrencyKeyState key, ConcurrencyKeyState.KeyQueue keyQueue) {
     if (keyQueue.inlineTickets.isEmpty()
+        && key.name.isEmpty()
         && keyQueue.waiting == queue.endOfTickets() - keyQueue.firstTicket) {
       // It holds every ticket since its first, as is usual in a queue without keys, so no scan is
-      // needed.
+      // needed. The first ticket of another key may be wrong; see below.
       for (int i = 0; i < Math.min(keyQueue.waiting, ConcurrencyKeyState.MAX_INLINE_TICKETS); i++) {
         keyQueue.inlineTickets.addLast(keyQueue.firstTicket + i);
       }
@@ -329,7 +332,7 @@ final class QueueScheduler {
    * Adds or removes the queue positions of a key, depending on whether it is below its limit, and
    * marks it as changed.
    */
-  private void updatePositions(LiveQueue queue, ConcurrencyKeyState key) {
+  void updatePositions(LiveQueue queue, ConcurrencyKeyState key) {
     for (int i = 0; i < key.keyQueues.size(); i++) {
       ConcurrencyKeyState.KeyQueue keyQueue = key.keyQueues.get(i);
       if (!queue.isBelowKeyLimit(key.name, key.running)) {

@@ -68,6 +68,7 @@ public final class QueueState {
   private final ConcurrencyKeyTable keys;
   private final QueueScheduler scheduler;
   private final PermitState permits;
+  private final QueueSweeps sweeps;
   private final TreeMap<String, LiveQueue> queues = new TreeMap<>();
 
   /** Queues that the current command has changed, and that may now be able to dispatch. */
@@ -91,6 +92,12 @@ public final class QueueState {
     keys = new ConcurrencyKeyTable(writer);
     scheduler = new QueueScheduler(writer, keys);
     permits = new PermitState(writer, this, scheduler);
+    sweeps = new QueueSweeps(writer, this, keys, scheduler);
+  }
+
+  /** Continues deferred deletions and changes of per-key limits. */
+  public void step() {
+    sweeps.step();
   }
 
   /** Reloads the in-memory state from the store. */
@@ -188,6 +195,9 @@ public final class QueueState {
     if (queue == null && queues.size() >= MAX_QUEUES) {
       return Applied.RequestStatus.TOO_MANY_QUEUES;
     }
+    if (queue == null && writer.deferred.isSweeping(request.name())) {
+      return Applied.RequestStatus.BUSY;
+    }
     LiveQueue target = queue;
     if (target == null) {
       target =
@@ -207,7 +217,7 @@ public final class QueueState {
         publishReusePolicy(target, PermitReuse.NONE);
       }
       target.updateLimits(request.limits(), writer.clockMs());
-      if (perKeyLimitChanged) {
+      if (perKeyLimitChanged && !sweeps.beginIfLarge(target)) {
         scheduler.applyPerKeyLimit(target);
       }
     }
@@ -252,7 +262,9 @@ public final class QueueState {
       case DELETE -> {
         queues.remove(queue.name);
         writer.delete(writer.keys.queue(queue.name));
-        deletePermits(queue);
+        if (!sweeps.beginIfLarge(queue)) {
+          deletePermits(queue);
+        }
         queue.isDeleted = true;
         publishReusePolicy(queue, PermitReuse.NONE);
         writer.events.add(new Applied.QueueDue(queue.name, LiveQueue.NEVER));
@@ -432,6 +444,9 @@ public final class QueueState {
         return writer.clockMs();
       }
       purgeNext(queue);
+    }
+    if (writer.deferred.isSweeping(queue.name)) {
+      return LiveQueue.NEVER;
     }
     while (queue.waiting > 0 && !queue.paused && !queue.isFull() && !writer.recovery.getAllHeld()) {
       int priority = scheduler.nextPriority(queue);

@@ -1,9 +1,12 @@
 package io.raftoral.workflow.engine.state.store;
 
 import io.raftoral.workflow.engine.state.codec.KeyLayout;
+import io.raftoral.workflow.engine.state.model.ChildPolicy;
 import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.FormatFeature;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +27,10 @@ public final class DeferredWork {
   /** The {@link #nextStep} if no work is deferred. */
   public static final long NO_STEP = 0;
 
-  /** Otherwise a command may do the work of this many steps atomically. */
+  /** A run that is further below a stored visit does not catch up with it. */
+  public static final int MAX_ANCESTORS = 10_000;
+
+  /** While no work is deferred, a command may do the work of this many steps atomically. */
   private static final int ATOMIC_STEPS = 10;
 
   /** A value that is read and dropped only takes time, so it counts this many times less. */
@@ -137,6 +143,37 @@ public final class DeferredWork {
   /** Whether deferred work has yet to read the inbox or the child index of this run. */
   public boolean needsRun(long run) {
     return get(writer.keys.childVisits(run)) != null || get(writer.keys.inboxTransfer(run)) != null;
+  }
+
+  /** Whether a queue's deletion or new per-key limit has yet to reach some of its records. */
+  public boolean isSweeping(String queue) {
+    return isPending() && get(writer.keys.queueSweep(queue)) != null;
+  }
+
+  /** Whether messages of some held run have yet to be discarded or requeued. */
+  public boolean isEditingInbox() {
+    return isPending() && isEditingInbox(writer);
+  }
+
+  /** Like {@link #isEditingInbox()}, for any thread. */
+  public static boolean isEditingInbox(StateReader reader) {
+    return reader.get(reader.keys.inboxEdit()) != null;
+  }
+
+  /** Whether the end or cancellation of an ancestor may have yet to reach a run. Any thread. */
+  public static boolean awaitsCascade(StateReader reader, RunInfo descendant) {
+    Deque<Long> families = new ArrayDeque<>();
+    for (RunInfo run = descendant;
+        run != null
+            && run.origin().parent() != RunInfo.Origin.NO_RUN
+            && run.origin().onParentClose() != ChildPolicy.ABANDON
+            && families.size() < MAX_ANCESTORS;
+        run = reader.info(run.origin().parentSlot(), run.origin().parent())) {
+      families.push(run.origin().parent());
+    }
+    // Read in the direction of the cascade, so that a concurrent step cannot hide it.
+    return families.stream()
+        .anyMatch(family -> reader.get(reader.keys.childVisits(family)) != null);
   }
 
   /** Whether a continuation still lacks some pending signals of its predecessor. */

@@ -110,6 +110,7 @@ public final class StateWriter extends StateReader {
   private final Map<Long, OpenRun> cachedRuns = new LinkedHashMap<>(16, 0.75f, true);
 
   private long cachedBytes;
+  private long maxCachedBytes = MAX_CACHED_BYTES;
 
   /** Runs that the batch has changed, by number. */
   private final Map<Long, OpenRun> changedRuns = new LinkedHashMap<>();
@@ -161,6 +162,11 @@ public final class StateWriter extends StateReader {
     pages = new RecordPageCache(store);
     expiry = new ExpiryIndex(this, keys.expiryKeys());
     exporters = new ExporterTable(this);
+  }
+
+  /** Lets tests overflow the cache of open runs with little data. */
+  public void setMaxCachedBytes(long bytes) {
+    maxCachedBytes = bytes;
   }
 
   /** Reloads the in-memory state from the store and clears the caches. */
@@ -220,7 +226,7 @@ public final class StateWriter extends StateReader {
   }
 
   /** Returns the first {@code limit} records of a range. The limit must be positive. */
-  NavigableMap<byte[], byte[]> firstInRange(KeyLayout.Range range, int limit) {
+  public NavigableMap<byte[], byte[]> firstInRange(KeyLayout.Range range, int limit) {
     NavigableMap<byte[], byte[]> first = new TreeMap<>(Arrays::compareUnsigned);
     scan(
         range,
@@ -302,7 +308,8 @@ public final class StateWriter extends StateReader {
     unflushed.add(records);
   }
 
-  private void flushRecords() {
+  /** Puts all buffered records on their pages. */
+  public void flushRecords() {
     unflushed.forEach(records -> records.flush(this));
     unflushed.clear();
   }
@@ -367,7 +374,7 @@ public final class StateWriter extends StateReader {
   public boolean isBatchFull() {
     return written.size() + changedRuns.size() + pages.changedCount() >= MAX_BATCH_CHANGES
         || written.bytes() >= MAX_BATCH_BYTES
-        || cachedBytes > MAX_CACHED_BYTES;
+        || cachedBytes > maxCachedBytes;
   }
 
   /** Writes the batch. */
@@ -397,7 +404,7 @@ public final class StateWriter extends StateReader {
     changedRuns.clear();
     written.clear();
     deletedRanges.clear();
-    while (cachedBytes > MAX_CACHED_BYTES && cachedRuns.size() > 1) {
+    while (cachedBytes > maxCachedBytes && cachedRuns.size() > 1) {
       uncache(cachedRuns.values().iterator().next());
     }
   }
