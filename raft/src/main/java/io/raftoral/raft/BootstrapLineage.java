@@ -203,7 +203,7 @@ final class BootstrapLineage {
         : isExact(other) && millis(other) > millis(one);
   }
 
-  private static boolean isExact(long bootstrapId) {
+  static boolean isExact(long bootstrapId) {
     return (bootstrapId & RANDOM_BITS_MASK) != 0;
   }
 

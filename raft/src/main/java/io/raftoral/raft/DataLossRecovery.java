@@ -17,9 +17,9 @@ import io.raftoral.raft.message.Message;
  *       earlier acknowledgements. The response names an entry that was appended after the request
  *       and committed without this node. From then on its earlier promises are harmless, and
  *       nothing that it helped to commit follows that entry.
- *   <li>Catching up: the node replicates and acknowledges the log, but does not vote. Recovery ends
- *       when it has committed that entry. If the leader still relies on lost entries, the node
- *       requests readmission again.
+ *   <li>Catching up: the node replicates and acknowledges the log, but votes only for a candidate
+ *       that has that entry. Recovery ends when it has committed that entry. If the leader still
+ *       relies on lost entries, the node requests readmission again.
  * </ul>
  *
  * <p>The sign of the stored vote records that recovery is incomplete; see {@link
@@ -46,11 +46,24 @@ final class DataLossRecovery {
    */
   private long termWithoutReadmission;
 
-  /** The index that must be committed before this node may vote again; 0 until it is readmitted. */
+  /** The index that must be committed before recovery ends; 0 until this node is readmitted. */
   private long catchUpIndex;
 
-  DataLossRecovery(RaftCore core) {
+  /** The term of the entry at {@link #catchUpIndex}. */
+  private long catchUpTerm;
+
+  /**
+   * Whether this node may have its bootstrap ID from a leader that readmitted it, and not from a
+   * bootstrap vote. After a restart, it cannot tell.
+   */
+  private boolean mayBeReadmitted;
+
+  /** The last term whose leader this node helped to elect while it had no log, or 0. */
+  private long electedTerm;
+
+  DataLossRecovery(RaftCore core, long storedBootstrapId) {
     this.core = core;
+    this.mayBeReadmitted = BootstrapLineage.isExact(storedBootstrapId);
   }
 
   /** Returns whether this node may help to bootstrap the group. */
@@ -69,13 +82,26 @@ final class DataLossRecovery {
    * whose first entry now prevents every other bootstrap. This assumes no more than its bootstrap
    * vote did, namely that a majority had no data.
    */
-  boolean allowsVoteFor(long candidatesLastIndex, long candidatesCommit, long bootstrapId) {
+  boolean allowsVoteFor(
+      long candidatesLastIndex, long candidatesLastTerm, long candidatesCommit, long bootstrapId) {
     if (candidatesLastIndex > 0
+        && !mayLackLostEntries(candidatesLastIndex, candidatesLastTerm, candidatesCommit)
         && (core.founding().isOwn(bootstrapId) || candidatesCommit == 0 && isBootstrapping())) {
       return true;
     }
     noteLog(candidatesLastIndex);
     return isBlank();
+  }
+
+  /**
+   * Returns whether a candidate may lack entries that this node acknowledged and lost. The other
+   * voters cannot be relied on to reject it, because it may count votes in an outdated membership.
+   */
+  private boolean mayLackLostEntries(long lastIndex, long lastTerm, long commit) {
+    if (catchUpIndex == 0) {
+      return mayBeReadmitted && commit > 0;
+    }
+    return lastTerm < catchUpTerm || lastTerm == catchUpTerm && lastIndex < catchUpIndex;
   }
 
   /** Returns whether this node has adopted an exact bootstrap ID, but has no log yet. */
@@ -97,11 +123,14 @@ final class DataLossRecovery {
    */
   boolean mayAnswer(long leader, long assumedCommitIndex) {
     if (core.log().lastIndex() == 0 && core.vote() == leader) {
-      core.endDataLossRecovery();
-      return true;
+      electedTerm = core.term();
+      if (!mayBeReadmitted) {
+        core.endDataLossRecovery();
+      }
     }
     peerHasData = true;
-    if (isTakenIn(assumedCommitIndex)) {
+    // A leader that was elected after the loss has no acknowledgements to discard.
+    if (electedTerm == core.term() || isTakenIn(assumedCommitIndex)) {
       return true;
     }
     catchUpIndex = 0;
@@ -148,6 +177,8 @@ final class DataLossRecovery {
     boolean neverVoted = !core.membership().isVoter(core.id());
     if (m.forgotten() || nothingToForget || neverVoted) {
       catchUpIndex = Math.max(1, m.index());
+      catchUpTerm = m.term();
+      mayBeReadmitted = true;
     } else {
       termWithoutReadmission = m.term();
     }
@@ -156,11 +187,22 @@ final class DataLossRecovery {
 
   /** Ends recovery if this node has caught up. Called when the log or commit index advances. */
   void finishRecoveryIfCaughtUp() {
-    if (catchUpIndex > 0 && core.log().committed() >= catchUpIndex) {
+    if (catchUpIndex > 0 && core.log().committed() >= catchUpIndex
+        || hasCaughtUpWithElectedLeader()) {
       core.endDataLossRecovery();
       if (core.vote() == Message.NOBODY) {
         core.voteFor(core.leader()); // Prevents a vote for another node in this term.
       }
     }
+  }
+
+  /**
+   * Returns whether this node has the first entry of a leader that it elected, or any entry if
+   * nothing is committed yet.
+   */
+  private boolean hasCaughtUpWithElectedLeader() {
+    return electedTerm == core.term()
+        && core.log().lastIndex() > 0
+        && (core.log().lastTerm() == electedTerm || core.log().committed() == 0);
   }
 }

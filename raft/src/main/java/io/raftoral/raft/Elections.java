@@ -374,7 +374,8 @@ final class Elections {
   /** Handles a vote request for the current term. */
   void answer(Message.VoteRequest request) {
     if (isBoundByLease() && !request.transfer()
-        || !recoveryAllowsVoteFor(request.lastIndex(), request.commit(), request.founding())) {
+        || !recoveryAllowsVoteFor(
+            request.lastIndex(), request.lastTerm(), request.commit(), request.founding())) {
       return;
     }
     boolean free =
@@ -408,7 +409,8 @@ final class Elections {
       return;
     }
     if (isBoundByLease()
-        || !recoveryAllowsVoteFor(request.lastIndex(), request.commit(), request.founding())) {
+        || !recoveryAllowsVoteFor(
+            request.lastIndex(), request.lastTerm(), request.commit(), request.founding())) {
       return;
     }
     boolean free =
@@ -443,10 +445,11 @@ final class Elections {
   }
 
   private boolean recoveryAllowsVoteFor(
-      long candidatesLastIndex, long candidatesCommit, long bootstrapId) {
+      long candidatesLastIndex, long candidatesLastTerm, long candidatesCommit, long bootstrapId) {
     DataLossRecovery dataLossRecovery = core.dataLossRecovery();
     return dataLossRecovery == null
-        || dataLossRecovery.allowsVoteFor(candidatesLastIndex, candidatesCommit, bootstrapId);
+        || dataLossRecovery.allowsVoteFor(
+            candidatesLastIndex, candidatesLastTerm, candidatesCommit, bootstrapId);
   }
 
   /**

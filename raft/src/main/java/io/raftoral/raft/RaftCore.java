@@ -57,7 +57,8 @@ final class RaftCore {
     this.tracer = tracer;
     this.term = hardState.term();
     this.vote = hardState.votedFor();
-    this.dataLossRecovery = hardState.amnesic() ? new DataLossRecovery(this) : null;
+    this.dataLossRecovery =
+        hardState.amnesic() ? new DataLossRecovery(this, hardState.founding()) : null;
     this.log =
         new RaftLog(
             this::violation,

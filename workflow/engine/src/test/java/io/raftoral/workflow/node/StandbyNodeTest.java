@@ -58,6 +58,8 @@ class StandbyNodeTest {
         assertThat(node.client().handle("a").query("id", String.class)).isEqualTo("a");
         assertThat(client.list(RunFilter.ALL.withUnchanged("fee")).runs()).isEmpty();
         assertThatThrownBy(() -> client.promoteNode("dr")).hasMessageContaining("is a standby");
+        assertThatThrownBy(() -> client.addNode("dr", address, true))
+            .hasMessageContaining("is a standby");
         assertThat(node.health().problems()).isEmpty();
       }
       client.start(WAITING, "b", "");
