@@ -128,6 +128,34 @@ class EarlierValueChecksTest {
         .contains("charge", "renamed");
   }
 
+  private String substituting(WorkflowContext context, boolean refuses) {
+    var address = context.replicated("value", Address.class, new Address());
+    String outcome = "accepted";
+    try {
+      if (refuses) {
+        refuse(context);
+      }
+      address.set(new Address());
+    } catch (PayloadException refused) {
+      Address substitute = new Address();
+      substitute.setCountry("FR");
+      address.set(substitute);
+      outcome = "refused";
+    }
+    RacingCluster.call(context, ledger, "charge");
+    context.receive("go", String.class);
+    return outcome + " " + address.get().getCountry();
+  }
+
+  /** The two lambdas are two builds. */
+  @Test
+  void aSubstituteIsRecognizedIfTheUpgradeAlsoChangesTheCode() {
+    RacingCluster cluster = new RacingCluster(Format.SIXTH, Rules.EDITION_2.type((context, _) -> substituting(context, true))).start();
+    cluster.deployed.deploy(Rules.EDITION_2.type((context, _) -> substituting(context, false)));
+
+    assertFinishes(cluster, "refused FR");
+  }
+
   @Test
   void aLaterFormatNeverUsesTheEarlierChecks() {
     assertThat(upgraded(Format.SEVENTH, true, "charge").run().problem()).contains("diverged");
