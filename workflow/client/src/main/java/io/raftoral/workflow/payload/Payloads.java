@@ -182,6 +182,34 @@ public final class Payloads {
     return isEighth() ? REQUESTS : SEVENTH_REQUESTS;
   }
 
+  /**
+   * Returns the codec that reads a schedule's stored input. Releases before 0.8.0 accepted some
+   * fractions for integers, which must stop neither an upgrade nor the schedule.
+   */
+  public Payloads forScheduleInput(String schedule, Type type, byte[] json) {
+    if (!isEighth()
+        || !ExactNumbers.mayMatter(json)
+        || canDecode(type, json)
+        || !SEVENTH.canDecode(type, json)) {
+      return this;
+    }
+    String warning =
+        "the input of schedule \""
+            + schedule
+            + "\" has a fraction for an integer, which its runs truncate. Correct the input";
+    ValueWarnings.once(warning, warning);
+    return SEVENTH;
+  }
+
+  private boolean canDecode(Type type, byte[] json) {
+    try {
+      var _ = decode("a value", type, json);
+      return true;
+    } catch (PayloadException unreadable) {
+      return false;
+    }
+  }
+
   private boolean isForRequests() {
     return mapper.equals(Mappers.REQUESTS) || mapper.equals(Mappers.SEVENTH_REQUESTS);
   }

@@ -150,7 +150,10 @@ class EarlierValueChecksTest {
   /** The two lambdas are two builds. */
   @Test
   void aSubstituteIsRecognizedIfTheUpgradeAlsoChangesTheCode() {
-    RacingCluster cluster = new RacingCluster(Format.SIXTH, Rules.EDITION_2.type((context, _) -> substituting(context, true))).start();
+    RacingCluster cluster =
+        new RacingCluster(
+                Format.SIXTH, Rules.EDITION_2.type((context, _) -> substituting(context, true)))
+            .start();
     cluster.deployed.deploy(Rules.EDITION_2.type((context, _) -> substituting(context, false)));
 
     assertFinishes(cluster, "refused FR");

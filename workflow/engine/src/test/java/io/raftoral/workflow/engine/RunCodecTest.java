@@ -2,14 +2,20 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.OverlapPolicy;
+import io.raftoral.workflow.RunDescription;
+import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.Schedule;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -65,6 +71,49 @@ class RunCodecTest {
     cluster.signal("go", "");
 
     cluster.assertResult("Card[cents=19]");
+  }
+
+  /** Makes this build accept the input that release 0.7.0 accepted for {@link Payment}. */
+  sealed interface LenientPayment {
+    record Card(double cents) implements LenientPayment {}
+  }
+
+  /** An input with an unknown property is stored as it was sent. */
+  @Test
+  void aScheduleWithAStoredFractionKeepsRunning() {
+    RacingCluster cluster = new RacingCluster(Format.SEVENTH, printing(LenientPayment.class));
+    Schedule schedule =
+        new Schedule(
+            "s",
+            "w",
+            DeployedCluster.json("{'cents':19.99,'note':'','@type':'Card'}"),
+            ScheduleTiming.every(Duration.ofMinutes(1)),
+            OverlapPolicy.ALLOW,
+            60_000,
+            Map.of(),
+            0,
+            Schedule.Progress.NONE);
+    cluster.deployed.execute(new Request.CreateSchedule(schedule, "create"));
+    cluster.deployed.deploy(printing(Payment.class));
+    cluster.nodes.advance(120_000);
+
+    WorkflowEngine engine = cluster.nodes.engine(1);
+    Schedule stored = engine.views().schedules().getFirst();
+    assertThat(engine.views().format()).isEqualTo(Format.NEWEST);
+    assertThat(engine.replayGate().definitions().checkSchedule(stored)).isNull();
+    RunDescription run = cluster.deployed.describe(stored.progress().lastWorkflowId());
+    assertThat(run.result()).as("%s", run).isEqualTo("\"Card[cents=19]\"");
+    assertThat(
+            cluster
+                .deployed
+                .send(new Request.CreateSchedule(schedule, "replace", true, ""))
+                .exceptionNow())
+        .hasMessageContaining("19.99 is not an integer");
+  }
+
+  private static <I> WorkflowType<I, String> printing(Class<I> inputType) {
+    return WorkflowType.of("w", 1, inputType, String.class, (_, input) -> String.valueOf(input))
+        .withEdition(2);
   }
 
   static final class Invalid extends Exception {

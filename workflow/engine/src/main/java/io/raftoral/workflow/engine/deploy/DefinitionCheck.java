@@ -128,7 +128,10 @@ public final class DefinitionCheck {
     String problem = changes.checkScheduleOrder(schedule);
     try {
       byte[] json = envelopes.open("its input", schedule.input());
-      var _ = Payloads.ofRequests().decode("its input", type.inputType(), json);
+      var _ =
+          Payloads.ofRequests()
+              .forScheduleInput(schedule.id(), type.inputType(), json)
+              .decode("its input", type.inputType(), json);
       problem = problem != null ? problem : changes.checkJson(type.inputType(), json);
     } catch (PayloadException unreadable) {
       // The message may quote the input.

@@ -339,7 +339,8 @@ public final class RunCode implements RunProgram {
     byte[] json = readInput(context.branch());
     try {
       Object input =
-          context.payloads().decode("the input of " + info.workflowId(), inputType, json);
+          info.inputPayloads(inputType, json)
+              .decode("the input of " + info.workflowId(), inputType, json);
       new StoredValues(context).checkInput(inputType, input, json);
       inputHasUnknownProperties =
           RunFeature.UNKNOWN_INPUT_CHECKS.isIn(info.format())

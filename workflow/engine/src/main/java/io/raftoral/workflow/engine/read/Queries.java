@@ -359,11 +359,16 @@ final class Queries {
     }
 
     private @Nullable Object decodeInput(Type type) {
-      return decode(payloads(), "the input of " + info.workflowId(), type, info.input());
+      String what = "the input of " + info.workflowId();
+      byte[] plain = open(what, info.input());
+      return decodePlain(info.inputPayloads(type, plain), what, type, plain);
     }
 
     private @Nullable Object decode(Payloads payloads, String what, Type type, byte[] json) {
-      byte[] plain = open(what, json);
+      return decodePlain(payloads, what, type, open(what, json));
+    }
+
+    private @Nullable Object decodePlain(Payloads payloads, String what, Type type, byte[] plain) {
       Object value = payloads.decode(what, type, plain);
       refuseIfPresent(
           what, schemas.changes(info).checkValue(new TypedValue(payloads, type, value), plain));

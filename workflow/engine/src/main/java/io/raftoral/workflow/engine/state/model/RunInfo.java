@@ -8,6 +8,7 @@ import io.raftoral.workflow.payload.Payloads;
 import io.raftoral.workflow.payload.ValueReference;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.RunFeature;
+import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.List;
@@ -576,6 +577,13 @@ public record RunInfo(
   /** Whether the run has a behaviour that depends on its format or edition. */
   public boolean has(RunFeature feature) {
     return rules.has(feature, format);
+  }
+
+  /** Returns the codec that reads this run's input, which may be older than the run. */
+  public Payloads inputPayloads(Type inputType, byte[] json) {
+    return origin.schedule().isEmpty()
+        ? payloads()
+        : payloads().forScheduleInput(origin.schedule(), inputType, json);
   }
 
   /** Returns the codec of this run's values. */
