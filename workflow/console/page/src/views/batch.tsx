@@ -130,6 +130,12 @@ export function BatchView({ route }: { route: Route }): JSX.Element {
         <strong>{STATES[batch.state]}</strong>: {count(over)} of {count(batch.total)}; {count(batch.done)} done, {count(batch.refused)}{' '}
         rejected, {count(batch.unknown)} with unknown outcome
       </p>
+      {(batch.leftOut ?? 0) > 0 && (
+        <p>
+          Excluded: {counted(batch.leftOut!, 'workflow')} for which only an earlier run matches. Start another batch to include their
+          latest runs.
+        </p>
+      )}
       {batch.state === 'STOPPED' && (
         <p class="muted">The batch or its console was stopped. Resuming does not repeat completed actions.</p>
       )}

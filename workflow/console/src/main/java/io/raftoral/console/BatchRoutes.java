@@ -244,30 +244,14 @@ final class BatchRoutes {
           }
         });
     if (filter.outlastsContinuation()) {
-      // These runs were open at the preview, and remain the targets: the cluster follows a
-      // continue-as-new, and refuses the action after a restart.
+      // These runs were open at the preview, but may no longer match.
       forEachMatch(
           startedBefore(filter.withNewest(false), asOf)
               .withStatuses(Set.of(RunStatus.CONTINUED_AS_NEW))
               .withEnded(asOf, null),
           RunRoutes::requireIndexBuilt,
-          run -> {
-            supersededIds.add(run.workflowId());
-            runs.putIfAbsent(run.workflowId(), run.run());
-            checkSize(runs);
-          });
-    }
-    if (runs.size() > found.size()) {
-      // The successor must match too.
-      forEachMatch(
-          oldestFirst(filter.withNewest(true)),
-          RunRoutes::requireIndexBuilt,
-          run -> {
-            if (runs.containsKey(run.workflowId())) {
-              found.putIfAbsent(run.workflowId(), run);
-            }
-          });
-    }
+run -> supersededIds.add(run.workflowId()));
+}
     supersededIds.removeAll(found.keySet());
     return new Targets(List.copyOf(found.keySet()), runs, found, supersededIds.size());
   }
@@ -279,12 +263,8 @@ final class BatchRoutes {
     }
   }
 
-  private static RunSearch oldestFirst(Filters filter) {
-    return filter.search(RunFilter.MAX_PAGE_SIZE).withOrder(RunSearch.Order.OLDEST);
-  }
-
   private static RunSearch startedBefore(Filters filter, Instant asOf) {
-    RunSearch search = oldestFirst(filter);
+    RunSearch search = filter.search(RunFilter.MAX_PAGE_SIZE).withOrder(RunSearch.Order.OLDEST);
     Instant before = filter.startedBefore();
     return search.withFilter(
         search

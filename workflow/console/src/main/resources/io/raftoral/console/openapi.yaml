@@ -654,7 +654,7 @@ paths:
       summary: Apply one action to many runs
       description: |
         Send `dryRun=true` first: `total` is the number of runs, and `asOf` is when they were counted. Send `asOf` back to
-        exclude workflows that started later. Without it, `CANCEL`, `TERMINATE`, `RESTART` and `FAIL_STEP` refuse an empty string
+        exclude runs that started later. Without it, `CANCEL`, `TERMINATE`, `RESTART` and `FAIL_STEP` refuse an empty string
         as `type`, `idPrefix`, `text`, `failure` or `parent`. Only the newest run of a workflow ID is affected, and the action is rejected if another run
         replaces it in the meantime. A batch has at most 100,000 runs, and two batches can run concurrently.
       parameters:
@@ -2062,7 +2062,7 @@ components:
           maxItems: 10000
           items: {type: integer, format: int64, minimum: 1}
         filter: {$ref: "#/components/schemas/BatchFilter"}
-        asOf: {type: string, format: date-time, description: "Leave out runs that started later, unless they continue a run that matches"}
+        asOf: {type: string, format: date-time, description: "Leave out runs that started later"}
         reason: {type: string, description: "For `CANCEL` and `TERMINATE`"}
         position: {type: [integer, "null"], minimum: 0, description: "For `RESTART`; 0 restarts from the beginning. Defaults to the suggested point of each run"}
         onlyIfSafe: {type: boolean, description: "For `RESTART` without a position: also refuse runs whose suggested point only has a warning"}

@@ -118,13 +118,13 @@ class BatchTargetsTest {
 
     JsonNode batch = execute("{" + fields + ", \"asOf\": \"" + asOf + "\"}");
 
-    assertThat(List.of("same", "continued")).map(this::status).containsOnly(RunStatus.TERMINATED);
-    assertThat(List.of("paid", "restarted", "late"))
+assertThat(status("same")).isEqualTo(RunStatus.TERMINATED);
+assertThat(List.of("continued", "paid", "restarted", "late"))
         .map(this::status)
         .containsOnly(RunStatus.RUNNING);
     assertThat(List.of("done", "refused", "leftOut"))
         .map(count -> batch.get(count).asInt())
-        .containsExactly(2, 1, 1);
+        .containsExactly(1, 0, 3);
   }
 
   @ParameterizedTest
