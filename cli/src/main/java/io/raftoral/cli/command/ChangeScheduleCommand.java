@@ -120,7 +120,7 @@ abstract class ChangeScheduleCommand implements Callable<Integer> {
       return "is backfilling from "
           + Times.seconds(first)
           + " until "
-          + Times.seconds(end.isAfter(now) ? now : end);
+          + Times.seconds(end.isAfter(now) && !first.isAfter(now) ? now : end);
     }
   }
 

@@ -203,7 +203,7 @@ final class ScheduleRoutes {
     List<Instant> times = new ArrayList<>();
     Instant next = timing.next(from.minusMillis(1));
     Instant now = Instant.now();
-    while (next != null && next.isBefore(before) && !next.isAfter(now)) {
+    while (next != null && next.isBefore(before) && (from.isAfter(now) || !next.isAfter(now))) {
       if (times.size() == MAX_BACKFILL) {
         throw ProblemException.badRequest(
             "there are more than " + MAX_BACKFILL + " times in this range: choose a shorter one");

@@ -683,16 +683,6 @@ class ScheduleTest {
     long nowMs = cluster.runtime.nowMs();
     change(cluster, "s", ChangeSchedule.Kind.BACKFILL, nowMs - 2 * MINUTE, nowMs + 5 * MINUTE);
     assertThat(runs(cluster)).hasSize(2);
-    assertThat(
-            refusalCode(
-                () ->
-                    change(
-                        cluster,
-                        "s",
-                        ChangeSchedule.Kind.BACKFILL,
-                        nowMs + MINUTE,
-                        nowMs + 5 * MINUTE)))
-        .isEqualTo(RefusedException.Code.BAD_REQUEST);
 
     cluster.advance(2 * MINUTE);
     assertThat(runs(cluster)).hasSize(4);
@@ -761,4 +751,12 @@ class ScheduleTest {
     assertThat(progress(cluster).started()).isOne();
     assertReplicasAgree(cluster);
   }
+
+@Test void aBackfillThatBeginsInTheFutureStartsItsRunsEarly() {
+TestCluster cluster = cluster(1);
+create(cluster, everyMinute(OverlapPolicy.ALLOW, 1));
+long nowMs = cluster.runtime.nowMs();
+change(cluster, "s", ChangeSchedule.Kind.BACKFILL, nowMs + MINUTE, nowMs + 3 * MINUTE);
+assertThat(runs(cluster)).hasSize(2);
+}
 }

@@ -990,16 +990,10 @@ final class Commands {
     };
   }
 
-  /** A run for a future due time would start now, and none would start when that time comes. */
-  private static long backfillEndMs(ChangeSchedule change, long nowMs) {
-    if (change.fromMs() > nowMs) {
-      throw RequestErrors.badRequest(
-          "schedule \""
-              + change.id()
-              + "\" started no run: a backfill covers only past due times; trigger the schedule to start a run now");
-    }
-    return Math.min(change.toMs(), nowMs + 1);
-  }
+/** A run for a future due time starts now, and none starts when that time comes. Only a range that begins in the future asks for that. */
+private static long backfillEndMs(ChangeSchedule change, long nowMs) {
+return change.fromMs() > nowMs ? change.toMs() : Math.min(change.toMs(), nowMs + 1);
+}
 
   private static Command scheduleAction(
       ChangeSchedule change, long nowMs, Command.ScheduleAction action, long nextMs) {
