@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import java.util.concurrent.Future;
 import io.raftoral.console.TestConsole.Reply;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.Completion;
@@ -199,13 +200,7 @@ class HttpWorkerTest {
   }
 
   @Test
-  @DisabledIfSystemProperty(
-      named = "console.tls",
-      matches = "true",
-      disabledReason = "so many handshakes can outlast the first wait")
-  void requestsThatWaitForAResultDoNotLockOutTheWorker() throws IOException {
-    start("awaited");
-    JsonNode execution = take("awaited");
+void requestsThatWaitForAResultDoNotLockOutTheWorker() throws Exception {
     URI address = URI.create(console.console.url());
     String request =
         "GET /api/v1/runs/awaited/result?waitSeconds=60 HTTP/1.1\r\nHost: "
@@ -216,27 +211,20 @@ class HttpWorkerTest {
     List<Socket> waitingSockets = new ArrayList<>();
     try {
       for (int i = 0; i <= WaitLimit.MAX_RESULTS; i++) {
-        waitingSockets.add(new Socket(address.getHost(), address.getPort()));
-        waitingSockets.getLast().getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
-      }
-      Socket rejected =
-          await()
-              .atMost(Duration.ofMinutes(1))
-              .until(() -> withResponse(waitingSockets), found -> !found.isEmpty())
-              .getFirst();
-      assertThat(rejected.getInputStream())
-          .asString(StandardCharsets.UTF_8)
-          .startsWith("HTTP/1.1 429");
+waitingSockets.add(console.connect());
+}
+start("awaited");
+JsonNode execution = take("awaited");
+for (Socket socket : waitingSockets) { socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8)); }
+List<Future<String>> statuses = waitingSockets.stream().map(TestConsole::readStatus).toList();
+Future<String> rejected = await().atMost(Duration.ofMinutes(1)).until(() -> statuses.stream().filter(Future::isDone).toList(), found -> !found.isEmpty()).getFirst();
+assertThat(rejected.get()).isEqualTo("429");
+// Ends only if the server closes the connection.
+assertThat(waitingSockets.get(statuses.indexOf(rejected)).getInputStream().readAllBytes()).isNotEmpty();
 
-      assertThat(send(execution, "heartbeat", "{}").status()).isEqualTo(200);
-      assertThat(send(execution, "result", page("done")).status()).isEqualTo(200);
-      for (Socket socket : waitingSockets) {
-        if (!socket.equals(rejected)) {
-          assertThat(socket.getInputStream().readNBytes(12))
-              .asString(StandardCharsets.UTF_8)
-              .isEqualTo("HTTP/1.1 200");
-        }
-      }
+assertThat(send(execution, "heartbeat", "{}").status()).isEqualTo(200);
+assertThat(send(execution, "result", page("done")).status()).isEqualTo(200);
+for (Future<String> status : statuses) { if (!status.equals(rejected)) { assertThat(status.get()).isEqualTo("200"); } }
     } finally {
       for (Socket socket : waitingSockets) {
         socket.close();
@@ -244,15 +232,6 @@ class HttpWorkerTest {
     }
   }
 
-  private static List<Socket> withResponse(List<Socket> sockets) throws IOException {
-    List<Socket> found = new ArrayList<>();
-    for (Socket socket : sockets) {
-      if (socket.getInputStream().available() > 0) {
-        found.add(socket);
-      }
-    }
-    return found;
-  }
 
   @Test
   void aTaskIsListedTakenAndCompleted() {

@@ -1,5 +1,8 @@
 package io.raftoral.console;
 
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.nio.charset.StandardCharsets;
 import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.Raftoral;
@@ -105,6 +108,13 @@ final class TestConsole implements AutoCloseable {
     tls.startHandshake();
     return tls;
   }
+
+/** Reads a response's status in the background. A TLS socket cannot be polled for it. */
+static Future<String> readStatus(Socket socket) {
+FutureTask<String> status = new FutureTask<>(() -> new String(socket.getInputStream().readNBytes(12), StandardCharsets.UTF_8).substring(9));
+Thread.startVirtualThread(status);
+return status;
+}
 
   RaftoralClient client() {
     return node.client();
