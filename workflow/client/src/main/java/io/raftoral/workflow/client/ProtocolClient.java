@@ -431,7 +431,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         throw refused;
       }
       // Only the wait has failed. A refusal would invite a retry under a new request ID.
-      throw new RequestOutcomeUnknownException(
+      var unknown = new RequestOutcomeUnknownException(
           "update \""
               + update.name()
               + "\" of workflow \""
@@ -442,6 +442,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
               + update.requestId()
               + " to wait again",
           failed);
+throw failed instanceof NodeStoppedException ? new NodeStoppedException(String.valueOf(unknown.getMessage()), unknown) : unknown;
     }
     return switch (answer) {
       case Answer.Answered answered -> new String(answered.json(), StandardCharsets.UTF_8);
