@@ -15,8 +15,8 @@ final class OutboxSignalOrder {
   private final Map<String, Boolean> signals = new LinkedHashMap<>();
 
   /** Appends a signal. One that was sent before the backup keeps its position in the inbox. */
-  void add(String requestId, boolean sentAfterBackup) {
-    signals.putIfAbsent(requestId, sentAfterBackup);
+  void add(List<String> requestIds, boolean sentAfterBackup) {
+    requestIds.forEach(id -> signals.putIfAbsent(id, sentAfterBackup));
   }
 
   /** Returns the first pending signal that has overtaken another, and all later ones. */

@@ -62,7 +62,7 @@ public final class RestoreReconciler {
       String result) {}
 
   /** A row that is still in the outbox, without its values. */
-  private record Waiting(String workflowId, String requestId, boolean needsNewRun) {}
+  private record Waiting(String workflowId, List<String> requestIds, boolean needsNewRun) {}
 
   private final RaftoralClient client;
   private final ClusterIdentity cluster;
@@ -351,7 +351,7 @@ public final class RestoreReconciler {
         if (resendIfLost(sent) && start.options().signal() != null) {
           orders
               .computeIfAbsent(start.workflowId(), first -> new OutboxSignalOrder())
-              .add(start.requestId(), sent.sentMs() > stateTime.toEpochMilli());
+              .add(start.requestIds(), sent.sentMs() > stateTime.toEpochMilli());
         }
       }
     } while (!page.isEmpty());
@@ -364,7 +364,7 @@ public final class RestoreReconciler {
                 start.workflowId(),
                 "start " + id + " in raftoral_starts will have no effect: " + repeatAfter(open));
           } else if (orders.containsKey(start.workflowId())) {
-            orders.get(start.workflowId()).add(start.requestId(), true);
+            orders.get(start.workflowId()).add(start.requestIds(), true);
           }
         });
     orders.forEach(this::restoreOrder);
@@ -377,7 +377,7 @@ public final class RestoreReconciler {
             connection, new StartOutbox(cluster).dispatchable(connection, cluster))) {
       StartTable.Row row = StartTable.find(connection, id);
       if (row != null) {
-        waiting.put(id, new Waiting(row.workflowId(), row.requestId(), row.needsNewRun()));
+        waiting.put(id, new Waiting(row.workflowId(), row.requestIds(), row.needsNewRun()));
       }
     }
     return waiting;

@@ -1,5 +1,7 @@
 package io.raftoral.transactions;
 
+import io.raftoral.workflow.ConfigurationException;
+import io.raftoral.workflow.wire.RequestIdHeader;
 import io.raftoral.transactions.jdbc.Dialects;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
@@ -53,10 +55,11 @@ final class StartTable {
       return StartTable.options(storedOptions, id);
     }
 
-    /** The ID under which the cluster knows the start's signal. */
-    String requestId() {
-      return Objects.requireNonNullElse(options().requestId(), id);
-    }
+/** The IDs under one of which the cluster knows the start's signal. */
+List<String> requestIds() {
+String requestId = RequestIdHeader.find(options().headers(), id);
+return requestId == null ? List.of(id) : List.of(id, requestId);
+}
 
     /** Whether the start asks for a new run, and leaves no trace if it finds an open one. */
     boolean needsNewRun() {
@@ -65,54 +68,27 @@ final class StartTable {
     }
   }
 
-  /** The application's request ID, and the reuse policy of its start. */
-  private record KeptRequest(String id, IdReuse idReuse) {
-    /** Returns null if there is no request ID, or if the workflow ID deduplicates the start. */
-    static @Nullable KeptRequest of(StartOptions options) {
-      String id = options.requestId();
-      if (id == null
-          || id.isEmpty()
-          || (options.signal() == null && options.idReuse() == IdReuse.NEVER)) {
-        return null;
-      }
-      // The outbox has always accepted IDs that are too long for the cluster.
-      byte[] bytes = id.getBytes(StandardCharsets.UTF_8);
-      return new KeptRequest(
-          bytes.length > MAX_REQUEST_ID_BYTES ? UUID.nameUUIDFromBytes(bytes).toString() : id,
-          options.idReuse());
-    }
-  }
-
-  /**
-   * The stored form of the options, which later releases must still be able to read.
-   *
-   * @param idReuse with a {@code request}, a value that older dispatchers cannot read. They
-   *     postpone the row instead of sending it under its row ID, which could execute it a second
-   *     time
-   */
+  /** The stored form of the options, which later releases must still be able to read. */
   private record KeptOptions(
       @Nullable Long timeoutMs,
-      String idReuse,
+      IdReuse idReuse,
       @Nullable String signal,
       @Nullable String signalJson,
       Map<String, String> headers,
       long delayMs,
-      @Nullable QueueEntry queue,
-      @Nullable KeptRequest request) {
+      @Nullable QueueEntry queue) {
 
     static KeptOptions of(StartOptions options, Envelopes envelopes) {
       StartSignal signal = options.signal();
       Duration timeout = options.timeout();
-      KeptRequest request = KeptRequest.of(options);
       return new KeptOptions(
           timeout == null ? null : timeout.toMillis(),
-          request == null ? options.idReuse().name() : "needs a dispatcher of release 0.8.0",
+          options.idReuse(),
           signal == null ? null : signal.name(),
           signal == null ? null : envelopes.seal(json(signal)),
           options.headers(),
           options.delay().toMillis(),
-          options.queue(),
-          request);
+          options.queue());
     }
 
     private static String json(StartSignal signal) {
@@ -127,12 +103,11 @@ final class StartTable {
      * Rebuilds the options. A start may be sent more than once, so it gets a request ID unless its
      * workflow ID is enough to deduplicate it.
      */
-    StartOptions options(String rowId) {
-      IdReuse reuse = request == null ? IdReuse.valueOf(idReuse) : request.idReuse();
+    StartOptions options(String requestId) {
       StartOptions options =
           new StartOptions(
               timeoutMs == null ? null : Duration.ofMillis(timeoutMs),
-              reuse,
+              idReuse,
               null,
               null,
               headers,
@@ -141,9 +116,9 @@ final class StartTable {
       if (signal != null) {
         options = options.withSignalJson(signal, Objects.requireNonNull(signalJson));
       }
-      return signal == null && reuse == IdReuse.NEVER
+      return signal == null && idReuse == IdReuse.NEVER
           ? options
-          : options.withRequestId(request == null ? rowId : request.id());
+          : options.withRequestId(requestId);
     }
   }
 
@@ -168,11 +143,12 @@ final class StartTable {
                 + (recordsCluster
                     ? ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
                     : ") VALUES (?, ?, ?, ?, ?, ?, ?)"))) {
-      insert.setString(1, nextId(nowMs));
+      String id = nextId(nowMs);
+insert.setString(1, id);
       insert.setString(2, workflowId);
       insert.setString(3, type);
       insert.setString(4, input);
-      insert.setString(5, options.equals(StartOptions.DEFAULT) ? null : json(options, envelopes));
+      insert.setString(5, options.equals(StartOptions.DEFAULT) ? null : json(withRequestIdHeader(options, id), envelopes));
       insert.setLong(6, nowMs);
       insert.setLong(7, nowMs);
       if (recordsCluster) {
@@ -182,6 +158,20 @@ final class StartTable {
       insert.executeUpdate();
     }
   }
+
+/** Adds the request ID, unless the workflow ID is enough to deduplicate the start. */
+private static StartOptions withRequestIdHeader(StartOptions options, String rowId) {
+String id = options.requestId();
+if (id == null || id.isEmpty() || (options.signal() == null && options.idReuse() == IdReuse.NEVER)) { return options; }
+// The outbox has always accepted IDs that are too long for the cluster.
+byte[] bytes = id.getBytes(StandardCharsets.UTF_8);
+try {
+return options.withHeader(RequestIdHeader.NAME, RequestIdHeader.value(rowId, bytes.length > MAX_REQUEST_ID_BYTES ? UUID.nameUUIDFromBytes(bytes).toString() : id));
+} catch (ConfigurationException full) {
+Transactions.LOG.warn("request ID \"{}\" does not deduplicate its start, because the outbox needs a header for it: {}", id, full.getMessage());
+return options;
+}
+}
 
   /** Returns a version 7 UUID (RFC 9562) that sorts after all earlier ones of this process. */
   private static String nextId(long nowMs) {

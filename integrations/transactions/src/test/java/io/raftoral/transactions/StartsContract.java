@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftoral.workflow.ClientCall;
@@ -592,38 +594,27 @@ abstract class StartsContract {
       long delayMs,
       @Nullable QueueEntry queue) {}
 
-  @Test
-  void aRowTakesEffectOnceIfAnOlderDispatcherTakesItAndCrashes() {
-    enqueue("mixed", List.of(signal(1), signal(2).withRequestId("payment-2")));
-    int sent = 0;
-    for (StartTable.Row row :
-        transactions.inTransaction(
-            connection -> StartTable.due(connection, StartOutbox.Filter.ALL, 20))) {
-      try {
-        Options070 stored =
-            (Options070)
-                Objects.requireNonNull(
-                    Payloads.ofRequests()
-                        .decode(
-                            "options",
-                            Options070.class,
-                            String.valueOf(row.storedOptions()).getBytes(UTF_8)));
-        client.start(
-            COLLECT,
-            "mixed",
-            "",
-            StartOptions.DEFAULT
-                .withSignalJson(stored.signal(), stored.signalJson())
-                .withRequestId(row.id()));
-        sent++;
-      } catch (PayloadException postponed) {
-        assertThat(postponed).hasMessageContaining("0.8.0");
-      }
-    }
+/** An older node ignores the header with the request ID. */
+@ParameterizedTest @ValueSource(booleans = {false, true})
+void aRowTakesEffectOnceIfAnOlderDispatcherSendsItAndCrashes(boolean toOlderNode) {
+String id = "mixed-" + toOlderNode;
+enqueue(id, List.of(signal(1).withRequestId("payment-1"), signal(2)));
+for (StartTable.Row row : transactions.inTransaction(connection -> StartTable.due(connection, StartOutbox.Filter.ALL, 20))) {
+Options070 stored = (Options070) Objects.requireNonNull(Payloads.ofRequests().decode("options", Options070.class, String.valueOf(row.storedOptions()).getBytes(UTF_8)));
+client.start(COLLECT, id, "", StartOptions.DEFAULT.withSignalJson(stored.signal(), stored.signalJson()).withHeaders(toOlderNode ? Map.of() : stored.headers()).withRequestId(row.id()));
+}
 
-    assertThat(sent).isPositive();
-    assertThat(dispatchAndCollect("mixed")).isEqualTo("[1, 2]");
-  }
+assertThat(dispatchAndCollect(id)).isEqualTo("[1, 2]");
+assertThat(client.describe(id).headers()).isEmpty();
+}
+
+@Test void aStartWithARequestIdMayUseAllHeaders() {
+StartOptions options = signal(1).withRequestId("payment");
+for (int i = 0; i < StartOptions.MAX_HEADERS; i++) { options = options.withHeader("h" + i, "v"); }
+enqueue("headers", List.of(options));
+
+assertThat(dispatchAndCollect("headers")).isEqualTo("[1]");
+}
 
   @Test
   void theMetersOfAFailingDispatcherShowTheBacklogOrThatItIsUnknown() {

@@ -211,6 +211,9 @@ public enum FormatFeature {
   /** The end of a run that reuses a scheduled run's ID starts the buffered runs. */
   SCHEDULE_RERUNS(Format.EIGHTH),
 
+  /** An outbox start is deduplicated by the ID in its {@link RequestIdHeader}. */
+  OUTBOX_REQUEST_IDS(Format.EIGHTH),
+
   /** Triggers are deduplicated by request ID, and a backfill is buffered completely or refused. */
   EXACT_BACKFILLS(Format.EIGHTH);
 

@@ -1,6 +1,8 @@
 package io.raftoral.workflow.engine.request;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftoral.workflow.wire.FormatFeature;
+import io.raftoral.workflow.wire.RequestIdHeader;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.RaftoralException;
@@ -210,7 +212,7 @@ public final class EngineRequests {
     }
   }
 
-  private @Nullable CompletableFuture<Answer> propose(Request.Command request, boolean caughtUp) {
+  private @Nullable CompletableFuture<Answer> propose(Request.Command received, boolean caughtUp) {
     Proposer currentProposer = proposer;
     Runs currentRuns = runs;
     if (currentProposer == null || currentRuns == null || stopCause != null) {
@@ -218,6 +220,7 @@ public final class EngineRequests {
           RefusedException.Code.UNAVAILABLE,
           "node " + config.node() + " is not running; try another node");
     }
+Request.Command request = received instanceof Request.StartAgain again ? resolveRequestId(again) : received;
     boolean forOwner = isForOwner(request);
     if (!(forOwner ? ownsSlotOf(request) : currentProposer.isLeader())) {
       throw noLeader(request);
@@ -274,6 +277,17 @@ public final class EngineRequests {
         ? Objects.requireNonNullElse(reader.info(newest.slot(), receiver), newest)
         : newest;
   }
+
+/** Gives an outbox start the application's request ID, unless an older node may execute it under its row ID, or has done so. */
+private Request.StartAgain resolveRequestId(Request.StartAgain start) {
+String rowId = start.requestId();
+String requestId = RequestIdHeader.find(start.start().headers(), rowId);
+if (requestId == null) { return start; }
+boolean isSupported = FormatFeature.OUTBOX_REQUEST_IDS.isIn(capabilities.format());
+RunInfo newest = commands.existingRun(start);
+boolean isRowKnown = newest != null && reader.request(newest, rowId).known();
+return RequestIdHeader.remove(start, isSupported && !isRowKnown ? requestId : rowId);
+}
 
   private boolean ownsSlotOf(Request.Command request) {
     Ownership currentOwnership = ownership;
