@@ -299,16 +299,17 @@ class RouteContractTest {
     assertThat(balance()).isEqualTo(IdReuse.values().length);
   }
 
-@Test void aViewOfTheOutboxKeepsTheOptionsThatALaterOneDoesNotSet() {
-StartOptions first = StartOptions.DEFAULT.withSignal("deposit", 1).withHeader("tenant", "blue");
-StartOptions last = StartOptions.DEFAULT.withHeader("note", "n");
-var outbox = (ClientRoute.Outbox) route(Kind.OUTBOX);
+  @Test
+  void aViewOfTheOutboxKeepsTheOptionsThatALaterOneDoesNotSet() {
+    StartOptions first = StartOptions.DEFAULT.withSignal("deposit", 1).withHeader("tenant", "blue");
+    StartOptions last = StartOptions.DEFAULT.withHeader("note", "n");
+    var outbox = (ClientRoute.Outbox) route(Kind.OUTBOX);
 
-outbox.commit(() -> outbox.transactions.with(first).with(last).start(ACCOUNT, id, 0));
+    outbox.commit(() -> outbox.transactions.with(first).with(last).start(ACCOUNT, id, 0));
 
-assertThat(balance()).isOne();
-assertThat(client.describe(id).headers()).isEqualTo(Map.of("tenant", "blue", "note", "n"));
-}
+    assertThat(balance()).isOne();
+    assertThat(client.describe(id).headers()).isEqualTo(Map.of("tenant", "blue", "note", "n"));
+  }
 
   @Test
   void theLastOptionsOfAViewApply() {
@@ -381,8 +382,14 @@ assertThat(client.describe(id).headers()).isEqualTo(Map.of("tenant", "blue", "no
         closing.close();
       }
 
-// Applications catch this class at shutdown.
-assertThat(updates.subList(0, 2)).allSatisfy(update -> assertThatThrownBy(update::get).cause().isInstanceOf(NodeStoppedException.class).hasCauseInstanceOf(RequestOutcomeUnknownException.class));
+      // Applications catch this class at shutdown.
+      assertThat(updates.subList(0, 2))
+          .allSatisfy(
+              update ->
+                  assertThatThrownBy(update::get)
+                      .cause()
+                      .isInstanceOf(NodeStoppedException.class)
+                      .hasCauseInstanceOf(RequestOutcomeUnknownException.class));
       assertThat(updates.subList(2, updates.size()))
           .allSatisfy(
               update ->
@@ -416,17 +423,25 @@ assertThat(updates.subList(0, 2)).allSatisfy(update -> assertThatThrownBy(update
     assertThat(client.schedules().describe(id).started()).isEqualTo(2);
   }
 
-@Test void aTriggerThatItsQueueHasSkippedCanBeRepeated() {
-client.queues().put(id, QueueLimits.atMost(1));
-client.schedules().create(id, ScheduleTiming.every(Duration.ofDays(365)), ACCOUNT, 0, ScheduleOptions.DEFAULT.withQueue(QueueEntry.in(id)));
-client.schedules().pause(id);
-var http = (ClientRoute.Http) route(Kind.HTTP);
-client.queues().drain(id);
-http.post("/schedules/" + id + "/trigger", "a", Map.of());
-assertThat(client.schedules().describe(id).skipped()).isOne();
+  @Test
+  void aTriggerThatItsQueueHasSkippedCanBeRepeated() {
+    client.queues().put(id, QueueLimits.atMost(1));
+    client
+        .schedules()
+        .create(
+            id,
+            ScheduleTiming.every(Duration.ofDays(365)),
+            ACCOUNT,
+            0,
+            ScheduleOptions.DEFAULT.withQueue(QueueEntry.in(id)));
+    client.schedules().pause(id);
+    var http = (ClientRoute.Http) route(Kind.HTTP);
+    client.queues().drain(id);
+    http.post("/schedules/" + id + "/trigger", "a", Map.of());
+    assertThat(client.schedules().describe(id).skipped()).isOne();
 
-client.queues().resume(id);
-http.post("/schedules/" + id + "/trigger", "a", Map.of());
-assertThat(client.schedules().describe(id).started()).isOne();
-}
+    client.queues().resume(id);
+    http.post("/schedules/" + id + "/trigger", "a", Map.of());
+    assertThat(client.schedules().describe(id).started()).isOne();
+  }
 }

@@ -1,14 +1,14 @@
 package io.raftoral.transactions;
 
-import io.raftoral.workflow.ConfigurationException;
-import io.raftoral.workflow.wire.RequestIdHeader;
 import io.raftoral.transactions.jdbc.Dialects;
+import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.StartSignal;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.Payloads;
+import io.raftoral.workflow.wire.RequestIdHeader;
 import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -55,11 +55,11 @@ final class StartTable {
       return StartTable.options(storedOptions, id);
     }
 
-/** The IDs under one of which the cluster knows the start's signal. */
-List<String> requestIds() {
-String requestId = RequestIdHeader.find(options().headers(), id);
-return requestId == null ? List.of(id) : List.of(id, requestId);
-}
+    /** The IDs under one of which the cluster knows the start's signal. */
+    List<String> requestIds() {
+      String requestId = RequestIdHeader.find(options().headers(), id);
+      return requestId == null ? List.of(id) : List.of(id, requestId);
+    }
 
     /** Whether the start asks for a new run, and leaves no trace if it finds an open one. */
     boolean needsNewRun() {
@@ -144,11 +144,15 @@ return requestId == null ? List.of(id) : List.of(id, requestId);
                     ? ", cluster_name, cluster_id) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)"
                     : ") VALUES (?, ?, ?, ?, ?, ?, ?)"))) {
       String id = nextId(nowMs);
-insert.setString(1, id);
+      insert.setString(1, id);
       insert.setString(2, workflowId);
       insert.setString(3, type);
       insert.setString(4, input);
-      insert.setString(5, options.equals(StartOptions.DEFAULT) ? null : json(withRequestIdHeader(options, id), envelopes));
+      insert.setString(
+          5,
+          options.equals(StartOptions.DEFAULT)
+              ? null
+              : json(withRequestIdHeader(options, id), envelopes));
       insert.setLong(6, nowMs);
       insert.setLong(7, nowMs);
       if (recordsCluster) {
@@ -159,19 +163,30 @@ insert.setString(1, id);
     }
   }
 
-/** Adds the request ID, unless the workflow ID is enough to deduplicate the start. */
-private static StartOptions withRequestIdHeader(StartOptions options, String rowId) {
-String id = options.requestId();
-if (id == null || id.isEmpty() || (options.signal() == null && options.idReuse() == IdReuse.NEVER)) { return options; }
-// The outbox has always accepted IDs that are too long for the cluster.
-byte[] bytes = id.getBytes(StandardCharsets.UTF_8);
-try {
-return options.withHeader(RequestIdHeader.NAME, RequestIdHeader.value(rowId, bytes.length > MAX_REQUEST_ID_BYTES ? UUID.nameUUIDFromBytes(bytes).toString() : id));
-} catch (ConfigurationException full) {
-Transactions.LOG.warn("request ID \"{}\" does not deduplicate its start, because the outbox needs a header for it: {}", id, full.getMessage());
-return options;
-}
-}
+  /** Adds the request ID, unless the workflow ID is enough to deduplicate the start. */
+  private static StartOptions withRequestIdHeader(StartOptions options, String rowId) {
+    String id = options.requestId();
+    if (id == null
+        || id.isEmpty()
+        || (options.signal() == null && options.idReuse() == IdReuse.NEVER)) {
+      return options;
+    }
+    // The outbox has always accepted IDs that are too long for the cluster.
+    byte[] bytes = id.getBytes(StandardCharsets.UTF_8);
+    try {
+      return options.withHeader(
+          RequestIdHeader.NAME,
+          RequestIdHeader.value(
+              rowId,
+              bytes.length > MAX_REQUEST_ID_BYTES ? UUID.nameUUIDFromBytes(bytes).toString() : id));
+    } catch (ConfigurationException full) {
+      Transactions.LOG.warn(
+          "request ID \"{}\" does not deduplicate its start, because the outbox needs a header for it: {}",
+          id,
+          full.getMessage());
+      return options;
+    }
+  }
 
   /** Returns a version 7 UUID (RFC 9562) that sorts after all earlier ones of this process. */
   private static String nextId(long nowMs) {

@@ -1,16 +1,16 @@
 package io.raftoral.transactions;
 
-import java.util.Map;
-import java.util.LinkedHashMap;
-import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.AnnotatedClasses;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.Entry;
+import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.payload.Payloads;
 import java.io.Serializable;
 import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.ServiceLoader;
 import org.jspecify.annotations.Nullable;
 
@@ -33,7 +33,10 @@ public abstract class WorkflowStarts {
   /** Makes a start part of the transaction. */
   abstract void record(String type, String id, String input, StartOptions options);
 
-  /** Returns a view that starts runs with the given options. Those that they leave at the default keep this view's values. */
+  /**
+   * Returns a view that starts runs with the given options. Those that they leave at the default
+   * keep this view's values.
+   */
   public WorkflowStarts with(StartOptions options) {
     WorkflowStarts delegate = this;
     return new WorkflowStarts() {
@@ -45,15 +48,22 @@ public abstract class WorkflowStarts {
       @Override
       public WorkflowStarts with(StartOptions changed) {
         return delegate.with(merge(options, changed));
-}};}
+      }
+    };
+  }
 
-private static StartOptions merge(StartOptions base, StartOptions changed) {
-Map<String, String> headers = new LinkedHashMap<>(base.headers());
-headers.putAll(changed.headers());
-return new StartOptions((changed.timeout() == null ? base : changed).timeout(), (changed.idReuse() == IdReuse.NEVER ? base : changed).idReuse(),
-(changed.signal() == null ? base : changed).signal(), (changed.requestId() == null ? base : changed).requestId(), headers,
-(changed.delay().isZero() ? base : changed).delay(), (changed.queue() == null ? base : changed).queue());
-}
+  private static StartOptions merge(StartOptions base, StartOptions changed) {
+    Map<String, String> headers = new LinkedHashMap<>(base.headers());
+    headers.putAll(changed.headers());
+    return new StartOptions(
+        (changed.timeout() == null ? base : changed).timeout(),
+        (changed.idReuse() == IdReuse.NEVER ? base : changed).idReuse(),
+        (changed.signal() == null ? base : changed).signal(),
+        (changed.requestId() == null ? base : changed).requestId(),
+        headers,
+        (changed.delay().isZero() ? base : changed).delay(),
+        (changed.queue() == null ? base : changed).queue());
+  }
 
   /**
    * Starts a run of the newest version of the named workflow type, with its input given as JSON.

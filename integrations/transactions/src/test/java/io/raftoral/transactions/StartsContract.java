@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.raftoral.workflow.ClientCall;
@@ -17,7 +15,6 @@ import io.raftoral.workflow.EffectContext;
 import io.raftoral.workflow.EffectProgress;
 import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.LimitExceededException;
-import io.raftoral.workflow.PayloadException;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
 import io.raftoral.workflow.Raftoral;
@@ -57,6 +54,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the guarantees of transactional workflow starts on every database.
@@ -594,27 +593,47 @@ abstract class StartsContract {
       long delayMs,
       @Nullable QueueEntry queue) {}
 
-/** An older node ignores the header with the request ID. */
-@ParameterizedTest @ValueSource(booleans = {false, true})
-void aRowTakesEffectOnceIfAnOlderDispatcherSendsItAndCrashes(boolean toOlderNode) {
-String id = "mixed-" + toOlderNode;
-enqueue(id, List.of(signal(1).withRequestId("payment-1"), signal(2)));
-for (StartTable.Row row : transactions.inTransaction(connection -> StartTable.due(connection, StartOutbox.Filter.ALL, 20))) {
-Options070 stored = (Options070) Objects.requireNonNull(Payloads.ofRequests().decode("options", Options070.class, String.valueOf(row.storedOptions()).getBytes(UTF_8)));
-client.start(COLLECT, id, "", StartOptions.DEFAULT.withSignalJson(stored.signal(), stored.signalJson()).withHeaders(toOlderNode ? Map.of() : stored.headers()).withRequestId(row.id()));
-}
+  /** An older node ignores the header with the request ID. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRowTakesEffectOnceIfAnOlderDispatcherSendsItAndCrashes(boolean toOlderNode) {
+    String id = "mixed-" + toOlderNode;
+    enqueue(id, List.of(signal(1).withRequestId("payment-1"), signal(2)));
+    for (StartTable.Row row :
+        transactions.inTransaction(
+            connection -> StartTable.due(connection, StartOutbox.Filter.ALL, 20))) {
+      Options070 stored =
+          (Options070)
+              Objects.requireNonNull(
+                  Payloads.ofRequests()
+                      .decode(
+                          "options",
+                          Options070.class,
+                          String.valueOf(row.storedOptions()).getBytes(UTF_8)));
+      client.start(
+          COLLECT,
+          id,
+          "",
+          StartOptions.DEFAULT
+              .withSignalJson(stored.signal(), stored.signalJson())
+              .withHeaders(toOlderNode ? Map.of() : stored.headers())
+              .withRequestId(row.id()));
+    }
 
-assertThat(dispatchAndCollect(id)).isEqualTo("[1, 2]");
-assertThat(client.describe(id).headers()).isEmpty();
-}
+    assertThat(dispatchAndCollect(id)).isEqualTo("[1, 2]");
+    assertThat(client.describe(id).headers()).isEmpty();
+  }
 
-@Test void aStartWithARequestIdMayUseAllHeaders() {
-StartOptions options = signal(1).withRequestId("payment");
-for (int i = 0; i < StartOptions.MAX_HEADERS; i++) { options = options.withHeader("h" + i, "v"); }
-enqueue("headers", List.of(options));
+  @Test
+  void aStartWithARequestIdMayUseAllHeaders() {
+    StartOptions options = signal(1).withRequestId("payment");
+    for (int i = 0; i < StartOptions.MAX_HEADERS; i++) {
+      options = options.withHeader("h" + i, "v");
+    }
+    enqueue("headers", List.of(options));
 
-assertThat(dispatchAndCollect("headers")).isEqualTo("[1]");
-}
+    assertThat(dispatchAndCollect("headers")).isEqualTo("[1]");
+  }
 
   @Test
   void theMetersOfAFailingDispatcherShowTheBacklogOrThatItIsUnknown() {

@@ -312,15 +312,15 @@ public interface Schedules {
   void resume(String id);
 
   /**
-   * Starts a run for each due time in a range that does not have one yet. The runs are
-   * concurrent if the schedule allows overlap, and sequential otherwise. A run that has been
-   * deleted is started again, with new idempotency keys; see {@link #backfillWarning}, which this
-   * method logs.
+   * Starts a run for each due time in a range that does not have one yet. The runs are concurrent
+   * if the schedule allows overlap, and sequential otherwise. A run that has been deleted is
+   * started again, with new idempotency keys; see {@link #backfillWarning}, which this method logs.
    *
    * @param from the start of the range, inclusive
-   * @param to the end of the range, exclusive. A range that begins in the past ends now at the latest
-   * @throws RefusedException with code {@code BAD_REQUEST} if the range contains no due times
-   *     or more than 1000
+   * @param to the end of the range, exclusive. A range that begins in the past ends now at the
+   *     latest
+   * @throws RefusedException with code {@code BAD_REQUEST} if the range contains no due times or
+   *     more than 1000
    * @throws LimitExceededException if more than 1000 times would wait for the previous run
    */
   void backfill(String id, Instant from, Instant to);

@@ -250,8 +250,8 @@ final class BatchRoutes {
               .withStatuses(Set.of(RunStatus.CONTINUED_AS_NEW))
               .withEnded(asOf, null),
           RunRoutes::requireIndexBuilt,
-run -> supersededIds.add(run.workflowId()));
-}
+          run -> supersededIds.add(run.workflowId()));
+    }
     supersededIds.removeAll(found.keySet());
     return new Targets(List.copyOf(found.keySet()), runs, found, supersededIds.size());
   }

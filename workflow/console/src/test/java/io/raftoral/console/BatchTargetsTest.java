@@ -118,8 +118,8 @@ class BatchTargetsTest {
 
     JsonNode batch = execute("{" + fields + ", \"asOf\": \"" + asOf + "\"}");
 
-assertThat(status("same")).isEqualTo(RunStatus.TERMINATED);
-assertThat(List.of("continued", "paid", "restarted", "late"))
+    assertThat(status("same")).isEqualTo(RunStatus.TERMINATED);
+    assertThat(List.of("continued", "paid", "restarted", "late"))
         .map(this::status)
         .containsOnly(RunStatus.RUNNING);
     assertThat(List.of("done", "refused", "leftOut"))

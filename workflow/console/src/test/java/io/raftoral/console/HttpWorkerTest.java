@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import java.util.concurrent.Future;
 import io.raftoral.console.TestConsole.Reply;
 import io.raftoral.workflow.AesGcm;
 import io.raftoral.workflow.Completion;
@@ -34,12 +33,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -200,7 +199,7 @@ class HttpWorkerTest {
   }
 
   @Test
-void requestsThatWaitForAResultDoNotLockOutTheWorker() throws Exception {
+  void requestsThatWaitForAResultDoNotLockOutTheWorker() throws Exception {
     URI address = URI.create(console.console.url());
     String request =
         "GET /api/v1/runs/awaited/result?waitSeconds=60 HTTP/1.1\r\nHost: "
@@ -211,27 +210,39 @@ void requestsThatWaitForAResultDoNotLockOutTheWorker() throws Exception {
     List<Socket> waitingSockets = new ArrayList<>();
     try {
       for (int i = 0; i <= WaitLimit.MAX_RESULTS; i++) {
-waitingSockets.add(console.connect());
-}
-start("awaited");
-JsonNode execution = take("awaited");
-for (Socket socket : waitingSockets) { socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8)); }
-List<Future<String>> statuses = waitingSockets.stream().map(TestConsole::readStatus).toList();
-Future<String> rejected = await().atMost(Duration.ofMinutes(1)).until(() -> statuses.stream().filter(Future::isDone).toList(), found -> !found.isEmpty()).getFirst();
-assertThat(rejected.get()).isEqualTo("429");
-// Ends only if the server closes the connection.
-assertThat(waitingSockets.get(statuses.indexOf(rejected)).getInputStream().readAllBytes()).isNotEmpty();
+        waitingSockets.add(console.connect());
+      }
+      start("awaited");
+      JsonNode execution = take("awaited");
+      for (Socket socket : waitingSockets) {
+        socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+      }
+      List<Future<String>> statuses = waitingSockets.stream().map(TestConsole::readStatus).toList();
+      Future<String> rejected =
+          await()
+              .atMost(Duration.ofMinutes(1))
+              .until(
+                  () -> statuses.stream().filter(Future::isDone).toList(),
+                  found -> !found.isEmpty())
+              .getFirst();
+      assertThat(rejected.get()).isEqualTo("429");
+      // Ends only if the server closes the connection.
+      assertThat(waitingSockets.get(statuses.indexOf(rejected)).getInputStream().readAllBytes())
+          .isNotEmpty();
 
-assertThat(send(execution, "heartbeat", "{}").status()).isEqualTo(200);
-assertThat(send(execution, "result", page("done")).status()).isEqualTo(200);
-for (Future<String> status : statuses) { if (!status.equals(rejected)) { assertThat(status.get()).isEqualTo("200"); } }
+      assertThat(send(execution, "heartbeat", "{}").status()).isEqualTo(200);
+      assertThat(send(execution, "result", page("done")).status()).isEqualTo(200);
+      for (Future<String> status : statuses) {
+        if (!status.equals(rejected)) {
+          assertThat(status.get()).isEqualTo("200");
+        }
+      }
     } finally {
       for (Socket socket : waitingSockets) {
         socket.close();
       }
     }
   }
-
 
   @Test
   void aTaskIsListedTakenAndCompleted() {

@@ -1,8 +1,5 @@
 package io.raftoral.console;
 
-import java.util.concurrent.Future;
-import java.util.concurrent.FutureTask;
-import java.nio.charset.StandardCharsets;
 import io.raftoral.workflow.ConsoleOptions;
 import io.raftoral.workflow.ConsoleProvider;
 import io.raftoral.workflow.Raftoral;
@@ -17,10 +14,13 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSocket;
 import org.jspecify.annotations.Nullable;
@@ -109,12 +109,16 @@ final class TestConsole implements AutoCloseable {
     return tls;
   }
 
-/** Reads a response's status in the background. A TLS socket cannot be polled for it. */
-static Future<String> readStatus(Socket socket) {
-FutureTask<String> status = new FutureTask<>(() -> new String(socket.getInputStream().readNBytes(12), StandardCharsets.UTF_8).substring(9));
-Thread.startVirtualThread(status);
-return status;
-}
+  /** Reads a response's status in the background. A TLS socket cannot be polled for it. */
+  static Future<String> readStatus(Socket socket) {
+    FutureTask<String> status =
+        new FutureTask<>(
+            () ->
+                new String(socket.getInputStream().readNBytes(12), StandardCharsets.UTF_8)
+                    .substring(9));
+    Thread.startVirtualThread(status);
+    return status;
+  }
 
   RaftoralClient client() {
     return node.client();

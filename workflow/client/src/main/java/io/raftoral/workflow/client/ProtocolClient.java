@@ -431,18 +431,21 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
         throw refused;
       }
       // Only the wait has failed. A refusal would invite a retry under a new request ID.
-      var unknown = new RequestOutcomeUnknownException(
-          "update \""
-              + update.name()
-              + "\" of workflow \""
-              + id
-              + "\" was accepted, but its result is unknown ("
-              + failed.getMessage()
-              + "); repeat it with the request id "
-              + update.requestId()
-              + " to wait again",
-          failed);
-throw failed instanceof NodeStoppedException ? new NodeStoppedException(String.valueOf(unknown.getMessage()), unknown) : unknown;
+      var unknown =
+          new RequestOutcomeUnknownException(
+              "update \""
+                  + update.name()
+                  + "\" of workflow \""
+                  + id
+                  + "\" was accepted, but its result is unknown ("
+                  + failed.getMessage()
+                  + "); repeat it with the request id "
+                  + update.requestId()
+                  + " to wait again",
+              failed);
+      throw failed instanceof NodeStoppedException
+          ? new NodeStoppedException(String.valueOf(unknown.getMessage()), unknown)
+          : unknown;
     }
     return switch (answer) {
       case Answer.Answered answered -> new String(answered.json(), StandardCharsets.UTF_8);

@@ -21,7 +21,9 @@ public final class RequestIdHeader {
   /** Returns the application's request ID for a row, or null. */
   public static @Nullable String find(Map<String, String> headers, String rowId) {
     String value = headers.get(NAME);
-    return value != null && value.startsWith(rowId + " ") ? value.substring(rowId.length() + 1) : null;
+    return value != null && value.startsWith(rowId + " ")
+        ? value.substring(rowId.length() + 1)
+        : null;
   }
 
   /** Returns a start without the header, and with the given request ID. */
@@ -30,7 +32,20 @@ public final class RequestIdHeader {
     Map<String, String> headers = new LinkedHashMap<>(start.headers());
     headers.remove(NAME);
     return new Request.StartAgain(
-        new Request.Start(start.type(), start.version(), start.workflowId(), start.inputJson(), start.timeoutMs(), headers, start.delayMs()),
-        requestId, request.reuse(), request.signal(), request.signalJson(), request.strict(), request.queue(), request.update());
+        new Request.Start(
+            start.type(),
+            start.version(),
+            start.workflowId(),
+            start.inputJson(),
+            start.timeoutMs(),
+            headers,
+            start.delayMs()),
+        requestId,
+        request.reuse(),
+        request.signal(),
+        request.signalJson(),
+        request.strict(),
+        request.queue(),
+        request.update());
   }
 }

@@ -79,7 +79,9 @@ public record Problem(
       case ConfigurationException _ -> of(400, "BAD_REQUEST", detail, false);
       case PayloadException _ ->
           of(400, "BAD_REQUEST", detail.replace(Envelopes.NO_CODEC, NOT_DECRYPTED), false);
-case NodeStoppedException stopped when stopped.getCause() instanceof RequestOutcomeUnknownException -> of(504, "OUTCOME_UNKNOWN", detail, false);
+      case NodeStoppedException stopped
+          when stopped.getCause() instanceof RequestOutcomeUnknownException ->
+          of(504, "OUTCOME_UNKNOWN", detail, false);
       case NodeStoppedException _ -> of(503, "UNAVAILABLE", detail, true);
       case RequestOutcomeUnknownException _ -> of(504, "OUTCOME_UNKNOWN", detail, false);
       default -> of(500, "FAILED", detail, false);

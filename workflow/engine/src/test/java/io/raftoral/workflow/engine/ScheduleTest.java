@@ -752,11 +752,12 @@ class ScheduleTest {
     assertReplicasAgree(cluster);
   }
 
-@Test void aBackfillThatBeginsInTheFutureStartsItsRunsEarly() {
-TestCluster cluster = cluster(1);
-create(cluster, everyMinute(OverlapPolicy.ALLOW, 1));
-long nowMs = cluster.runtime.nowMs();
-change(cluster, "s", ChangeSchedule.Kind.BACKFILL, nowMs + MINUTE, nowMs + 3 * MINUTE);
-assertThat(runs(cluster)).hasSize(2);
-}
+  @Test
+  void aBackfillThatBeginsInTheFutureStartsItsRunsEarly() {
+    TestCluster cluster = cluster(1);
+    create(cluster, everyMinute(OverlapPolicy.ALLOW, 1));
+    long nowMs = cluster.runtime.nowMs();
+    change(cluster, "s", ChangeSchedule.Kind.BACKFILL, nowMs + MINUTE, nowMs + 3 * MINUTE);
+    assertThat(runs(cluster)).hasSize(2);
+  }
 }

@@ -990,10 +990,13 @@ final class Commands {
     };
   }
 
-/** A run for a future due time starts now, and none starts when that time comes. Only a range that begins in the future asks for that. */
-private static long backfillEndMs(ChangeSchedule change, long nowMs) {
-return change.fromMs() > nowMs ? change.toMs() : Math.min(change.toMs(), nowMs + 1);
-}
+  /**
+   * A run for a future due time starts now, and none starts when that time comes. Only a range that
+   * begins in the future asks for that.
+   */
+  private static long backfillEndMs(ChangeSchedule change, long nowMs) {
+    return change.fromMs() > nowMs ? change.toMs() : Math.min(change.toMs(), nowMs + 1);
+  }
 
   private static Command scheduleAction(
       ChangeSchedule change, long nowMs, Command.ScheduleAction action, long nextMs) {

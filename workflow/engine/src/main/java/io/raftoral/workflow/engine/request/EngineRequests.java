@@ -1,8 +1,6 @@
 package io.raftoral.workflow.engine.request;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.raftoral.workflow.wire.FormatFeature;
-import io.raftoral.workflow.wire.RequestIdHeader;
 import io.raftoral.raft.ProposalResult;
 import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.RaftoralException;
@@ -29,8 +27,10 @@ import io.raftoral.workflow.engine.task.TaskBoard;
 import io.raftoral.workflow.payload.Envelopes;
 import io.raftoral.workflow.payload.TransferScope;
 import io.raftoral.workflow.wire.Answer;
+import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.Request;
+import io.raftoral.workflow.wire.RequestIdHeader;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -220,7 +220,8 @@ public final class EngineRequests {
           RefusedException.Code.UNAVAILABLE,
           "node " + config.node() + " is not running; try another node");
     }
-Request.Command request = received instanceof Request.StartAgain again ? resolveRequestId(again) : received;
+    Request.Command request =
+        received instanceof Request.StartAgain again ? resolveRequestId(again) : received;
     boolean forOwner = isForOwner(request);
     if (!(forOwner ? ownsSlotOf(request) : currentProposer.isLeader())) {
       throw noLeader(request);
@@ -278,16 +279,21 @@ Request.Command request = received instanceof Request.StartAgain again ? resolve
         : newest;
   }
 
-/** Gives an outbox start the application's request ID, unless an older node may execute it under its row ID, or has done so. */
-private Request.StartAgain resolveRequestId(Request.StartAgain start) {
-String rowId = start.requestId();
-String requestId = RequestIdHeader.find(start.start().headers(), rowId);
-if (requestId == null) { return start; }
-boolean isSupported = FormatFeature.OUTBOX_REQUEST_IDS.isIn(capabilities.format());
-RunInfo newest = commands.existingRun(start);
-boolean isRowKnown = newest != null && reader.request(newest, rowId).known();
-return RequestIdHeader.remove(start, isSupported && !isRowKnown ? requestId : rowId);
-}
+  /**
+   * Gives an outbox start the application's request ID, unless an older node may execute it under
+   * its row ID, or has done so.
+   */
+  private Request.StartAgain resolveRequestId(Request.StartAgain start) {
+    String rowId = start.requestId();
+    String requestId = RequestIdHeader.find(start.start().headers(), rowId);
+    if (requestId == null) {
+      return start;
+    }
+    boolean isSupported = FormatFeature.OUTBOX_REQUEST_IDS.isIn(capabilities.format());
+    RunInfo newest = commands.existingRun(start);
+    boolean isRowKnown = newest != null && reader.request(newest, rowId).known();
+    return RequestIdHeader.remove(start, isSupported && !isRowKnown ? requestId : rowId);
+  }
 
   private boolean ownsSlotOf(Request.Command request) {
     Ownership currentOwnership = ownership;

@@ -228,9 +228,13 @@ final class ScheduleState {
                   c.id(), c.requestId(), Applied.RequestStatus.SCHEDULE_FULL));
           return;
         }
-backfillAll(schedule.with(progress.versioned(c.version())), c.timesMs());
-// A trigger that its queue has rejected may be repeated.
-if (isTrigger && Objects.requireNonNull(writer.schedule(c.id())).progress().skipped() == progress.skipped()) { triggers.add(c.id(), c.requestId()); }
+        backfillAll(schedule.with(progress.versioned(c.version())), c.timesMs());
+        // A trigger that its queue has rejected may be repeated.
+        if (isTrigger
+            && Objects.requireNonNull(writer.schedule(c.id())).progress().skipped()
+                == progress.skipped()) {
+          triggers.add(c.id(), c.requestId());
+        }
       }
     }
     writer.events.add(
