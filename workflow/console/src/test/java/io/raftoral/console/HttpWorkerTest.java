@@ -218,24 +218,20 @@ class HttpWorkerTest {
         socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
       }
       List<Future<String>> statuses = waitingSockets.stream().map(TestConsole::readStatus).toList();
-      Future<String> rejected =
+      int rejected =
           await()
               .atMost(Duration.ofMinutes(1))
               .until(
-                  () -> statuses.stream().filter(Future::isDone).toList(),
-                  found -> !found.isEmpty())
-              .getFirst();
-      assertThat(rejected.get()).isEqualTo("429");
+                  () -> statuses.stream().map(Future::isDone).toList().indexOf(true),
+                  found -> found >= 0);
+      assertThat(statuses.get(rejected).get()).isEqualTo("429");
       // Ends only if the server closes the connection.
-      assertThat(waitingSockets.get(statuses.indexOf(rejected)).getInputStream().readAllBytes())
-          .isNotEmpty();
+      assertThat(waitingSockets.get(rejected).getInputStream().readAllBytes()).isNotEmpty();
 
       assertThat(send(execution, "heartbeat", "{}").status()).isEqualTo(200);
       assertThat(send(execution, "result", page("done")).status()).isEqualTo(200);
-      for (Future<String> status : statuses) {
-        if (!status.equals(rejected)) {
-          assertThat(status.get()).isEqualTo("200");
-        }
+      for (int i = 0; i < statuses.size(); i++) {
+        assertThat(statuses.get(i).get()).isEqualTo(i == rejected ? "429" : "200");
       }
     } finally {
       for (Socket socket : waitingSockets) {
