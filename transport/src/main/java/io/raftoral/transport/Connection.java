@@ -74,6 +74,7 @@ abstract class Connection extends ByteToMessageDecoder {
   private @Nullable Semaphore budget;
   private int reservedBytes;
   private long lastReceivedNs;
+  private long lastFrameNs;
   private long lastCheckNs;
   private @Nullable ScheduledFuture<?> timer;
   private @Nullable End end;
@@ -220,8 +221,9 @@ abstract class Connection extends ByteToMessageDecoder {
     }
   }
 
-  final long lastReceivedNs() {
-    return lastReceivedNs;
+  /** When the last frame was read. Unlike the idle timer, this is not reset after a pause. */
+  final long lastFrameNs() {
+    return lastFrameNs;
   }
 
   /** Whether the connection is open and has received a frame recently. */
@@ -423,7 +425,8 @@ abstract class Connection extends ByteToMessageDecoder {
       throw ProtocolException.malformed("a frame of unknown type " + content.getByte(0));
     }
     stats.frameReceived(Frames.PREFIX_BYTES + length);
-    lastReceivedNs = System.nanoTime();
+    lastFrameNs = System.nanoTime();
+    lastReceivedNs = lastFrameNs;
     // The slice shares the input buffer, which is advanced only after the frame has been handled.
     if (type == FrameType.FRAME_TYPE_CLOSE) {
       Close close = Frames.parse(Close.parser(), "a Close", content);

@@ -43,7 +43,7 @@ final class DuplicateProcesses {
   private record Refusal(
       @Nullable InboundConnection member, long firstNs, long lastNs, String reason) {
     boolean provesOverlap() {
-      return member != null && member.lastReceivedNs() - firstNs > MIN_OVERLAP_NS;
+      return member != null && member.lastFrameNs() - firstNs > MIN_OVERLAP_NS;
     }
   }
 

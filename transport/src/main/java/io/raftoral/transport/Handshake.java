@@ -168,7 +168,10 @@ public final class Handshake {
         }
         if (hello.getNodeId() != 0) {
           // An unknown node is let in, because that is how a removed member learns of its removal.
-          checkMember(hello.getNodeId(), hello.getNodeName(), self, peers);
+          // Its name may have been reused since.
+          if (peers.containsKey(hello.getNodeId())) {
+            checkMember(hello.getNodeId(), hello.getNodeName(), self, peers);
+          }
           checkName(hello.getOrigin());
           checkOrigin(hello.getNodeName(), hello.getOrigin(), self);
         }
@@ -297,7 +300,7 @@ public final class Handshake {
   /** Checks that the identity claimed in the Hello matches the certificate. */
   static void checkHelloCertificate(CertificateIdentity identity, Hello hello, TransportConfig self)
       throws ProtocolException {
-    boolean peer = hello.getRole() == Role.ROLE_PEER;
+    boolean peer = hello.getRole() == Role.ROLE_PEER || hello.getNodeId() != 0;
     boolean authorized =
         identity.cluster().equals(self.cluster())
             && (!peer

@@ -3,6 +3,11 @@ package io.raftoral.transport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import io.raftoral.proto.v1.Hello;
+import io.raftoral.transport.tls.CertificateIdentity;
+import java.util.Map;
+import java.util.TreeMap;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -152,5 +157,26 @@ class DuplicateProcessTest {
     dial(restored, node);
 
     assertThat(served(restored)).containsOnly(false);
+  }
+
+  @Test
+  void aRemovedNodeWhoseNameWasReusedCanAskAboutItsRemoval() {
+    TestNode node = start(1, 1, "node");
+    TestNode successor = start(TransportConfig.of(TestNode.CLUSTER, "n2", 3, "127.0.0.1", 0, new TreeMap<>()), "successor");
+    node.transport.updatePeers(new TreeMap<>(Map.of(3L, new PeerAddress("n2", "127.0.0.1", successor.port()))));
+    TestNode removed = start(2, 1, "removed");
+    dial(removed, node);
+
+    assertThat(served(removed)).containsOnly(true);
+  }
+
+  @Test
+  void aRequestConnectionThatNamesAMembersProcessNeedsThatMembersCertificate() throws Exception {
+    Hello hello = Handshake.clientHello(TestNode.CLUSTER, "n2").toBuilder().setNodeId(2).build();
+    TransportConfig self = TestNode.config(1);
+
+    Handshake.checkHelloCertificate(CertificateIdentity.node(TestNode.CLUSTER, "n2"), hello, self);
+    assertThatThrownBy(() -> Handshake.checkHelloCertificate(CertificateIdentity.client(TestNode.CLUSTER, "n2"), hello, self))
+        .hasMessageContaining("does not authorize");
   }
 }
