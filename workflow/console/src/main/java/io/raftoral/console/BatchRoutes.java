@@ -1,5 +1,6 @@
 package io.raftoral.console;
 
+import io.raftoral.workflow.base.ShellWords;
 import io.raftoral.console.Batch.BatchView;
 import io.raftoral.console.Batch.BatchView.Result;
 import io.raftoral.console.Batch.BatchView.State;
@@ -90,7 +91,7 @@ final class BatchRoutes {
             start.value(),
             start.onlyIfSafe(),
             start.step());
-    String command = command(task, start);
+    String command = command(task, start, task.command());
     String user = call.caller().user();
     Instant asOf = start.asOf() == null ? Instant.now() : start.asOf();
     if (call.dryRun()) {
@@ -150,7 +151,7 @@ final class BatchRoutes {
                   user,
                   command);
             });
-    if (!batch.command().equals(command)) {
+    if (!batch.command().equals(command) && !batch.command().equals(command(task, start, task.legacyCommand()))) {
       throw new ProblemException(
           409,
           "ID_IN_USE",
@@ -299,8 +300,7 @@ final class BatchRoutes {
     }
   }
 
-  private static String command(BatchTask task, Start start) {
-    String xargsCommand = "xargs -0 -I{} " + task.command();
+  private static String command(BatchTask task, Start start, String xargsCommand) {
     if (start.ids() == null) {
       String list =
           Objects.requireNonNull(start.filter())
@@ -321,7 +321,7 @@ final class BatchRoutes {
     return start.ids().size() > MAX_IDS_IN_COMMAND
         ? "tr '\\n' '\\0' < ids.txt | " + xargsCommand
         : "printf '%s\\0' "
-            + String.join(" ", start.ids().stream().map(Shell::quote).toList())
+            + String.join(" ", start.ids().stream().map(ShellWords::quote).toList())
             + " | "
             + xargsCommand;
   }

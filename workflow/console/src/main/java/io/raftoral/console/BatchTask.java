@@ -1,6 +1,10 @@
 package io.raftoral.console;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.regex.MatchResult;
+import java.util.stream.Collectors;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
@@ -28,6 +32,8 @@ record BatchTask(
     @Nullable JsonNode value,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable Boolean onlyIfSafe,
     @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String step) {
+  private static final Pattern PLACEHOLDER = Pattern.compile("\\{\\d*}");
+
   BatchTask(
       BatchAction action,
       @Nullable String reason,
@@ -87,24 +93,42 @@ record BatchTask(
     return action == BatchAction.CANCEL || action == BatchAction.TERMINATE;
   }
 
-  /**
-   * Returns the equivalent CLI command, with the {@code xargs} placeholder {@code {}} as the ID.
-   */
+  /** Returns the equivalent shell command, which reads NUL-terminated IDs from standard input. */
   String command() {
+    return commandWith(placeholder());
+  }
+
+  /** Returns the command as releases before 0.8.0 stored it with a batch. */
+  String legacyCommand() {
+    return commandWith("{}");
+  }
+
+  private String commandWith(String id) {
     Shell shell =
         Shell.command("workflow " + action.name().toLowerCase(Locale.ROOT).replace('_', '-'));
     String command =
         switch (action) {
-          case CANCEL, TERMINATE -> shell.option("reason", reasonOrDefault()).about("{}");
+          case CANCEL, TERMINATE -> shell.option("reason", reasonOrDefault()).about(id);
           case RESTART ->
               (position == null ? shell : shell.option("position", position.toString()))
-                  .about("{}");
-          case SIGNAL -> shell.option("value", json()).about("{}", name());
-          case RETRY -> shell.about("{}");
+                  .about(id);
+          case SIGNAL -> shell.option("value", json()).about(id, name());
+          case RETRY -> shell.about(id);
           case RETRY_STEP, FAIL_STEP ->
-              stepOrAll().isEmpty() ? shell.about("{}") : shell.about("{}", stepOrAll());
+              stepOrAll().isEmpty() ? shell.about(id) : shell.about(id, stepOrAll());
         };
-    return command.replace("'{}'", "{}");
+    return "xargs -0 -I" + id + " " + command.replace("'" + id + "'", id);
+  }
+
+  /** Returns a placeholder that no argument contains, because xargs replaces every occurrence. */
+  private String placeholder() {
+    Set<String> used =
+        PLACEHOLDER.matcher(commandWith("ID")).results().map(MatchResult::group).collect(Collectors.toSet());
+    String placeholder = "{}";
+    for (int i = 1; used.contains(placeholder); i++) {
+      placeholder = "{" + i + "}";
+    }
+    return placeholder;
   }
 
   /** Replaces the signal's value in a batch's whole command with a shell variable. */
@@ -113,7 +137,8 @@ record BatchTask(
       return batchCommand;
     }
     String option = " --value=";
-    String blank = new BatchTask(action, reason, position, signal, null).command();
+    String id = batchCommand.endsWith(legacyCommand()) ? "{}" : placeholder();
+    String blank = new BatchTask(action, reason, position, signal, null).commandWith(id);
     return batchCommand.substring(0, Math.max(0, batchCommand.indexOf(option)))
         + option
         + "\"${VALUE:?}\""

@@ -1,14 +1,12 @@
 package io.raftoral.console;
 
+import io.raftoral.workflow.base.ShellWords;
 import java.util.List;
-import java.util.regex.Pattern;
 
 /**
  * Builds the {@code raftoral} command that is equivalent to an API call, quoted for a POSIX shell.
  */
 final class Shell {
-  private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9_@%+=:,./-]+");
-
   /** Well below the system's limit of 128 KiB per argument, because longer ones are unreadable. */
   private static final int MAX_ARGUMENT_CHARS = 10_000;
 
@@ -26,7 +24,7 @@ final class Shell {
 
   /** Adds an option. Options precede the IDs, which may start with a dash. */
   Shell option(String name, String value) {
-    command.append(" --").append(name).append('=').append(quote(value));
+    command.append(" --").append(name).append('=').append(ShellWords.quote(value));
     return this;
   }
 
@@ -52,13 +50,8 @@ final class Shell {
       command.append(" --");
     }
     for (String subject : subjects) {
-      command.append(' ').append(quote(subject));
+      command.append(' ').append(ShellWords.quote(subject));
     }
     return command + input;
-  }
-
-  /** Quotes a string as one shell word. */
-  static String quote(String text) {
-    return PLAIN.matcher(text).matches() ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 }

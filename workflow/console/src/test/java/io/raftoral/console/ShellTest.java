@@ -2,6 +2,9 @@ package io.raftoral.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.console.BatchTask.BatchAction;
+import tools.jackson.databind.node.StringNode;
+import io.raftoral.workflow.base.ShellWords;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -37,10 +40,34 @@ class ShellTest {
             "\\",
             "*?[a]",
             "")) {
-      Process shell = new ProcessBuilder("sh", "-c", "printf %s " + Shell.quote(text)).start();
+      Process shell = new ProcessBuilder("sh", "-c", "printf %s " + ShellWords.quote(text)).start();
       assertThat(new String(shell.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
           .isEqualTo(text);
       assertThat(shell.waitFor()).isZero();
+    }
+  }
+
+  @Test
+  @DisabledOnOs(OS.WINDOWS)
+  void aBatchCommandSubstitutesOnlyTheId() throws IOException {
+    for (String text : List.of("plain", "{}", "a '{}' b", "{} {1} {2}")) {
+      assertThat(arguments(new BatchTask(BatchAction.CANCEL, text, null, null, null).command()))
+          .containsExactly("cancel", "--reason=" + text, "order #2");
+
+      BatchTask signal = new BatchTask(BatchAction.SIGNAL, null, null, "go", StringNode.valueOf(text));
+      assertThat(arguments(signal.command()))
+          .containsExactly("signal", "--value=\"" + text + '"', "order #2", "go");
+      for (String stored : List.of(signal.command(), signal.legacyCommand())) {
+        assertThat(arguments(signal.withoutValue(stored)))
+            .containsExactly("signal", "--value=7", "order #2", "go");
+      }
+    }
+  }
+
+  private static List<String> arguments(String batchCommand) throws IOException {
+    String script = "VALUE=7; printf '%s\\0' 'order #2' | " + batchCommand.replace("raftoral workflow", "printf '%s\\n'");
+    try (var output = new ProcessBuilder("sh", "-c", script).start().inputReader()) {
+      return output.lines().toList();
     }
   }
 }
