@@ -70,9 +70,12 @@ final class WorkflowIdFile {
         List<String> cells =
             existing(CELL.matcher(line).results().map(cell -> unquoted(cell.group())), exists);
         named = cells.isEmpty() ? existing(fields(line).stream(), exists) : cells;
-        if (named.size() > 1
-            || named.size() > cells.size()
-                && !named.contains(unquoted(trimmed(line).split("\\h", 2)[0]))) {
+        String firstWord = unquoted(trimmed(line).split("\\h", 2)[0]);
+        if (!cells.isEmpty() && !trimmed(line).startsWith(cells.getFirst())) {
+          // The separator may be part of a note that follows another ID.
+          named = existing(Stream.concat(Stream.of(firstWord), cells.stream()).distinct(), exists);
+        }
+        if (named.size() > 1 || named.size() > cells.size() && !named.contains(firstWord)) {
           throw new UsageException(
               "nothing was resolved: "
                   + file

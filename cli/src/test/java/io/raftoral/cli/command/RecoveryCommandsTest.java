@@ -190,7 +190,7 @@ class RecoveryCommandsTest {
       all.forEach(id -> node.client().start(ECHO, id, ""));
       node.client().recovery().resumeExcept(all);
       Path file = directory.resolve("ids");
-      for (String ambiguous : List.of("o-1,o-2", "keep o-4", "o-1 duplicates o-2")) {
+      for (String ambiguous : List.of("o-1,o-2", "keep o-4", "o-1 duplicates o-2", "o-1 # keep its twin, o-2")) {
         Files.writeString(file, "o-3\n" + ambiguous);
         assertThat(recovery(node, "resolve", "--terminate", "--ids=" + file).err())
             .contains("nothing was resolved", ambiguous);
@@ -236,6 +236,10 @@ class RecoveryCommandsTest {
             .as(suffix)
             .contains("\"lostSteps\":1", "[\"new\"]");
       }
+      // A lost child's ID can end in the number of an unrelated run.
+      String child = "a/" + node.client().describe("b/2026/5").summary().run();
+      assertThat(reconcile(node, Stream.of(cluster + "/" + child + "/9/1"), ""))
+          .contains("\"lostSteps\":1", "[\"" + child + "\"]");
       assertThat(reconcile(node, Stream.of(cluster + "/new/9/8"), "/1"))
           .contains("[\"new/9\"]", "add \\\"new\\\" and");
     }

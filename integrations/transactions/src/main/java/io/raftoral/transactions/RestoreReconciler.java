@@ -70,6 +70,7 @@ public final class RestoreReconciler {
   private final Instant stateTime;
   private final Set<Long> runsOpenInBackup = new HashSet<>();
   private final Set<String> workflowIds = new HashSet<>();
+  private final Map<Long, String> workflowIdsByRun = new HashMap<>();
   private boolean hasReportedAmbiguousKey;
 
   /** By workflow ID, the backup's newest run, unless that had ended and cannot be retried. */
@@ -98,6 +99,7 @@ public final class RestoreReconciler {
 
   private void addRun(RunSummary run) {
     workflowIds.add(run.workflowId());
+    workflowIdsByRun.put(run.run(), run.workflowId());
     // Includes the runs that were terminated or restarted during the hold.
     boolean wasOpen = run.endedAt() == null || !run.endedAt().isBefore(stateTime);
     if (wasOpen) {
@@ -146,7 +148,7 @@ public final class RestoreReconciler {
   /**
    * Returns the operation keys that another service's key may stand for. In {@code
    * CLUSTER/a/7/4/1}, the workflow is either {@code a/7}, or it is {@code a} and the application
-   * has appended {@code /1}. The readings are the longest ID that the cluster knows, and a longer
+   * has appended {@code /1}. The readings are the longest known ID that can have had the run, and a longer
    * one whose run is lost.
    */
   private List<String> readings(String externalKey) {
@@ -154,8 +156,14 @@ public final class RestoreReconciler {
     String key = externalKey;
     for (StepKey.Run run = StepKey.run(key); run != null; run = StepKey.run(key)) {
       if (workflowIds.contains(run.workflowId())) {
-        readings.add(key);
-        break;
+        String owner = workflowIdsByRun.get(run.number());
+        if (isLost(run.number()) || run.workflowId().equals(owner)) {
+          readings.add(key);
+          break;
+        } else if (owner == null) {
+          // The run may have expired after a retry inherited its keys.
+          readings.add(key);
+        }
       } else if (isLost(run.number()) && readings.isEmpty()) {
         readings.add(key);
       } else if (isLost(run.number()) && !hasReportedAmbiguousKey) {
