@@ -1,18 +1,18 @@
 package io.raftoral.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.raftoral.proto.v1.Hello;
 import io.raftoral.transport.tls.CertificateIdentity;
-import java.util.Map;
-import java.util.TreeMap;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -162,8 +162,12 @@ class DuplicateProcessTest {
   @Test
   void aRemovedNodeWhoseNameWasReusedCanAskAboutItsRemoval() {
     TestNode node = start(1, 1, "node");
-    TestNode successor = start(TransportConfig.of(TestNode.CLUSTER, "n2", 3, "127.0.0.1", 0, new TreeMap<>()), "successor");
-    node.transport.updatePeers(new TreeMap<>(Map.of(3L, new PeerAddress("n2", "127.0.0.1", successor.port()))));
+    TestNode successor =
+        start(
+            TransportConfig.of(TestNode.CLUSTER, "n2", 3, "127.0.0.1", 0, new TreeMap<>()),
+            "successor");
+    node.transport.updatePeers(
+        new TreeMap<>(Map.of(3L, new PeerAddress("n2", "127.0.0.1", successor.port()))));
     TestNode removed = start(2, 1, "removed");
     dial(removed, node);
 
@@ -176,7 +180,10 @@ class DuplicateProcessTest {
     TransportConfig self = TestNode.config(1);
 
     Handshake.checkHelloCertificate(CertificateIdentity.node(TestNode.CLUSTER, "n2"), hello, self);
-    assertThatThrownBy(() -> Handshake.checkHelloCertificate(CertificateIdentity.client(TestNode.CLUSTER, "n2"), hello, self))
+    assertThatThrownBy(
+            () ->
+                Handshake.checkHelloCertificate(
+                    CertificateIdentity.client(TestNode.CLUSTER, "n2"), hello, self))
         .hasMessageContaining("does not authorize");
   }
 }

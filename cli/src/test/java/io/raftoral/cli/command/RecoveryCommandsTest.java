@@ -190,7 +190,8 @@ class RecoveryCommandsTest {
       all.forEach(id -> node.client().start(ECHO, id, ""));
       node.client().recovery().resumeExcept(all);
       Path file = directory.resolve("ids");
-      for (String ambiguous : List.of("o-1,o-2", "keep o-4", "o-1 duplicates o-2", "o-1 # keep its twin, o-2")) {
+      for (String ambiguous :
+          List.of("o-1,o-2", "keep o-4", "o-1 duplicates o-2", "o-1 # keep its twin, o-2")) {
         Files.writeString(file, "o-3\n" + ambiguous);
         assertThat(recovery(node, "resolve", "--terminate", "--ids=" + file).err())
             .contains("nothing was resolved", ambiguous);

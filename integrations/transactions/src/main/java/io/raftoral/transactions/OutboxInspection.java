@@ -11,6 +11,11 @@ public final class OutboxInspection {
 
   /** Returns the name of the cluster that new starts belong to; empty if none is known yet. */
   public static String clusterName(Transactions transactions) {
-    return transactions.outboxCluster().name();
+    return transactions.outbox().cluster().name();
+  }
+
+  /** Whether one is a copy of the other, so that one dispatcher serves both. */
+  public static boolean shareOutbox(Transactions one, Transactions other) {
+    return one.outbox().equals(other.outbox());
   }
 }

@@ -148,8 +148,8 @@ public final class RestoreReconciler {
   /**
    * Returns the operation keys that another service's key may stand for. In {@code
    * CLUSTER/a/7/4/1}, the workflow is either {@code a/7}, or it is {@code a} and the application
-   * has appended {@code /1}. The readings are the longest known ID that can have had the run, and a longer
-   * one whose run is lost.
+   * has appended {@code /1}. The readings are the longest known ID that can have had the run, and a
+   * longer one whose run is lost.
    */
   private List<String> readings(String externalKey) {
     List<String> readings = new ArrayList<>();

@@ -587,8 +587,8 @@ public final class Transactions extends WorkflowStarts {
     return new StartDispatcher(database, client, outbox);
   }
 
-  ClusterIdentity outboxCluster() {
-    return outbox.cluster();
+  StartOutbox outbox() {
+    return outbox;
   }
 
   /** Returns up to 1,000 workflow starts that the cluster rejected permanently, newest first. */

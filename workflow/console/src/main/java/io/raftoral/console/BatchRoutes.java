@@ -1,6 +1,5 @@
 package io.raftoral.console;
 
-import io.raftoral.workflow.base.ShellWords;
 import io.raftoral.console.Batch.BatchView;
 import io.raftoral.console.Batch.BatchView.Result;
 import io.raftoral.console.Batch.BatchView.State;
@@ -17,6 +16,7 @@ import io.raftoral.workflow.RunSearch;
 import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunSummary;
 import io.raftoral.workflow.access.Permission;
+import io.raftoral.workflow.base.ShellWords;
 import io.raftoral.workflow.wire.FormatFeature;
 import java.time.Instant;
 import java.util.HashMap;
@@ -151,7 +151,8 @@ final class BatchRoutes {
                   user,
                   command);
             });
-    if (!batch.command().equals(command) && !batch.command().equals(command(task, start, task.legacyCommand()))) {
+    if (!batch.command().equals(command)
+        && !batch.command().equals(command(task, start, task.legacyCommand()))) {
       throw new ProblemException(
           409,
           "ID_IN_USE",

@@ -1,16 +1,16 @@
 package io.raftoral.console;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import java.util.Set;
-import java.util.regex.Pattern;
-import java.util.regex.MatchResult;
-import java.util.stream.Collectors;
 import io.raftoral.console.web.Problem.ProblemException;
 import io.raftoral.workflow.RaftoralClient;
 import io.raftoral.workflow.RefusedException;
 import io.raftoral.workflow.RestartPlan;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Set;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
@@ -110,8 +110,7 @@ record BatchTask(
         switch (action) {
           case CANCEL, TERMINATE -> shell.option("reason", reasonOrDefault()).about(id);
           case RESTART ->
-              (position == null ? shell : shell.option("position", position.toString()))
-                  .about(id);
+              (position == null ? shell : shell.option("position", position.toString())).about(id);
           case SIGNAL -> shell.option("value", json()).about(id, name());
           case RETRY -> shell.about(id);
           case RETRY_STEP, FAIL_STEP ->
@@ -123,7 +122,11 @@ record BatchTask(
   /** Returns a placeholder that no argument contains, because xargs replaces every occurrence. */
   private String placeholder() {
     Set<String> used =
-        PLACEHOLDER.matcher(commandWith("ID")).results().map(MatchResult::group).collect(Collectors.toSet());
+        PLACEHOLDER
+            .matcher(commandWith("ID"))
+            .results()
+            .map(MatchResult::group)
+            .collect(Collectors.toSet());
     String placeholder = "{}";
     for (int i = 1; used.contains(placeholder); i++) {
       placeholder = "{" + i + "}";

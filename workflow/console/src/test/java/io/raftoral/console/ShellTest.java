@@ -3,7 +3,6 @@ package io.raftoral.console;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.console.BatchTask.BatchAction;
-import tools.jackson.databind.node.StringNode;
 import io.raftoral.workflow.base.ShellWords;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import tools.jackson.databind.node.StringNode;
 
 /** Tests that generated commands are quoted correctly for any ID or value. */
 class ShellTest {
@@ -54,7 +54,8 @@ class ShellTest {
       assertThat(arguments(new BatchTask(BatchAction.CANCEL, text, null, null, null).command()))
           .containsExactly("cancel", "--reason=" + text, "order #2");
 
-      BatchTask signal = new BatchTask(BatchAction.SIGNAL, null, null, "go", StringNode.valueOf(text));
+      BatchTask signal =
+          new BatchTask(BatchAction.SIGNAL, null, null, "go", StringNode.valueOf(text));
       assertThat(arguments(signal.command()))
           .containsExactly("signal", "--value=\"" + text + '"', "order #2", "go");
       for (String stored : List.of(signal.command(), signal.legacyCommand())) {
@@ -65,7 +66,9 @@ class ShellTest {
   }
 
   private static List<String> arguments(String batchCommand) throws IOException {
-    String script = "VALUE=7; printf '%s\\0' 'order #2' | " + batchCommand.replace("raftoral workflow", "printf '%s\\n'");
+    String script =
+        "VALUE=7; printf '%s\\0' 'order #2' | "
+            + batchCommand.replace("raftoral workflow", "printf '%s\\n'");
     try (var output = new ProcessBuilder("sh", "-c", script).start().inputReader()) {
       return output.lines().toList();
     }

@@ -100,7 +100,7 @@ public final class RaftoralTransactionsAutoConfiguration {
       Environment environment,
       ObjectProvider<StartsListener> listeners) {
     return new Starts(
-        transactions.stream().distinct().toList(),
+        transactions.stream().toList(),
         transactions.getIfUnique(),
         clusterName(environment),
         client,
@@ -150,9 +150,14 @@ public final class RaftoralTransactionsAutoConfiguration {
     @Override
     public synchronized void start() {
       if (dispatchers.isEmpty()) {
-        databases.stream()
-            .filter(this::belongsToCluster)
-            .forEach(each -> dispatchers.add(each.dispatch(client)));
+        List<Transactions> served = new ArrayList<>();
+        for (Transactions each : databases) {
+          if (served.stream().noneMatch(other -> OutboxInspection.shareOutbox(each, other))
+              && belongsToCluster(each)) {
+            served.add(each);
+            dispatchers.add(each.dispatch(client));
+          }
+        }
         listeners.forEach(each -> each.started(dispatchers));
       }
     }

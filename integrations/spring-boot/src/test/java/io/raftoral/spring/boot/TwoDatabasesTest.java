@@ -45,6 +45,9 @@ class TwoDatabasesTest {
       ApplicationContextRunner application =
           new ApplicationContextRunner()
               .withConfiguration(AutoConfigurations.of(RaftoralTransactionsAutoConfiguration.class))
+              .withBean(
+                  RaftoralTransactionsAutoConfiguration.StartsListener.class,
+                  () -> dispatchers -> assertThat(dispatchers).hasSameSizeAs(NAMES))
               .withBean(MeterRegistry.class, () -> meters)
               .withBean(RaftoralClient.class, node::client);
       for (String name : NAMES) {
@@ -63,6 +66,10 @@ class TwoDatabasesTest {
         application =
             application
                 .withBean(name + "Database", DataSource.class, () -> database)
+                .withBean(
+                    name + "Patient",
+                    Transactions.class,
+                    () -> transactions.withPatience(Duration.ofHours(1)))
                 .withBean(name + "Manager", PlatformTransactionManager.class, () -> manager)
                 .withBean(
                     name,
