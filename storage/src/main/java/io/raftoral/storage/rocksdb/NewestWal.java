@@ -1,5 +1,6 @@
 package io.raftoral.storage.rocksdb;
 
+import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.storage.ChecksummedText;
 import io.raftoral.storage.StorageException;
 import java.io.FileNotFoundException;
@@ -10,13 +11,16 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractEventListener;
 import org.rocksdb.MemTableInfo;
+import org.slf4j.Logger;
 
 /**
  * Detects the loss or corruption of RocksDB's newest write-ahead log (WAL). RocksDB's manifest
@@ -30,7 +34,7 @@ import org.rocksdb.MemTableInfo;
  *
  * <p>After every sync, the WAL's length is written to {@code DIR/log/SYNCED}. That file is not
  * synced, so after a power failure it is only a lower bound. An invalid record is corrupt if it
- * lies within that length or another record follows it. Otherwise it is a torn write.
+ * lies within that length or {@link RecordScan#hasLaterRecord another record follows it}. Otherwise it is a torn write.
  *
  * <p>Confined to the log's writer thread.
  */
@@ -38,6 +42,8 @@ final class NewestWal extends AbstractEventListener {
   static {
     RocksLibrary.load();
   }
+
+  private static final Logger LOG = QueuedLog.of(NewestWal.class);
 
   private static final String MAGIC = "raftoral-newest-log 1\nnumber ";
   private static final String SUFFIX = ".log";
@@ -54,6 +60,7 @@ final class NewestWal extends AbstractEventListener {
   private long number = NONE;
   private long length;
   private @Nullable Path path;
+  private @Nullable Object fileKey;
 
   // Unlike channels, these are not closed by an interrupt.
   private @Nullable RandomAccessFile wal;
@@ -72,7 +79,7 @@ final class NewestWal extends AbstractEventListener {
   }
 
   /**
-   * Returns false if the WAL in use has been deleted, renamed or truncated.
+   * Returns false if the WAL in use has been deleted, renamed, replaced or truncated.
    *
    * @param written whether the WAL must contain a record
    */
@@ -86,16 +93,18 @@ final class NewestWal extends AbstractEventListener {
           number = newest;
           length = 0;
           path = walFile(directory, number);
+          fileKey = Files.readAttributes(path, BasicFileAttributes.class).fileKey();
           wal = new RandomAccessFile(path.toFile(), "r");
         }
       }
       if (wal == null || path == null) {
         return false;
       }
-      long size = Files.size(path);
+      BasicFileAttributes file = Files.readAttributes(path, BasicFileAttributes.class);
+      long size = file.size();
       // RocksDB keeps its offset after a truncation, so its next write leaves a hole of zeros.
       wal.seek(RecordScan.TYPE_AT);
-      if (size < length || written && wal.read() <= 0) {
+      if (!Objects.equals(fileKey, file.fileKey()) || size < length || written && wal.read() <= 0) {
         return false;
       }
       length = size;
@@ -210,6 +219,7 @@ final class NewestWal extends AbstractEventListener {
           store, file + " is truncated or corrupt after byte " + scan.validBytes());
     }
     if (repair && scan.validBytes() < Files.size(file)) {
+      LOG.warn("Dropping an incomplete last write from {}: {} bytes", file, Files.size(file) - scan.validBytes());
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
         channel.truncate(scan.validBytes()).force(true);
       }

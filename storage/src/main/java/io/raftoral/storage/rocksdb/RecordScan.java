@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 
 /**
@@ -20,7 +21,8 @@ import java.util.zip.CRC32C;
  *
  * @param validBytes the end of the last whole record before the first invalid fragment
  * @param hasLaterRecord whether a record begins after the invalid fragment, which is therefore not
- *     just a torn last write
+ *     just a torn last write. False if the file continues with an unwritten sector, because a power
+ *     failure can keep later sectors and lose earlier ones
  * @param hangsRocksDb whether the invalid fragment has the type of a recycled log
  */
 record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb) {
@@ -28,6 +30,7 @@ record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb)
   static final int TYPE_AT = 6;
 
   private static final int BLOCK_BYTES = 32 << 10;
+  private static final int SECTOR_BYTES = 512;
   private static final int HEADER_BYTES = 7;
   private static final int LENGTH_AT = 4;
 
@@ -53,6 +56,9 @@ record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb)
           } else if (isValid(block, at)) {
             at = end(block, at);
             validBytes = type == FIRST || type == MIDDLE ? validBytes : start + at;
+          } else if (validBytes > 0 && start + at == validBytes && isUnwritten(block, at)) {
+            // Zeros at offset 0 are different: another program has emptied the open file.
+            return new RecordScan(validBytes, false, isRecycled(type));
           } else {
             invalidType = type;
           }
@@ -60,6 +66,12 @@ record RecordScan(long validBytes, boolean hasLaterRecord, boolean hangsRocksDb)
       }
     }
     return new RecordScan(validBytes, false, isRecycled(invalidType));
+  }
+
+  /** Whether the rest of the sector contains only zeros. */
+  private static boolean isUnwritten(ByteBuffer block, int at) {
+    int end = Math.min(block.limit(), (at / SECTOR_BYTES + 1) * SECTOR_BYTES);
+    return IntStream.range(at, end).allMatch(each -> block.get(each) == 0);
   }
 
   private static boolean isRecycled(int type) {

@@ -25,6 +25,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -559,6 +560,58 @@ class DamagedFilesTest {
     Files.write(file, bytes);
     assertThatThrownBy(() -> readLog(directory, LogLayout.ROCKSDB))
         .hasMessageContaining(file.toString());
+  }
+
+  /** Until a sync returns, sectors may reach the disk in any order. */
+  @Test
+  void recoveryDropsUnsyncedRecordsWhoseFirstSectorWasNotWritten() throws IOException {
+    Path directory = temporary.resolve("log");
+    DiskLogStore store = DiskLogStore.open(directory, LogLayout.ROCKSDB);
+    GroupLog log = store.open(GROUP);
+    appendDurably(store, log, 1);
+    Path file = writeAheadFiles(directory, LogLayout.ROCKSDB).getLast();
+    int syncedBytes = (int) Files.size(file);
+    byte[] synced = Files.readAllBytes(directory.resolve("SYNCED"));
+    appendDurably(store, log, 20);
+    appendDurably(store, log, 1);
+    store.abandon();
+    byte[] bytes = Files.readAllBytes(file);
+    Arrays.fill(bytes, syncedBytes, 512, (byte) 0);
+    Files.write(file, bytes);
+
+    // The same gap in synced records is corruption.
+    assertThatThrownBy(() -> readLog(directory, LogLayout.ROCKSDB))
+        .hasMessageContaining(file.toString());
+    Files.write(directory.resolve("SYNCED"), synced);
+    assertThat(readLog(directory, LogLayout.ROCKSDB).entries()).hasSize(1);
+  }
+
+  @Test
+  void aLogThatWasEmptiedUnderAnOlderReleaseIsNotTakenForATornWrite() throws IOException {
+    Path directory = crashAfter(20, LogLayout.ROCKSDB);
+    Files.delete(directory.resolve("SYNCED"));
+    Path file = writeAheadFiles(directory, LogLayout.ROCKSDB).getLast();
+    byte[] bytes = Files.readAllBytes(file);
+    Arrays.fill(bytes, 0, 600, (byte) 0);
+    Files.write(file, bytes);
+    assertThatThrownBy(() -> readLog(directory, LogLayout.ROCKSDB))
+        .hasMessageContaining(file.toString());
+  }
+
+  /** Log rotation puts a new file in place of an empty one, and an editor puts a copy there. */
+  @Test
+  void replacingTheWriteAheadLogWithAFileOfTheSameSizeLosesNothing() throws IOException {
+    Path directory = temporary.resolve("log");
+    DiskLogStore store = DiskLogStore.open(directory, LogLayout.ROCKSDB);
+    GroupLog log = store.open(GROUP);
+    appendDurably(store, log, 1);
+    for (int i = 0; i < 2; i++) {
+      Path file = writeAheadFiles(directory, LogLayout.ROCKSDB).getLast();
+      Files.move(Files.copy(file, temporary.resolve("new")), file, StandardCopyOption.ATOMIC_MOVE);
+      appendDurably(store, log, 1);
+    }
+    store.abandon();
+    assertThat(readLog(directory, LogLayout.ROCKSDB).entries()).hasSize(3);
   }
 
   private static void cleanUpLogFiles(Path directory, boolean delete) throws IOException {
