@@ -34,7 +34,8 @@ import org.slf4j.Logger;
  *
  * <p>After every sync, the WAL's length is written to {@code DIR/log/SYNCED}. That file is not
  * synced, so after a power failure it is only a lower bound. An invalid record is corrupt if it
- * lies within that length or {@link RecordScan#hasLaterRecord another record follows it}. Otherwise it is a torn write.
+ * lies within that length or {@link RecordScan#hasLaterRecord another record follows it}. Otherwise
+ * it is a torn write.
  *
  * <p>Confined to the log's writer thread.
  */
@@ -219,7 +220,10 @@ final class NewestWal extends AbstractEventListener {
           store, file + " is truncated or corrupt after byte " + scan.validBytes());
     }
     if (repair && scan.validBytes() < Files.size(file)) {
-      LOG.warn("Dropping an incomplete last write from {}: {} bytes", file, Files.size(file) - scan.validBytes());
+      LOG.warn(
+          "Dropping an incomplete last write from {}: {} bytes",
+          file,
+          Files.size(file) - scan.validBytes());
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
         channel.truncate(scan.validBytes()).force(true);
       }
