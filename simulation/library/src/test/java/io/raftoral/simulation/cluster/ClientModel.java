@@ -66,6 +66,9 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     boolean cancelled;
     boolean deleted;
 
+    /** Whether retention kept it only for a later run. */
+    boolean overdue;
+
     Run copy() {
       Run copy = new Run();
       copy.number = number;
@@ -78,6 +81,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
       copy.status = status;
       copy.cancelled = cancelled;
       copy.deleted = deleted;
+      copy.overdue = overdue;
       return copy;
     }
 
@@ -91,7 +95,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
           + number
           + List.of(first, completionOf, childrenOf, continues, input, messages, status)
           + (cancelled ? " cancelled" : "")
-          + (deleted ? " deleted" : "");
+          + (deleted ? " deleted" : overdue ? " overdue" : "");
     }
   }
 
@@ -262,9 +266,20 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
     };
   }
 
-  /** Adds a state, and all states that the workflow's code can reach from it. */
+  /** Adds a state, and all states that retention and the workflow's code can reach from it. */
   private static void addWithProgress(State state, Set<State> states) {
-    if (!states.add(state) || state.isFree() || !state.runs.getLast().isOpen()) {
+    if (!states.add(state)) {
+      return;
+    }
+    for (int i = 0; i < state.last(); i++) {
+      if (state.runs.get(i).overdue && !state.runs.get(i).deleted) {
+        State expired = state.copy();
+        if (expired.delete(i)) {
+          addWithProgress(expired, states);
+        }
+      }
+    }
+    if (state.isFree() || !state.runs.getLast().isOpen()) {
       return;
     }
     if (state.runs.getLast().cancelled) {
@@ -356,7 +371,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
         case Pause pause -> {
           state.receipts.replaceAll((_, each) -> new Receipt(each.call, each.run, false));
           for (int i = state.last(); i >= 0 && pause.exceedsRetention; i--) {
-            state.delete(i);
+            state.runs.get(i).overdue = !state.delete(i) && !state.runs.get(i).isOpen();
           }
           allow(OK);
         }
