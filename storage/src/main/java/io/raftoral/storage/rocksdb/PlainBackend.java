@@ -37,6 +37,9 @@ final class PlainBackend extends TableBackend {
   /** Whether the current write-ahead log has a record. */
   private boolean written;
 
+  /** Whether a sync has checked the write-ahead log since the last {@link #rest}. */
+  private boolean checked;
+
   /** Entries whose files are deleted after the next sync, which makes the new start durable. */
   private @Nullable Prefix obsolete;
 
@@ -74,6 +77,7 @@ final class PlainBackend extends TableBackend {
     } else {
       replaceWal();
     }
+    checked = true;
     if (obsolete != null) {
       // Start at index 0, to include files that earlier deletions had to skip.
       rocks.deleteFilesWithin(
@@ -86,9 +90,10 @@ final class PlainBackend extends TableBackend {
 
   @Override
   public void rest() {
-    if (!newest.isIntact(written)) {
+    if (!checked && !newest.isIntact(written)) {
       replaceWal();
     }
+    checked = false;
   }
 
   @Override
