@@ -59,8 +59,8 @@ export function WaitingRuns({ attention }: { attention: Statistics['attention'] 
 export function UnsettledRuns({ attention }: { attention: Statistics['attention'] }): JSX.Element | null {
   return attention === undefined || attention.unsettled === 0 ? null : (
     <li>
-      <a href={address(['runs'], { where: '#attention!=""', earlier: 'true' })}>{counted(attention.unsettled, 'recent run')}</a> with an unknown outcome or an
-      incomplete compensation
+      <a href={address(['runs'], { where: '#attention!=""', earlier: 'true' })}>{counted(attention.unsettled, 'recent run')}</a> with an unknown outcome, an
+      incomplete compensation or an overdue cleanup
       {attention.latestUnsettled.map(({ workflow, run }) => (
         <a key={run} class="reason" href={address(['run', workflow], { run: String(run) })}>
           <Text value={workflow} max={80} />

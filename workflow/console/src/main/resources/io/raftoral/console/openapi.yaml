@@ -1554,7 +1554,7 @@ components:
               description: The runs that wait for an operator, by step
               type: array
               items: {type: object, required: [step, runs], properties: {step: {type: string}, runs: {type: integer, format: int64}}}
-            unsettled: {type: integer, format: int64, description: "Runs with an unknown outcome or an incomplete compensation that are open, or finished within three days"}
+            unsettled: {type: integer, format: int64, description: "Runs with an unknown outcome, an incomplete compensation or an overdue cleanup that are open, or finished within three days"}
             latestUnsettled:
               description: At most 5 of those
               type: array
