@@ -149,6 +149,26 @@ class ChildStepRetryTest {
   }
 
   @Test
+  void theChildOfAFinishedBatchKeepsItsKeyOnceTheBatchIsDeleted() {
+    run(
+        context -> {
+          try {
+            return pay(context, 0);
+          } catch (RuntimeException _) {
+            return "1 failed";
+          }
+        });
+
+    cluster.client.delete("w");
+    cluster.client.retryStep("c0", "");
+    cluster.racing.nodes.advance(10_000);
+
+    assertThat(cluster.client.describe("c0").summary().status()).isEqualTo(RunStatus.COMPLETED);
+    assertThat(cluster.calls.getLast().operationKey())
+        .isEqualTo(cluster.calls.getFirst().operationKey());
+  }
+
+  @Test
   void aDescendantOfACompensationIsRetried() {
     run(
         context ->

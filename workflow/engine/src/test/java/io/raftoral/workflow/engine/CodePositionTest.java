@@ -309,6 +309,28 @@ class CodePositionTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"true, 2", "false, 1"})
+  void anAtMostOnceChargeWithoutAReplyIsRetriedOnlyIfRuledOut(boolean ruledOut, int attempts) {
+    String result =
+        run(
+            Layout.of(0),
+            context -> {
+              try {
+                return failingCharge(context, new HttpTimeoutException("slow"))
+                    .withDelivery(Delivery.AT_MOST_ONCE)
+                    .withRetry(RetryPolicy.exponential(2, SECOND))
+                    .withVerify(_ -> ruledOut ? Verified.ruledOut() : Verified.unknown())
+                    .call();
+              } catch (SideEffectFailedException failed) {
+                return failed.failureMessage();
+              }
+            });
+
+    assertThat(result).isEqualTo("slow");
+    assertThat(ledger).hasSize(attempts);
+  }
+
+  @ParameterizedTest
   @MethodSource("layouts")
   void aSuspendingHandlerKeepsTheResultOfAnAtMostOnceStep(Layout layout) {
     Function<Boolean, WorkflowType<String, String>> build =

@@ -288,6 +288,30 @@ class MarkerSearchTest {
   }
 
   @Test
+  void aLaterForkKeepsTheRunOnTheOldPath() {
+    Function<Function<WorkflowContext, String>, WorkflowType<String, String>> type =
+        changedStep ->
+            WorkflowType.of(
+                "forks",
+                1,
+                String.class,
+                String.class,
+                (context, input) -> {
+                  var _ = context.all(List.of(() -> changedStep.apply(context), () -> "x"));
+                  context.receive("go", String.class);
+                  var _ = context.all(List.of(() -> changedStep.apply(context), () -> "y"));
+                  return context.receive("end", String.class);
+                });
+    TestCluster cluster = startCluster(type.apply(MarkerSearchTest::oldStep));
+    startRuns(cluster, "forks", "old");
+    deploy(cluster, type.apply(MarkerSearchTest::newStep));
+    startRuns(cluster, "forks", "fresh");
+    signal(cluster, "old", "go");
+    signal(cluster, "fresh", "go");
+    assertPaths(cluster, List.of("old"), List.of("fresh"));
+  }
+
+  @Test
   void aRestartBeforeTheMarkerTakesTheNewPath() {
     TestCluster cluster = startCluster(order(MarkerSearchTest::oldStep));
     startRuns(cluster, "order", "again", "behind");
