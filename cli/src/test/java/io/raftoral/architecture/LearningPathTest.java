@@ -47,10 +47,10 @@ class LearningPathTest {
   }
 
   @Test
-  void onlyTheCompatibilityPageDescribesEditionOne() throws IOException {
+  void onlyItsReferencePageDescribesEditionOne() throws IOException {
     // Other pages may have a link to it.
     assertThat(pagesWith("(?<!\\[)[Ee]dition (= )?1|\\bTHREADS\\b|scheduling = "))
-        .containsExactly("compatibility.md");
+        .containsExactly("edition-1.md");
   }
 
   @Test

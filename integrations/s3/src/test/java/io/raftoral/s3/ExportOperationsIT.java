@@ -68,7 +68,7 @@ class ExportOperationsIT {
     Path docs = Path.of(System.getProperty("raftoral.root"), "docs");
     String page =
         Files.readString(docs.resolve("export.md"))
-            + Files.readString(docs.resolve("compatibility.md"));
+            + Files.readString(docs.resolveSibling("UPGRADING.md"));
     int from = page.indexOf("\n" + start);
     return page.substring(from, page.indexOf(';', from));
   }
