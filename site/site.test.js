@@ -14,7 +14,7 @@ const SEARCHES = {
   'breakpoint does not stop': 'docs/debugging.html',
   'replace a failed node': 'docs/members.html',
   'upgrade raftoral': 'docs/compatibility.html#upgrad',
-  'raftoral cluster drain': 'docs/slow-nodes.html',
+  'raftoral cluster drain': 'docs/failover.html',
   cron: 'docs/schedules.html',
 };
 

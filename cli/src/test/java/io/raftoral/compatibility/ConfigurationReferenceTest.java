@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the table of node options in {@code docs/configuration.md} matches the builder, the
- * Spring properties and the CLI.
+ * Checks that the table of node options in {@code docs/configuration.md} matches the builder and
+ * the CLI. PropertiesReferenceTest checks its Spring properties.
  */
 class ConfigurationReferenceTest {
   private static final Path DOCS = Path.of(System.getProperty("raftoral.root"), "docs");
@@ -29,13 +29,6 @@ class ConfigurationReferenceTest {
             .toList();
 
     assertThat(column(0, "`(\\w+)`")).containsExactlyInAnyOrderElementsOf(options);
-  }
-
-  /** PropertiesReferenceTest keeps the table in spring.md equal to the properties that exist. */
-  @Test
-  void everyNamedSpringPropertyExists() throws IOException {
-    assertThat(Files.readString(DOCS.resolve("spring.md")))
-        .contains(column(1, "(`raftoral\\.[\\w.-]+`)"));
   }
 
   @Test

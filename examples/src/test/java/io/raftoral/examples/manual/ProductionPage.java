@@ -21,6 +21,7 @@ interface ProductionPage {
             .tls(Path.of("certs"))
             .bootstrap(BootstrapPolicy.ALL)
             .owners(Owners.EVERY_NODE)
+            .avoidSlowNodes(true)
             .retention(Duration.ofDays(30))
             .register(Fulfilment.class, shop)
             .register(Shipment.class, shop)
