@@ -42,7 +42,7 @@ class DocumentationTest {
 
   /** Pages that also name classes of other systems. */
   private static final Set<String> PAGES_WITH_EXTERNAL_CLASSES =
-      Set.of("docs/raft-core.md", "docs/compare-api.md", "docs/spec/README.md");
+      Set.of("raft/comparison.md", "docs/compare-api.md", "docs/spec/README.md");
 
   private static final Pattern SOURCE = Pattern.compile("/(\\w+)/(\\w+)\\.java$");
 

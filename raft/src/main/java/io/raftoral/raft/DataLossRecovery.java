@@ -5,8 +5,8 @@ import io.raftoral.raft.message.Message;
 /**
  * The recovery protocol of a node without data, which cannot tell a first start from a lost disk.
  * It may have granted votes and acknowledged entries that it no longer knows about, and other nodes
- * rely on both ({@code docs/raft-core.md} has the safety argument). Only such a node has an
- * instance of this class. {@link Reads} implements the leader's side. There are three phases:
+ * rely on both ({@code raft/README.md} has the safety argument). Only such a node has an instance
+ * of this class. {@link Reads} implements the leader's side. There are three phases:
  *
  * <ul>
  *   <li>Blank: the node's log is empty, and it votes for candidates whose log is empty too. Such a

@@ -33,6 +33,15 @@ import java.util.concurrent.TimeUnit;
  * NotAppliedException} if the request had no effect, and with {@link UnknownOutcomeException} if it
  * may have had one. Cancelling a future does not withdraw its request. Callbacks may block, as for
  * {@link RaftServer}.
+ *
+ * <p>The replicated session that deduplicates a client's commands has no time limit. It ends when
+ * the client closes, when the cluster is restored from a backup, or when {@code maxClientSessions}
+ * is exceeded and it has been idle the longest. The client's pending commands then fail, and its
+ * next command opens a new session.
+ *
+ * <p>Sessions keep the results of their latest batch, up to 32 MiB for all sessions together. A
+ * resent command whose result was dropped fails with {@code isResultLost()}. Commands are also
+ * resent if a batch's results exceed 3 MiB, so keep fewer than 32 MiB of results in flight.
  */
 public final class RaftClient implements AutoCloseable {
   private static final String THREAD_PREFIX = "raftoral-raft-client";

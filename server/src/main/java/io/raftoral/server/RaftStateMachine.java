@@ -45,7 +45,14 @@ public interface RaftStateMachine {
   /** Answers a query without changing the state. An exception fails only that query. */
   byte[] query(byte[] query);
 
-  /** Writes the entire state. Commands and queries on this server wait until the method returns. */
+  /**
+   * Writes the entire state. Commands and queries on this server wait until the method returns.
+   *
+   * <p>A snapshot that writes nothing for five election timeouts (at least 5 s) is logged with its
+   * stack. If it blocks a leader's commands, the leader transfers leadership. A snapshot for a
+   * follower or a backup may stall for twelve times as long. If all other servers are stalled, a
+   * server postpones its own periodic snapshot, so that it keeps serving.
+   */
   void writeSnapshot(OutputStream out) throws IOException;
 
   /**

@@ -38,6 +38,9 @@ import tools.jackson.databind.json.JsonMapper;
  *
  * <p>Applications call {@link #put} for content that they pass to a run, and {@link #get} for
  * content that a run returns. Neither may be called in workflow code.
+ *
+ * <p>Escaping adds the prefix {@code raftoral-media:plain:}. Only workflow code sees that prefix,
+ * and {@code restored(text)} removes it.
  */
 public final class LargeMedia {
   /**

@@ -132,6 +132,28 @@ public interface Effect<T extends @Nullable Object> {
    * retained until at least {@link QueueLimits#keptFor} after the body started. A body that catches
    * the interrupt and returns releases its permit immediately.
    *
+   * <p>A sleeping workflow keeps its queue positions through node failures, unless it takes more
+   * than ten seconds to replay once a permit is granted. The side effects of a workflow that is
+   * awake go to the end of the queue when another node takes it over.
+   *
+   * <p>When 20 side effects on one node request permits of the same queue within 100 ms, the node
+   * passes each permit directly from one side effect to the next. This applies only to side effects
+   * without a key, in a queue without a rate. The concurrency limit still holds, with these
+   * differences:
+   *
+   * <ul>
+   *   <li>While the queue is full, a side effect may wait for 250 ms before it joins the queue.
+   *       Until then, {@code waiting} does not count it and a queue that has started draining does
+   *       not accept it.
+   *   <li>When side effects with a key or another priority are waiting, a node keeps reusing a
+   *       permit for another 25 ms. Its own side effects can overtake them during that time.
+   *   <li>{@code running}, {@code started} ({@code begun} in JSON and the API) and the list of
+   *       permit holders can be 250 ms old.
+   *   <li>A node observes a pause or a new limit once it has applied the change. A lagging or
+   *       partitioned node can start one more side effect per workflow branch, using permits that
+   *       it already holds.
+   * </ul>
+   *
    * @param queue the queue name; if the queue does not exist, the side effect waits until it is
    *     created
    */

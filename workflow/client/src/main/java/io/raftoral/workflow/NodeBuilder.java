@@ -277,6 +277,18 @@ public final class NodeBuilder {
    * not-serving}.
    *
    * <p>Takes effect once every member has enabled it. Off by default: slow nodes are only reported.
+   *
+   * <p>A failed side effect's retry stays on its node if:
+   *
+   * <ul>
+   *   <li>The effect's latest attempt has also failed on every other available node.
+   *   <li>It is the second attempt, and the effect has succeeded on this node in the meantime, or
+   *       is beyond the 128 effect names that a node tracks.
+   *   <li>Another effect is running in the workflow's slot. This is common with parallel branches,
+   *       thousands of concurrent effects, and types with {@code runsOn}, which have only 16 slots.
+   *   <li>The move takes longer than the backoff plus one second, for example because the node
+   *       stalls.
+   * </ul>
    */
   public NodeBuilder avoidSlowNodes(boolean enabled) {
     avoidSlowNodes = enabled;

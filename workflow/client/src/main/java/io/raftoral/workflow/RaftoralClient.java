@@ -29,6 +29,16 @@ import org.jspecify.annotations.Nullable;
  *       run is not cancelled.
  *   <li>Closing a remote client, or the node of an embedded client, fails the pending futures.
  * </ul>
+ *
+ * <p>These limits apply to asynchronous calls:
+ *
+ * <ul>
+ *   <li>A client has at most 125,000 waits for results, and 125,000 other pending calls with 32 MiB
+ *       of arguments. Further calls fail with {@code OVERLOADED}. 100,000 waits use about 700 MiB
+ *       of heap, in the client and one node together.
+ *   <li>At most 1,000 updates and 512 other calls are in flight at once. Further calls are queued,
+ *       and their timeout starts when they are sent.
+ * </ul>
  */
 public interface RaftoralClient extends AutoCloseable {
 
@@ -468,6 +478,23 @@ public interface RaftoralClient extends AutoCloseable {
    * Retries a failed side effect or task now, with the same operation key. In an open run, this
    * ends the step's backoff, or its {@linkplain Effect#thenWait wait for an operator}. A run that
    * the step has ended is restarted just before it.
+   *
+   * <p>For a finished run, the call is refused in the following cases, because reusing the key
+   * would be unsafe. Check the history and restart the run instead.
+   *
+   * <ul>
+   *   <li>Another step ran after the failure, such as a refund. The old key would return the old
+   *       receipt without charging.
+   *   <li>Every attempt failed with an exception listed in {@code notOn} or {@code notExecutedOn}.
+   *       The service may have stored that rejection under the key.
+   *   <li>The step is {@code AT_MOST_ONCE}.
+   *   <li>The retry would repeat a successful or interrupted step of another branch.
+   *   <li>The run's parent or another ancestor has continued since it received the failure, even if
+   *       it only waits or has returned. Recover that ancestor instead.
+   *   <li>One of the run's children has been cancelled or terminated.
+   *   <li>The run was terminated or cancelled. As an exception, you can retry a cancelled run's
+   *       last compensation if it failed.
+   * </ul>
    *
    * @param step the name of the side effect; empty for all that wait, or have ended the run
    * @throws RefusedException with code {@code BAD_REQUEST} if there is no such step, if a failed

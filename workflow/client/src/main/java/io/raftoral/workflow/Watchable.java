@@ -43,9 +43,20 @@ public interface Watchable {
 
   /**
    * Waits until a variable satisfies a condition, and returns that value. The calling thread tests
-   * the last assigned value and each later one, but none that was replaced before this call. Before
-   * it accepts the last value, it waits up to a second for the run to process earlier messages, and
-   * skips that value if it has been replaced by then.
+   * the last assigned value and each later one, but none that was replaced before this call.
+   *
+   * <p>If you have just sent a signal, the current value may be out of date. {@code awaitValue}
+   * therefore waits up to a second for the run to handle earlier messages:
+   *
+   * <ul>
+   *   <li>It skips the current value if a message replaces it, either in a handler or in code that
+   *       the message wakes from {@code await} or {@code receive}.
+   *   <li>It still accepts the value if the run replaces it after its own timer, side effect or
+   *       child.
+   *   <li>It waits for a handler's side effects, but not past the handler's first {@code sleep},
+   *       {@code await} or other wait. For a slower handler, assign the field first, or send an
+   *       update.
+   * </ul>
    *
    * @param timeout how long to wait; reading the last value may take five seconds regardless
    * @throws StillRunningException if no value matched in time

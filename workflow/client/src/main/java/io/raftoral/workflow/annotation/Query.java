@@ -15,6 +15,9 @@ import java.lang.annotation.Target;
  *
  * <p>{@link Replicated} fields and replicated collections are read from storage. A query of other
  * fields that the workflow changes replays the run, and fails if the deployed code cannot do that.
+ *
+ * <p>A node caches the private replicas on which it replays runs for queries. The cache is not part
+ * of the memory budget, and is limited to a sixteenth of its size.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

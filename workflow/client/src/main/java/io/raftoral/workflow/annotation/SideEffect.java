@@ -28,6 +28,17 @@ import java.lang.annotation.Target;
  * provide the keys to pass to the external system. Durable operations are not allowed there. A side
  * effect called from another side effect executes as part of its caller. Outside a run, for example
  * in a unit test, the method behaves as an ordinary method.
+ *
+ * <p>In edition 2, the lint rejects a side effect that changes a field or an argument. If it misses
+ * one, a run-time check blocks the run. That check detects two things:
+ *
+ * <ul>
+ *   <li>An assignment to a workflow field on the thread that executes the body.
+ *   <li>A change inside an argument or one of the run's own fields. The check compares the first
+ *       1,000 values of each before and after the body, looking into collections, arrays, and
+ *       objects whose fields are all public or have getters. It skips the comparison if a handler
+ *       or another branch ran during the body.
+ * </ul>
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -16,6 +16,20 @@ import java.lang.annotation.Target;
  * io.raftoral.workflow.Scheduling#THREADS} for the restrictions of older runs.
  *
  * <p>An acknowledged signal is never lost and is delivered once.
+ *
+ * <p>A message that arrives while a run is ending makes the engine discard that end, handle the
+ * message, and execute the code again from its last step or wait. There are limits to how long
+ * messages can postpone the end:
+ *
+ * <ul>
+ *   <li>The code is not executed again if, after its last step or wait, it calls {@code commit()},
+ *       signals or cancels another run, computes for a second, or records 256 entries or 64 KiB.
+ *       Handlers still run before the run completes, with a {@code late-message} warning.
+ *   <li>If clients keep sending messages to a run that is trying to end, the owner delays each
+ *       message by up to a second, so that the run can end.
+ *   <li>If messages cause the end to be discarded 16 times in a row, or the journal is full, the
+ *       run ends with an {@code unhandled-message} warning.
+ * </ul>
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
