@@ -216,11 +216,8 @@ final class ClientHistory {
     startedRuns.forEach(run -> calls.add(new Await(run)));
     for (Call call : calls) {
       Consumer<@Nullable String> onResponse = invoke(0, call);
-      // The simulated cluster's client gives each request only a second.
-      String response = null;
-      for (int attempt = 0; attempt < 60 && response == null; attempt++) {
-        response = perform(client, call, Duration.ofSeconds(1));
-      }
+      // Ask only once: a second request would hide a wait that is never woken.
+      String response = perform(client, call, Duration.ofMinutes(1));
       onResponse.accept(Objects.requireNonNullElse(response, "no response"));
     }
     LinearizabilityChecker checker = new LinearizabilityChecker(100_000);

@@ -87,9 +87,7 @@ class ClientModelTest {
       List<Round> rounds = new ArrayList<>();
       JqwikSession.run(() -> rounds.addAll(rounds().generator(1).next(new Random(seed)).value()));
       try {
-
         driver.run(seed, rounds);
-
       } catch (Exception | AssertionError failure) {
         all.fail("seed " + seed + ": " + failure, failure);
       }
@@ -169,6 +167,8 @@ class ClientModelTest {
         call(round);
       }
       isolate(0);
+      // Outlasts the apply stalls that the simulator injects.
+      cluster.requestTimeoutMs = 60_000;
       history.finishAndCheck(cluster.client);
     }
 

@@ -2,7 +2,9 @@ package io.raftoral.simulation.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.workflow.IdReuse;
 import io.raftoral.workflow.NodeProblem;
+import io.raftoral.workflow.StartOptions;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Request;
@@ -47,6 +49,24 @@ class CutOffFollowerTest {
         .singleElement()
         .matches(each -> each.node().equals("n" + follower) && each.cause().equals("replication"));
     assertThat(cluster.engine(follower).healthChecks().problems()).isEmpty();
+  }
+
+  @Test
+  void afterAReuseThatItMissedItRelaysTheLatestResultAndKnowsOnlyTheEarlierOne() {
+    cluster.disableInstantRouting();
+    long first = cluster.client.start(ECHO, "a", 7L).startedRun();
+    cutOff(false);
+    cluster.client.start(ECHO, "a", 8L, StartOptions.DEFAULT.withIdReuse(IdReuse.IF_ENDED));
+    assertThat(resultOf(Request.AwaitEnd.ANY)).containsExactly('8');
+    assertThat(resultOf(first)).containsExactly('7');
+
+    cluster.control.kill(1 + follower % 3);
+    assertThat(ask(new Request.AwaitEnd("a"))).isInstanceOf(Answer.StillRunning.class);
+    assertThat(resultOf(first)).containsExactly('7');
+  }
+
+  private byte[] resultOf(long run) {
+    return ((Answer.Completed) ask(new Request.AwaitEnd("a", run))).resultJson();
   }
 
   @Test

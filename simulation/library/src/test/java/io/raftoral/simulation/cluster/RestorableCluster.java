@@ -68,6 +68,7 @@ final class RestorableCluster implements EngineSetup, Requester {
 
   final ClusterControl control;
   final RaftoralClient client = new ProtocolClient(this, Duration.ofMinutes(1), List.of(), null);
+  long requestTimeoutMs = 1_000;
 
   // These apply when a node starts.
   IntFunction<List<WorkflowType<?, ?>>> types;
@@ -191,8 +192,9 @@ final class RestorableCluster implements EngineSetup, Requester {
 
   Answer send(Request request) {
     for (int attempt = 0; attempt < 50; attempt++) {
-      CompletableFuture<Answer> response = control.serve(leader(), request, false, 1_000);
-      run(1_100, response::isDone);
+      CompletableFuture<Answer> response =
+          control.serve(leader(), request, false, requestTimeoutMs);
+      run(requestTimeoutMs + 100, response::isDone);
       Answer answer = response.getNow(new Answer.Refused(Answer.Refusal.UNAVAILABLE, ""));
       if (!(answer instanceof Answer.Refused refused)) {
         return answer;
