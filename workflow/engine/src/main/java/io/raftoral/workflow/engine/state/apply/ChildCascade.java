@@ -210,7 +210,7 @@ final class ChildCascade {
       return;
     }
     writer.deferred.chargeRead(child.info.inputBytes());
-    writer.deferred.charge(visit.getCancelReason().length());
+    writer.deferred.charge(child.headerChars() + visit.getCancelReason().length());
     RunStatus parentStatus = RecordCodec.status(visit.getParentStatus());
     if (parentStatus.ended()) {
       close(visit, parentStatus, child);

@@ -238,6 +238,18 @@ public final class OpenRun implements StepCodec.RunCounters {
     return estimatedBytes;
   }
 
+  /** The length of all header names and values. */
+  public long headerChars() {
+    Map<String, String> headers = info.origin().headers();
+    long chars = 0;
+    if (!headers.isEmpty()) {
+      for (Map.Entry<String, String> header : headers.entrySet()) {
+        chars += (long) header.getKey().length() + header.getValue().length();
+      }
+    }
+    return chars;
+  }
+
   /** Re-estimates the memory use and returns the increase in bytes. */
   long updateSizeEstimate() {
     long before = estimatedBytes;
@@ -245,6 +257,7 @@ public final class OpenRun implements StepCodec.RunCounters {
         BASE_BYTES
             + info.retainedInputBytes()
             + HEADER_BYTES * info.origin().headers().size()
+            + headerChars()
             + BRANCH_BYTES * branches.size()
             + VARIABLE_BYTES * firstAssigned.size();
     return estimatedBytes - before;
