@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 /** Each child that the applier loads has its own copy of its parent's headers. */
 class InheritedHeadersTest {
   private static final int HEADER_BYTES = 16_000;
-  private static final List<String> CHILDREN = IntStream.range(0, 30).mapToObj(i -> "c" + i).toList();
+  private static final List<String> CHILDREN =
+      IntStream.range(0, 30).mapToObj(i -> "c" + i).toList();
 
   private final StateReplica state = new StateReplica(HEADER_BYTES);
 
@@ -30,12 +31,15 @@ class InheritedHeadersTest {
     state.apply(
         state.checkpoint(
             "root",
-            CHILDREN.stream().map(id -> StateReplica.child(id, ChildPolicy.TERMINATE, null)).toList()));
+            CHILDREN.stream()
+                .map(id -> StateReplica.child(id, ChildPolicy.TERMINATE, null))
+                .toList()));
   }
 
   @Test
   void headersCountTowardsTheBudgetOfACommand() {
-    List<Applied> events = state.apply(new Command.Cancel(state.nowMs(), "root", "stop", "why", true));
+    List<Applied> events =
+        state.apply(new Command.Cancel(state.nowMs(), "root", "stop", "why", true));
 
     assertThat(events.stream().filter(Applied.Ended.class::isInstance).count()).isLessThan(12);
     while (state.hasDeferredWork()) {
