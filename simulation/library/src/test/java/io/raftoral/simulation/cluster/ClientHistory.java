@@ -223,10 +223,10 @@ final class ClientHistory {
     LinearizabilityChecker checker = new LinearizabilityChecker(100_000);
     List<String> responses =
         operations.stream().map(each -> String.valueOf(each.output())).toList();
-    CheckResult result = checker.check(new ClientModel(responses), operations);
+    CheckResult result = checker.check(new ClientModel(sent, responses), operations);
     if (result.verdict() != CheckResult.Verdict.LINEARIZABLE) {
       // Forgotten requests may be redelivered in another order, so only a full search can refute.
-      result = checker.check(new ClientModel(List.of()), operations);
+      result = checker.check(new ClientModel(List.of(), List.of()), operations);
     }
     assertThat(result.verdict())
         .as("%s", result.explained())

@@ -199,13 +199,50 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
 
   private final List<String> ledgers;
 
+  /** The result that contains a message, for the messages that were sent only once. */
+  private final Map<String, String> ledgerByMessage = new TreeMap<>();
+
   /**
    * A wrong order of concurrent signals shows only in a much later result, which makes the search
    * exponential. Orders that contradict one of these responses are therefore not tried.
    */
-  ClientModel(List<String> responses) {
+  ClientModel(List<Call> calls, List<String> responses) {
     ledgers =
         responses.stream().filter(each -> each.contains("+")).map(each -> each + "+").toList();
+    List<String> messages = calls.stream().map(ClientModel::messageOf).toList();
+    for (String message : messages) {
+      if (message.startsWith("+") && messages.indexOf(message) == messages.lastIndexOf(message)) {
+        ledgers.stream()
+            .filter(ledger -> ledger.contains(message + "+"))
+            .forEach(ledger -> ledgerByMessage.put(message, ledger));
+      }
+    }
+  }
+
+  private static String messageOf(Call call) {
+    return switch (call) {
+      case Start start -> start.message;
+      case Signal signal -> signal.message;
+      default -> "";
+    };
+  }
+
+  /** The checker tries a call without a response last, even if a result shows its message. */
+  private boolean omitsABookedMessage(State state) {
+    if (state.isFree()) {
+      return false;
+    }
+    Run run = state.runs.getLast();
+    List<String> booked =
+        run.messages.stream()
+            .takeWhile(each -> !each.equals("end") && !each.equals("fail"))
+            .toList();
+    String text = " " + run.input + String.join("", booked).replace("continue", "") + "+";
+    boolean isComplete = booked.size() < run.messages.size();
+    return ledgerByMessage.entrySet().stream()
+        .filter(each -> text.contains(each.getKey() + "+") || run.messages.contains(each.getKey()))
+        .map(Map.Entry::getValue)
+        .anyMatch(ledger -> !(isComplete ? ledger.endsWith(text) : ledger.contains(text)));
   }
 
   private boolean contradictsALedger(State state) {
@@ -229,7 +266,7 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
   @Override
   public Optional<Set<State>> step(Set<State> states, Call call, String response) {
     Set<State> next = successors(states, call, response);
-    next.removeIf(this::contradictsALedger);
+    next.removeIf(state -> contradictsALedger(state) || omitsABookedMessage(state));
     return next.isEmpty() ? Optional.empty() : Optional.of(next);
   }
 
