@@ -6,7 +6,6 @@ import io.raftoral.storage.table.Table;
 import io.raftoral.storage.table.TableStateStore;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -38,10 +37,16 @@ public final class RocksStateStore extends TableStateStore {
   /** The oldest share of the blob files that a compaction collects: RocksDB's default. */
   private static final double GC_AGE_CUTOFF = 0.25;
 
+  /** What a compaction may write before a cancellation stops it. */
+  private static final long CANCEL_MARGIN_BYTES = 8L << 20;
+
+  private static final int MAX_RECLAIM_ROUNDS = 8;
+
   private final RocksTable rocks;
   private final Path directory;
   private final String name;
   private boolean collecting;
+  private double ageCutoff = GC_AGE_CUTOFF;
 
   /** Whether {@link #reclaimSpace} controls the garbage collection. */
   private boolean reclaiming;
@@ -119,20 +124,32 @@ public final class RocksStateStore extends TableStateStore {
    * disk failure.
    */
   private synchronized void collectGarbage() {
-    boolean shouldCollect = hasGarbage(collecting ? GC_STOP_RATIO : GC_START_RATIO);
-    if (shouldCollect != collecting && !reclaiming) {
+    boolean shouldCollect =
+        garbageBytes() > (collecting ? GC_STOP_RATIO : GC_START_RATIO) * blobBytes();
+    double cutoff = shouldCollect ? automaticCutoff() : ageCutoff;
+    if ((shouldCollect != collecting || cutoff != ageCutoff) && !reclaiming) {
       collecting = shouldCollect;
-      tuneCollection(false, GC_AGE_CUTOFF);
+      tuneCollection(false, cutoff);
     }
   }
 
-  private boolean hasGarbage(double ratio) {
-    return rocks.property(Family.STATE, "rocksdb.live-blob-file-garbage-size")
-        > ratio * rocks.property(Family.STATE, "rocksdb.live-blob-file-size");
+  private long garbageBytes() {
+    return rocks.property(Family.STATE, "rocksdb.live-blob-file-garbage-size");
   }
 
-  private synchronized void tuneCollection(boolean reclaim, double ageCutoff) {
+  private long blobBytes() {
+    return rocks.property(Family.STATE, "rocksdb.live-blob-file-size");
+  }
+
+  /** An automatic compaction cannot be cancelled, so what it rewrites must fit on the disk. */
+  private double automaticCutoff() {
+    return Math.min(
+        GC_AGE_CUTOFF, directory.toFile().getUsableSpace() / 2.0 / Math.max(1, blobBytes()));
+  }
+
+  private synchronized void tuneCollection(boolean reclaim, double cutoff) {
     reclaiming = reclaim;
+    ageCutoff = cutoff;
     rocks.tune(
         Family.STATE,
         MutableColumnFamilyOptions.builder()
@@ -145,27 +162,48 @@ public final class RocksStateStore extends TableStateStore {
 
   /**
    * Frees the disk space of deleted records, which RocksDB otherwise does only after many more
-   * writes. Blocks, and gives up once it has used half of the free space. Calls must not overlap.
+   * writes. Blocks. Each compaction gives up once it has used half of the free space. Calls must
+   * not overlap.
    */
   public void reclaimSpace(LongSupplier freeBytes) {
-    long reserveBytes = freeBytes.getAsLong() / 2;
-    // A compaction starts with a flush, which cannot be cancelled.
-    if (rocks.property(Family.STATE, "rocksdb.cur-size-all-mem-tables") > reserveBytes) {
+    if (!canCompact(freeBytes.getAsLong() / 2)) {
       return;
     }
-    BooleanSupplier mustStop = () -> freeBytes.getAsLong() < reserveBytes;
-    boolean finished = rocks.compact(Family.STATE, mustStop);
-    // The oldest files have the most garbage, and free the space for rewriting the others.
-    for (double cutoff = GC_AGE_CUTOFF;
-        finished && cutoff <= 1 && hasGarbage(GC_STOP_RATIO);
-        cutoff *= 2) {
-      try {
-        tuneCollection(true, cutoff);
-        finished = rocks.compact(Family.STATE, mustStop);
-      } finally {
-        tuneCollection(false, GC_AGE_CUTOFF);
+    try {
+      // Compacting only the keys reveals the garbage, and deletes the files that hold nothing else.
+      if (!compact(0, freeBytes)) {
+        return;
       }
+      // Rewrite as many of the oldest files as fit, which frees the space for rewriting more.
+      double cutoff = freeBytes.getAsLong() / 4.0 / Math.max(1, blobBytes() - garbageBytes());
+      for (int round = 0;
+          round < MAX_RECLAIM_ROUNDS
+              && garbageBytes()
+                  > Math.min(GC_STOP_RATIO * blobBytes(), freeBytes.getAsLong() / 2.0);
+          round++) {
+        cutoff = Math.min(1, cutoff);
+        cutoff *= compact(cutoff, freeBytes) ? 2 : 0.5;
+      }
+    } finally {
+      tuneCollection(false, automaticCutoff());
     }
+  }
+
+  private boolean canCompact(long budgetBytes) {
+    // A compaction starts with a flush, which cannot be cancelled.
+    return budgetBytes
+        >= Math.max(
+            CANCEL_MARGIN_BYTES, rocks.property(Family.STATE, "rocksdb.cur-size-all-mem-tables"));
+  }
+
+  /** Rewrites the keys and the oldest share of the blob files; returns whether it has finished. */
+  private boolean compact(double cutoff, LongSupplier freeBytes) {
+    long halfBytes = freeBytes.getAsLong() / 2;
+    if (!canCompact(halfBytes)) {
+      return false;
+    }
+    tuneCollection(true, cutoff);
+    return rocks.compact(Family.STATE, () -> freeBytes.getAsLong() < halfBytes);
   }
 
   @Override

@@ -161,6 +161,8 @@ final class RocksTuning implements AutoCloseable {
     // loss RocksDB always detects, unlike the loss of a write-ahead log.
     RocksTuning tuning = new RocksTuning(new DBOptions());
     tuning.common();
+    // A compaction would preallocate the size of its input, which can be all the free space.
+    tuning.options.setAllowFAllocate(false);
     // Snapshots and backups read each blob file in order, so they need the kernel's read-ahead.
     tuning.options.setAdviseRandomOnOpen(false);
     LRUCache cache = tuning.own(new LRUCache(STATE_BLOCK_CACHE_BYTES));

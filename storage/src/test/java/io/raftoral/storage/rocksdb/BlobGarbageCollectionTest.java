@@ -87,8 +87,9 @@ class BlobGarbageCollectionTest {
     try (RocksStateStore store = storeWithDeletedValues()) {
       store.reclaimSpace(() -> 0);
       assertThat(store.sizeBytes()).isGreaterThan(VALUES_PER_ROUND * VALUE_BYTES);
+      // Every reading is less than half of the one before.
       AtomicLong freeBytes = new AtomicLong(Long.MAX_VALUE);
-      store.reclaimSpace(() -> freeBytes.getAndSet(0));
+      store.reclaimSpace(() -> freeBytes.updateAndGet(bytes -> bytes / 4));
       write(store, 1, false);
       assertThat(store.get(key(0, 0))).hasSize(VALUE_BYTES);
     }
