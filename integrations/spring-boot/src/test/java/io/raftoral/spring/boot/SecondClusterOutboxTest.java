@@ -1,0 +1,108 @@
+package io.raftoral.spring.boot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.raftoral.transactions.Transactions;
+import io.raftoral.workflow.Raftoral;
+import io.raftoral.workflow.RaftoralClient;
+import io.raftoral.workflow.RaftoralNode;
+import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.WorkflowType;
+import java.nio.file.Path;
+import java.time.Duration;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** An application that sends its second database's starts to another cluster, after startup. */
+class SecondClusterOutboxTest {
+  private static final WorkflowType<String, String> ECHO =
+      WorkflowType.of("echo", 1, String.class, String.class, (_, input) -> input).withEdition(2);
+
+  @TempDir private Path directory;
+
+  private static final class Database {
+    final DataSource source;
+    final PlatformTransactionManager manager;
+    final Transactions transactions;
+
+    Database(String name) {
+      source = new DriverManagerDataSource("jdbc:h2:mem:" + name + ";DB_CLOSE_DELAY=-1");
+      manager = new JdbcTransactionManager(source);
+      transactions = Transactions.of(source, new SpringTransactionScope(manager, source));
+      transactions.createTables();
+    }
+
+    void start(String id) {
+      new TransactionTemplate(manager)
+          .executeWithoutResult(_ -> transactions.start("echo", id, "\"a\""));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void everyStartReachesTheClusterThatTheApplicationChose(boolean otherClientIsBean) {
+    Database first = new Database("first" + otherClientIsBean);
+    String secondName = "second" + otherClientIsBean;
+    Database second = new Database(secondName);
+    try (RaftoralNode local = node("local");
+        RaftoralNode other = node("other")) {
+      ApplicationContextRunner application =
+          new ApplicationContextRunner()
+              .withConfiguration(AutoConfigurations.of(RaftoralTransactionsAutoConfiguration.class))
+              .withBean(DataSource.class, () -> first.source)
+              .withBean(PlatformTransactionManager.class, () -> first.manager)
+              .withBean("local", RaftoralClient.class, local::client, bean -> bean.setPrimary(true))
+              .withBean("second", Transactions.class, () -> second.transactions)
+              .withBean(
+                  "first",
+                  Transactions.class,
+                  () -> first.transactions,
+                  bean -> bean.setPrimary(true));
+      if (otherClientIsBean) {
+        application = application.withBean("other", RaftoralClient.class, other::client);
+      }
+      application.run(
+          _ -> {
+            if (otherClientIsBean) {
+              second.start("before the dispatcher");
+            } else {
+              // Once the application has taken over, a start without a cluster must wait for it.
+              second.transactions.dispatch(other.client()).close();
+              new Database(secondName).start("from another process");
+            }
+            second.start("early");
+            first.start("own");
+            await().atMost(Duration.ofMinutes(1)).until(() -> runs(local) > 0);
+            try (var _ = second.transactions.dispatch(other.client())) {
+              second.start("late");
+              await().atMost(Duration.ofMinutes(1)).until(() -> runs(local) + runs(other) == 4);
+            }
+            assertThat(runs(other)).isEqualTo(3);
+            assertThat(local.client().handle("own", String.class).result()).isEqualTo("a");
+          });
+    }
+  }
+
+  private static long runs(RaftoralNode node) {
+    return node.client().stream(RunFilter.ALL).count();
+  }
+
+  private RaftoralNode node(String cluster) {
+    return Raftoral.node("n1")
+        .cluster(cluster)
+        .listen("127.0.0.1:0")
+        .peers("n1=127.0.0.1:0")
+        .dataDir(directory.resolve(cluster))
+        .register(ECHO)
+        .start();
+  }
+}
