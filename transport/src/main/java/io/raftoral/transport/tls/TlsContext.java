@@ -37,6 +37,9 @@ public final class TlsContext {
   private volatile TlsCredentials current;
   private String lastLoggedProblem = "";
 
+  /** Whether this side has opened a connection or met a node, and so needs {@code clientAuth}. */
+  private volatile boolean hasPeers;
+
   /** Where certificates come from. */
   @FunctionalInterface
   private interface Source {
@@ -55,6 +58,13 @@ public final class TlsContext {
     }
     identities = map;
     this.current = source.read(null, map);
+    warnOfUsage();
+  }
+
+  private void warnOfUsage() {
+    if (current.usageProblem() != null) {
+      LOG.warn("{}", current.usageProblem());
+    }
   }
 
   /**
@@ -122,7 +132,7 @@ public final class TlsContext {
             SSLContext context = contexts.call();
             return previous != null && previous.context() == context
                 ? previous
-                : new TlsCredentials(null, Set.of(), 0, Long.MAX_VALUE, context, "", null);
+                : new TlsCredentials(null, Set.of(), 0, Long.MAX_VALUE, context, "", null, false);
           } catch (Exception e) {
             throw new CertificateProblemException("there is no SSLContext: " + e, e);
           }
@@ -180,6 +190,7 @@ public final class TlsContext {
    * Creates a client engine. Sessions are not resumed, so both sides always present certificates.
    */
   public SSLEngine clientEngine() {
+    hasPeers = true;
     SSLEngine engine = engine();
     engine.setUseClientMode(true);
     return engine;
@@ -215,7 +226,14 @@ public final class TlsContext {
                 + " now, but this is "
                 + current.identity());
       }
+      String usageProblem = next.usageProblem();
+      if (usageProblem != null
+          && !usageProblem.equals(current.usageProblem())
+          && (hasPeers || !next.servesClients())) {
+        throw new CertificateProblemException(usageProblem);
+      }
       current = next;
+      warnOfUsage();
       lastLoggedProblem = "";
       LOG.info("{}: the reloaded certificates apply to new connections", logPrefix());
       return true;
@@ -291,7 +309,11 @@ public final class TlsContext {
             "the certificate is of type " + certificate.getType());
       }
       x509.checkValidity();
-      return identify(x509);
+      CertificateIdentity peer = identify(x509);
+      if (peer.role() == CertificateIdentity.Role.NODE) {
+        hasPeers = true;
+      }
+      return peer;
     } catch (SSLPeerUnverifiedException e) {
       throw new CertificateProblemException("no certificate was presented", e);
     } catch (CertificateException e) {

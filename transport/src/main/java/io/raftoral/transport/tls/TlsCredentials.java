@@ -1,6 +1,5 @@
 package io.raftoral.transport.tls;
 
-import io.raftoral.proto.log.QueuedLog;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -31,7 +30,6 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
 
 /**
  * An immutable, validated snapshot of TLS credentials. The key matches the certificate. A node or
@@ -47,6 +45,7 @@ import org.slf4j.Logger;
  * @param context creates the engines
  * @param digest a hash of the content, used to detect changes
  * @param usageProblem why peers accept the certificate in only one direction; otherwise null
+ * @param servesClients whether it is known to be a node certificate that clients accept
  */
 record TlsCredentials(
     @Nullable CertificateIdentity identity,
@@ -55,8 +54,8 @@ record TlsCredentials(
     long expiresAtMs,
     SSLContext context,
     String digest,
-    @Nullable String usageProblem) {
-  private static final Logger LOG = QueuedLog.of(TlsCredentials.class);
+    @Nullable String usageProblem,
+    boolean servesClients) {
 
   /**
    * How long an authenticated peer may resume its TLS session without presenting its certificate
@@ -121,6 +120,7 @@ record TlsCredentials(
     X509TrustManager trust = trustManager(parts);
     CertificateIdentity identity = null;
     String usageProblem = null;
+    boolean servesClients = false;
     if (!isHostCertificate) {
       String asClient = rejection(parts, trust, true);
       String asServer = rejection(parts, trust, false);
@@ -128,21 +128,16 @@ record TlsCredentials(
         throw new CertificateProblemException(asClient);
       }
       identity = identity(parts.chainName(), ownCertificate, map);
+      servesClients = asServer == null && identity.role() == CertificateIdentity.Role.NODE;
       usageProblem =
           asClient == null && identity.role() == CertificateIdentity.Role.NODE
               ? asServer
               : asClient;
     }
     if (usageProblem != null) {
-      String message =
-          usageProblem
-              + ". Have it issued again: clients need the extended key usage clientAuth,"
+      usageProblem +=
+          ". Have it issued again: clients need the extended key usage clientAuth,"
               + " and nodes that have peers need both clientAuth and serverAuth";
-      // One direction is enough for a single node, so only a renewal that loses one is refused.
-      if (previous != null && !usageProblem.equals(previous.usageProblem())) {
-        throw new CertificateProblemException(message);
-      }
-      LOG.warn("{}", message);
     }
     X509Certificate earliestExpiring =
         Collections.min(parts.chain(), Comparator.comparing(X509Certificate::getNotAfter));
@@ -153,7 +148,8 @@ record TlsCredentials(
         earliestExpiring.getNotAfter().toInstant().toEpochMilli(),
         context(parts, trust),
         digest,
-        usageProblem);
+        usageProblem,
+        servesClients);
   }
 
   private static CertificateIdentity identity(

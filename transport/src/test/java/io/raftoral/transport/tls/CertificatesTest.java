@@ -195,12 +195,23 @@ class CertificatesTest {
   void aRenewalCannotDropAKeyUsageThatPeersNeed() throws Exception {
     X509Bundle issuer = ca("root").buildSelfSigned();
     TlsContext context = TlsContext.load(issue(issuer, true, true));
+    var _ = context.clientEngine();
     var _ = issue(issuer, false, true);
     assertThatThrownBy(context::reload).hasMessageContaining("TLS client authentication");
     var _ = issue(issuer, true, false);
     assertThatThrownBy(context::reload).hasMessageContaining("TLS server authentication");
     var _ = issue(issuer, false, false);
     assertThat(context.reload()).as("without the extension, every usage is allowed").isTrue();
+  }
+
+  @Test
+  void aSingleNodeCanRenewToAServerCertificateButNotToAClientCertificate() throws Exception {
+    X509Bundle issuer = ca("root").buildSelfSigned();
+    TlsContext context = TlsContext.load(issue(issuer, true, true));
+    var _ = issue(issuer, true, false);
+    assertThatThrownBy(context::reload).hasMessageContaining("TLS server authentication");
+    var _ = issue(issuer, false, true);
+    assertThat(context.reload()).isTrue();
   }
 
   @Test
