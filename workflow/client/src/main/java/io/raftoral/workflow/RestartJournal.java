@@ -358,6 +358,18 @@ final class RestartJournal {
     return start != null && start.facts.hasCompensation();
   }
 
+  /**
+   * Whether a step and a child both compensate, and the step is no fallback for the child. A later
+   * step of the same compensation may be one.
+   */
+  boolean compensatesAlongside(Step step, String child) {
+    Step start = children.get(child);
+    return start != null
+        && start.facts.hasCompensation()
+        && step.facts.hasCompensation()
+        && (step == start || !step.facts.getCompensation().equals(start.facts.getCompensation()) || follows(start, step));
+  }
+
   boolean mentionsChild(String id) {
     return startsChild(id) || childEnds.containsKey(id);
   }

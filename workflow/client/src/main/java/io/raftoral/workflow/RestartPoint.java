@@ -86,7 +86,7 @@ final class RestartPoint {
     point.checkCompensatingChildren(client);
     point.checkChildren(client);
     point.checkSteps();
-    point.checkParent(client, description);
+    point.checkParent(client, description, false);
     for (RunActivity activity : description.activities()) {
       if (activity.kind().equals("effect")) {
         point.doubt(false, "effect " + activity.name() + " is in flight, and would get a new key");
@@ -235,7 +235,7 @@ final class RestartPoint {
         point.doubt(false, point.doubtfulStep() + " may have succeeded, and would get a new key");
       }
       point.checkChildren(client);
-      point.checkParent(client, run);
+      point.checkParent(client, run, true);
       String conflict = RestartAncestors.findConflict(client, run);
       // A failed refund is still owed, whatever the ancestors have done since.
       if (!conflict.isEmpty() && !point.cause.facts.hasCompensation()) {
@@ -534,7 +534,7 @@ final class RestartPoint {
     }
   }
 
-  private void checkParent(RaftoralClient client, RunDescription run) {
+  private void checkParent(RaftoralClient client, RunDescription run, boolean keepsKeys) {
     if (run.parent().isEmpty() || journal.end.isEmpty() || journal.end.equals("completed")) {
       return;
     }
@@ -542,6 +542,9 @@ final class RestartPoint {
     String id = run.summary().workflowId();
     long end = parent.childEnds.getOrDefault(id, Long.MAX_VALUE);
     for (Step step : parent.steps) {
+      if (keepsKeys && parent.compensatesAlongside(step, id)) {
+        continue;
+      }
       boolean compensates = parent.compensatesAfter(step, end);
       if (compensates || step.position > end) {
         doubt(compensates, "its parent \"" + run.parent() + "\" has continued with " + step);

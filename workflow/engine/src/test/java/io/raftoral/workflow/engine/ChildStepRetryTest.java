@@ -183,6 +183,51 @@ class ChildStepRetryTest {
     cluster.assertBooked("reserve", "charge");
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aChildThatIsACompensationIsRetried(boolean awaited) {
+    run(
+        context ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(() -> call(context, "release"));
+                  saga.compensateWith(
+                      () -> {
+                        var fee = context.startChild(child, "c0", "0", ParentClosePolicy.ABANDON);
+                        if (awaited) {
+                          fee.result();
+                        }
+                      });
+                  saga.compensateWith(() -> call(context, "notify"));
+                  throw new IllegalStateException("sold out");
+                }));
+
+    followAdvice("c0");
+    cluster.assertBooked("notify", "charge", "release");
+  }
+
+  @Test
+  void aChildIsNotRetriedOnceItsCompensationHasUsedAFallback() {
+    run(
+        context ->
+            context.saga(
+                saga -> {
+                  saga.compensateWith(
+                      () -> {
+                        try {
+                          pay(context, 0);
+                        } catch (RuntimeException _) {
+                          call(context, "invoice");
+                        }
+                      });
+                  throw new IllegalStateException("sold out");
+                }));
+
+    assertThatThrownBy(() -> cluster.client.retryStep("c0", ""))
+        .isInstanceOf(RefusedException.class)
+        .hasMessageContaining("has continued with effect invoice");
+  }
+
   @Test
   void aChildsFailedRefundIsRetriedAfterItsParentHasReturned() {
     var payment =
