@@ -3,6 +3,8 @@ package io.raftoral.simulation.junit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.Verified;
 import io.raftoral.workflow.WorkflowCode;
@@ -16,6 +18,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Correct programs that resemble a corrected wrong result. They also pass on release 0.7.0. */
 class ReleasedStepsTest {
@@ -77,6 +81,39 @@ class ReleasedStepsTest {
 
     assertThat(winner).isEqualTo("quick");
     assertThat(calls).containsExactly("quick", "confirm");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false"})
+  void theLoserOfARaceNeedsAttentionOnlyInASaga(boolean inSaga, boolean betweenAttempts) {
+    WorkflowCode<String, String> code =
+        (context, _) -> {
+          List<Callable<String>> reads =
+              List.of(
+                  () -> betweenAttempts ? timeOut(context) : call(context, "slow", 5),
+                  () -> call(context, "quick", 1));
+          return inSaga ? context.saga(_ -> context.race(reads)) : context.race(reads);
+        };
+    var type = WorkflowType.of("quote", 1, String.class, String.class, code).withEdition(2);
+    try (VirtualCluster cluster = VirtualCluster.of(1).register(type).open()) {
+      assertThat(cluster.start(type, "quote", "").result()).isEqualTo("quick");
+      long run = cluster.client().describe("quote").summary().run();
+      assertThat(cluster.client().warnings("quote", run))
+          .filteredOn(warning -> warning.kind().equals(RunWarning.OUTCOME_UNKNOWN))
+          .hasSize(inSaga ? 1 : 0);
+    }
+  }
+
+  private static String timeOut(WorkflowContext context) {
+    return context
+        .<String>sideEffect(
+            "slow",
+            String.class,
+            _ -> {
+              throw new HttpTimeoutException("slow");
+            })
+        .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(10)))
+        .call();
   }
 
   private String call(WorkflowContext context, String name, int seconds) {
