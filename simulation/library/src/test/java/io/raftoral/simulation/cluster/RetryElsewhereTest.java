@@ -23,6 +23,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -237,19 +238,54 @@ class RetryElsewhereTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"1, 100", "2, 40000"})
+  void aFailedRunMovesBeforeItsStepIsRetried(long seed, long pauseMs) {
+    String id = failOnlyAttempt(seed);
+    // The longer pause outlasts the statistics of an idle effect.
+    cluster.run(pauseMs);
+    assertThat(tableChanges()).isZero();
+    cluster.client.retryStep(id, "");
+
+    assertThat(failedOrders()).isZero();
+    assertNoAttemptRanTwice();
+    assertThat(attempts.get(1).call.operationKey())
+        .isEqualTo(attempts.getFirst().call.operationKey());
+  }
+
+  @ParameterizedTest
   @MethodSource("seeds")
-  void aRetriedStepWithOneAttemptMovesForTheNextRetry(long seed) {
+  void aFailedRunIsRetriedOnItsOwnerOnceThatHasRecovered(long seed) {
+    String id = failOnlyAttempt(seed);
+    fails = _ -> false;
+    cluster.client.start(order, firstId("new-", each -> cluster.control.ownerOf(each) == sick), "");
+    cluster.run(1_000);
+    cluster.client.retryStep(id, "");
+
+    assertThat(failedOrders()).isZero();
+    assertThat(tableChanges()).isZero();
+  }
+
+  @ParameterizedTest
+  @MethodSource("seeds")
+  void aFailedRunThatCannotMoveIsStillRetried(long seed) {
+    options = effect -> effect.withRetry(RetryPolicy.NONE);
+    String id = failInBusySlot(seed);
+    cluster.run(1_000);
+    fails = _ -> false;
+    cluster.client.retryStep(id, "");
+
+    assertThat(failedOrders()).isZero();
+    assertThat(attempts).allMatch(each -> isOnSickNode(each.call));
+  }
+
+  private String failOnlyAttempt(long seed) {
+    applyStalls = false;
     options = effect -> effect.withRetry(RetryPolicy.NONE);
     start(seed);
-    String id = firstId("order-", each -> cluster.control.ownerOf(each) == sick);
-    cluster.client.start(order, id, "");
-    for (int retry = 0; retry < 2; retry++) {
-      cluster.run(2_000);
-      cluster.client.retryStep(id, "");
-    }
-    cluster.run(2_000);
-
-    assertThat(status(id)).isEqualTo(RunStatus.COMPLETED);
+    ids.add(firstId("order-", each -> cluster.control.ownerOf(each) == sick));
+    cluster.client.start(order, ids.getFirst(), "");
+    assertThat(failedOrders()).isOne();
+    return ids.getFirst();
   }
 
   /** Starts an order on the sick node, in a slot where another run has a long effect. */

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.lifecycle;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.raftoral.proto.v1.WorkflowProto.InheritedKey;
 import io.raftoral.proto.v1.WorkflowProto.StepAction;
 import io.raftoral.workflow.engine.owners.Ownership;
 import io.raftoral.workflow.engine.replica.HandoffBarrier;
@@ -8,6 +9,7 @@ import io.raftoral.workflow.engine.replica.RunServices;
 import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Outcome;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
 import io.raftoral.workflow.wire.TypeVersion;
 import java.util.BitSet;
@@ -49,7 +51,11 @@ final class RetryMoves {
   @GuardedBy("this")
   private final Map<Integer, Integer> renewedMoves = new TreeMap<>();
 
-  private record Failure(String effect, int attempt, long untilNanos) {}
+  /** The slots whose latest failed step had its last attempt in this process. */
+  @GuardedBy("this")
+  private final BitSet failedHere = new BitSet();
+
+  private record Failure(String effect, boolean onlyWhileFailing, long untilNanos) {}
 
   RetryMoves(RunServices services) {
     this.services = services;
@@ -66,26 +72,50 @@ final class RetryMoves {
         renewMoves(advanced.info().ownerSlot());
       } else if (entry.outcome() instanceof Outcome.EffectDone done
           && done.handling() != null
-          // An operator who has retried a failed run is likely to do so again.
-          && (done.handling().allowsRetry() || !entry.tag().notes().getInheritedKey().isEmpty())
           && done.worker().isEmpty()
-          && services.capabilities().avoidsSlowNodes()
-          && ownership.isShared()
-          && (done.attempt() <= HandoffBarrier.MOVED_RETRIES
-              || takeRenewedMove(advanced.info().ownerSlot()))) {
-        long backoffMs =
-            done.handling().allowsRetry() ? done.handling().backoffMs() : MAX_BACKOFF_MS;
-        long validMs = Math.min(backoffMs, MAX_BACKOFF_MS) + HandoffBarrier.MAX_RETRY_DELAY_MS;
-        requested |=
-            add(
-                advanced.info().ownerSlot(),
-                new Failure(
-                    advanced.info().type() + "." + done.name(),
-                    done.attempt(),
-                    services.runtime().nanoTime() + TimeUnit.MILLISECONDS.toNanos(validMs)));
+          && isEnabled()) {
+        int slot = advanced.info().ownerSlot();
+        if (!done.handling().allowsRetry()) {
+          noteFinalFailure(slot);
+        } else if (done.attempt() <= HandoffBarrier.MOVED_RETRIES || takeRenewedMove(slot)) {
+          String effect = advanced.info().type() + "." + done.name();
+          requested |= add(slot, new Failure(effect, done.attempt() == 1, untilNanos(done.handling().backoffMs())));
+        }
       }
     }
     return requested;
+  }
+
+  /** Notes the failed steps that a new run retries, and returns whether its slot should move. */
+  boolean onCreated(RunInfo run) {
+    if (run.origin().inheritedKeys().isEmpty() || !isEnabled()) {
+      return false;
+    }
+    boolean requested = false;
+    for (InheritedKey key : run.origin().inheritedKeys()) {
+      String effect = run.type() + "." + key.getEffect();
+      // An operator may retry long after the statistics have forgotten the failure.
+      boolean forgotten = hasFailedHere(run.ownerSlot()) && !ownership.effectStats().isTracked(effect);
+      requested |= add(run.ownerSlot(), new Failure(effect, !forgotten, untilNanos(0)));
+    }
+    return requested;
+  }
+
+  private boolean isEnabled() {
+    return services.capabilities().avoidsSlowNodes() && ownership.isShared();
+  }
+
+  private long untilNanos(long backoffMs) {
+    long validMs = Math.min(backoffMs, MAX_BACKOFF_MS) + HandoffBarrier.MAX_RETRY_DELAY_MS;
+    return services.runtime().nanoTime() + TimeUnit.MILLISECONDS.toNanos(validMs);
+  }
+
+  private synchronized void noteFinalFailure(int slot) {
+    failedHere.set(slot, ownership.owns(slot));
+  }
+
+  private synchronized boolean hasFailedHere(int slot) {
+    return failedHere.get(slot);
   }
 
   private synchronized void renewMoves(int slot) {
@@ -135,7 +165,7 @@ final class RetryMoves {
     if (!ownership.owns(slot)
         || services.runtime().nanoTime() - failure.untilNanos > 0
         // The effect has succeeded here since. Moving after every sporadic failure would be costly.
-        || failure.attempt == 1 && !isFailingOn(ownership.self(), failure)) {
+        || failure.onlyWhileFailing && !isFailingOn(ownership.self(), failure)) {
       return null;
     }
     OwnerTable table = ownership.owners();

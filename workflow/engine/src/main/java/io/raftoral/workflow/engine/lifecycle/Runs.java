@@ -318,6 +318,9 @@ public final class Runs {
     batchMayBeAwaited |= mayBeAwaitedElsewhere(event);
     switch (event) {
       case Applied.Started started -> {
+        if (started.created()) {
+          slotHandoff.onRunCreated(started.info());
+        }
         if (started.created() && !started.queued()) {
           startReplica(started.info(), RunHead.NEW, StartReason.CREATED);
         }
@@ -352,6 +355,9 @@ public final class Runs {
         sleeping.onRunAsleep(asleep.wakeMs());
       }
       case Applied.Woken woken -> {
+        if (woken.created()) {
+          slotHandoff.onRunCreated(woken.info());
+        }
         // The replica still exists if it could not be dropped when the run went to sleep.
         if (!hosts.containsKey(woken.info().run())) {
           startReplica(woken.info(), woken.head(), StartReason.WOKEN);

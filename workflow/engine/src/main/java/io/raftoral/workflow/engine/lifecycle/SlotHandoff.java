@@ -11,6 +11,7 @@ import io.raftoral.workflow.engine.state.model.Applied;
 import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.engine.state.model.Epoch;
 import io.raftoral.workflow.engine.state.model.OwnerTable;
+import io.raftoral.workflow.engine.state.model.RunInfo;
 import io.raftoral.workflow.wire.Holder;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -212,6 +213,13 @@ final class SlotHandoff {
   /** Moves a run's slot if these outcomes call for it; see {@link RetryMoves}. Apply thread. */
   void onOutcomesApplied(Applied.Advanced advanced) {
     if (retryMoves.onApplied(advanced)) {
+      scheduleRetryCheck();
+    }
+  }
+
+  /** Likewise for a new run, which may retry the steps of a failed one. Apply thread. */
+  void onRunCreated(RunInfo run) {
+    if (retryMoves.onCreated(run)) {
       scheduleRetryCheck();
     }
   }

@@ -67,7 +67,7 @@ final class AttemptRunner<T extends @Nullable Object> {
   }
 
   private boolean mayMove() {
-    return attempt.number > 1
+    return (attempt.number > 1 || attempt.inheritsKey())
         && options.task() == null
         && context.services().capabilities().avoidsSlowNodes();
   }

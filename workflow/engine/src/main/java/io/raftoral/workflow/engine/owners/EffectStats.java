@@ -193,6 +193,16 @@ public final class EffectStats {
     }
   }
 
+  /** Whether this node has statistics for an effect. It forgets those of idle effects. */
+  public boolean isTracked(String name) {
+    lock.lock();
+    try {
+      return effects.containsKey(name);
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Returns the reports for the peers, and forgets idle effects. */
   List<EffectReport> reports() {
     lock.lock();
