@@ -367,7 +367,9 @@ final class RestartJournal {
     return start != null
         && start.facts.hasCompensation()
         && step.facts.hasCompensation()
-        && (step == start || !step.facts.getCompensation().equals(start.facts.getCompensation()) || follows(start, step));
+        && (step == start
+            || !step.facts.getCompensation().equals(start.facts.getCompensation())
+            || follows(start, step));
   }
 
   boolean mentionsChild(String id) {

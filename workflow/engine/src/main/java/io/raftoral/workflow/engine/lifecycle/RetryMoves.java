@@ -79,7 +79,11 @@ final class RetryMoves {
           noteFinalFailure(slot);
         } else if (done.attempt() <= HandoffBarrier.MOVED_RETRIES || takeRenewedMove(slot)) {
           String effect = advanced.info().type() + "." + done.name();
-          requested |= add(slot, new Failure(effect, done.attempt() == 1, untilNanos(done.handling().backoffMs())));
+          requested |=
+              add(
+                  slot,
+                  new Failure(
+                      effect, done.attempt() == 1, untilNanos(done.handling().backoffMs())));
         }
       }
     }
@@ -95,7 +99,8 @@ final class RetryMoves {
     for (InheritedKey key : run.origin().inheritedKeys()) {
       String effect = run.type() + "." + key.getEffect();
       // An operator may retry long after the statistics have forgotten the failure.
-      boolean forgotten = hasFailedHere(run.ownerSlot()) && !ownership.effectStats().isTracked(effect);
+      boolean forgotten =
+          hasFailedHere(run.ownerSlot()) && !ownership.effectStats().isTracked(effect);
       requested |= add(run.ownerSlot(), new Failure(effect, !forgotten, untilNanos(0)));
     }
     return requested;

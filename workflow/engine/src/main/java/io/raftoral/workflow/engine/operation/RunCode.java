@@ -39,7 +39,6 @@ import java.util.Map;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.parallel.Execution;
 
 /**
  * The workflow code of a run, if this node has it. Executes it on the main branch and records the
