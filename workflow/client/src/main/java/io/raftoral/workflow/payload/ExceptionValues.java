@@ -143,7 +143,7 @@ final class ExceptionValues {
   /** A rebuilt exception's message may throw, because its transient fields are empty. */
   private static boolean hasReadableMessage(Throwable value) {
     try {
-      var _ = value.getMessage();
+      var ignored = value.getMessage();
       return true;
     } catch (RuntimeException needsLostState) {
       return false;

@@ -203,7 +203,7 @@ public final class Payloads {
 
   private boolean canDecode(Type type, byte[] json) {
     try {
-      var _ = decode("a value", type, json);
+      decode("a value", type, json);
       return true;
     } catch (PayloadException unreadable) {
       return false;
