@@ -87,7 +87,14 @@ final class AttemptExecution<R extends @Nullable Object> {
     running =
         new BranchEffects.RunningEffect(
             attempt.description(), isBody, limitMs, options.cancellationWaitMs(), permit);
-    progress = new ProgressReporter(context, branch, running, branch.effects().epoch(), attempt);
+    progress =
+        new ProgressReporter(
+            context,
+            branch,
+            running,
+            branch.effects().epoch(),
+            attempt.firstPosition,
+            attempt.inheritsKey() ? attempt.operationKey() : null);
     counts = context.counts().new AttemptCounts();
   }
 

@@ -1,6 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
 import io.raftoral.proto.log.QueuedLog;
+import io.raftoral.proto.v1.WorkflowProto.FailedCall;
 import io.raftoral.workflow.Delivery;
 import io.raftoral.workflow.EffectBody;
 import io.raftoral.workflow.EffectVerifier;
@@ -290,7 +291,13 @@ final class AttemptOutcomes<T extends @Nullable Object> {
     FailureHandling handling =
         result instanceof Result.Failure failure
                 && FormatFeature.RETRY_DECISIONS.isIn(context.services().capabilities().format())
-            ? rules.applyRetryPolicy(attempt, failure, rules.canRebuild(failure))
+            ? rules.applyRetryPolicy(
+                attempt.number,
+                attempt.key(),
+                attempt.deadlineMs,
+                failure,
+                rules.canRebuild(failure),
+                failedCall(failure))
             : null;
     RemoteBody<T> task = remote;
     return new Outcome.EffectDone(
@@ -408,5 +415,24 @@ final class AttemptOutcomes<T extends @Nullable Object> {
         (attempt.number < options.retry().maxAttempts() || options.thenWait())
             && !rules.factsOf((Result.Failure) failure).isRejection();
     return isRuledOut && !mayRetry ? failure : verified;
+  }
+
+  /** Returns what an operator's retry needs to know, if the group's format records it. */
+  private @Nullable FailedCall failedCall(Result.Failure failure) {
+    if (!FormatFeature.STEP_RETRIES.isIn(context.services().capabilities().format())) {
+      return null;
+    }
+    return FailedCall.newBuilder()
+        .setKind(
+            rules
+                .factsOf(failure)
+                .kind(
+                    options.delivery() == Delivery.AT_MOST_ONCE,
+                    options.task() != null,
+                    attempt.isFirstExecution()))
+        .setOperationKey(attempt.operationKey())
+        .setFirstPosition(attempt.firstPosition)
+        .setDeadlineMs(attempt.deadlineMs == FailureHandling.NO_DEADLINE ? 0 : attempt.deadlineMs)
+        .build();
   }
 }

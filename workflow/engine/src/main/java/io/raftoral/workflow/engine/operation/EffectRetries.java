@@ -170,7 +170,13 @@ final class EffectRetries<T extends @Nullable Object> {
       EffectAttempt<T> failed, Result.Failure failure) {
     FailureHandling recorded = failed.handling();
     FailureHandling current =
-        rules.applyRetryPolicy(failed, failure, false, recorded == null ? null : recorded.call());
+        rules.applyRetryPolicy(
+            failed.number,
+            failed.key(),
+            failed.deadlineMs,
+            failure,
+            false,
+            recorded == null ? null : recorded.call());
     if (recorded == null) {
       return current;
     }

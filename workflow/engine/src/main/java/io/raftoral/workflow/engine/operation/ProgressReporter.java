@@ -38,7 +38,8 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   private final Branch branch;
   private final RunningEffect running;
   private final Epoch epoch;
-  private final EffectAttempt<?> attempt;
+  private final long firstAttemptPosition;
+  private final @Nullable String inheritedKey;
 
   // Guarded by the lock.
   private byte @Nullable [] latestReport;
@@ -65,18 +66,23 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
    * Creates the progress of an attempt that has not reported yet.
    *
    * @param epoch the term or epoch in which the attempt runs
+   * @param firstAttemptPosition the position of the effect's first attempt, which identifies the
+   *     effect
+   * @param inheritedKey the operation key, if the step retries that of an earlier run
    */
   ProgressReporter(
       RunEnvironment context,
       Branch branch,
       RunningEffect running,
       Epoch epoch,
-      EffectAttempt<?> attempt) {
+      long firstAttemptPosition,
+      @Nullable String inheritedKey) {
     this.context = context;
     this.branch = branch;
     this.running = running;
     this.epoch = epoch;
-    this.attempt = attempt;
+    this.firstAttemptPosition = firstAttemptPosition;
+    this.inheritedKey = inheritedKey;
   }
 
   private EngineRuntime runtime() {
@@ -170,7 +176,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
                     branch.path(),
                     epoch,
                     position,
-                    attempt.firstPosition,
+                    firstAttemptPosition,
                     json));
         sendPending = false;
       }
@@ -212,17 +218,15 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
     }
     // Avoid reading the store if possible: a read forces the applier to write its open batch.
     if (json == null
-        && (branch.incarnation().host().mayHaveStoredProgress() || attempt.inheritsKey())) {
+        && (branch.incarnation().host().mayHaveStoredProgress() || inheritedKey != null)) {
       try {
         json =
             context
                 .services()
                 .reader()
-                .progress(context.info(), branch.path(), attempt.firstPosition);
-        if (json == null && attempt.inheritsKey()) {
-          json =
-              InheritedProgress.find(
-                  context.services().reader(), context.info(), attempt.operationKey());
+                .progress(context.info(), branch.path(), firstAttemptPosition);
+        if (json == null && inheritedKey != null) {
+          json = InheritedProgress.find(context.services().reader(), context.info(), inheritedKey);
         }
       } catch (StorageException failed) {
         // A thread started by the body is not recognized as the branch's, so the failure is

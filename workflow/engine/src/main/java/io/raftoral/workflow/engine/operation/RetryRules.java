@@ -7,7 +7,6 @@ import io.raftoral.workflow.RetryPolicy;
 import io.raftoral.workflow.SideEffectFailedException;
 import io.raftoral.workflow.engine.state.model.Outcome.FailureHandling;
 import io.raftoral.workflow.weave.ExceptionRebuilder;
-import io.raftoral.workflow.wire.FormatFeature;
 import io.raftoral.workflow.wire.GatewayFailures;
 import io.raftoral.workflow.wire.Result;
 import io.raftoral.workflow.wire.RunFeature;
@@ -35,52 +34,39 @@ record RetryRules(RunEnvironment context, EffectOptions<?> options) {
   /** Keeps a step without a backoff from spinning while it cannot wait for an operator. */
   private static final long FALLBACK_BACKOFF_MS = 60_000;
 
-  /** Decides whether and when a failed attempt is retried, in the group's current format. */
+  /**
+   * Decides whether and when a failed attempt is retried.
+   *
+   * @param key the attempt's own key, from which its jitter is derived
+   * @param call null before format 7
+   */
   FailureHandling applyRetryPolicy(
-      EffectAttempt<?> failed, Result.Failure failure, boolean rebuildable) {
-    FailedCall call =
-        FormatFeature.STEP_RETRIES.isIn(context.services().capabilities().format())
-            ? FailedCall.newBuilder()
-                .setKind(
-                    factsOf(failure)
-                        .kind(
-                            options.delivery() == Delivery.AT_MOST_ONCE,
-                            options.task() != null,
-                            failed.isFirstExecution()))
-                .setOperationKey(failed.operationKey())
-                .setFirstPosition(failed.firstPosition)
-                .setDeadlineMs(failed.deadlineMs == EffectCall.NO_LIMIT ? 0 : failed.deadlineMs)
-                .build()
-            : null;
-    return applyRetryPolicy(failed, failure, rebuildable, call);
-  }
-
-  /** Decides as the format does that records {@code call}, which is null before format 7. */
-  FailureHandling applyRetryPolicy(
-      EffectAttempt<?> failed,
+      int attempt,
+      String key,
+      long deadlineMs,
       Result.Failure failure,
       boolean rebuildable,
       @Nullable FailedCall call) {
     RetryPolicy policy = options.retry();
-    boolean exhausted = failed.number >= policy.maxAttempts();
+    boolean exhausted = attempt >= policy.maxAttempts();
     if (!isRetryable(failure) || exhausted && (!options.thenWait() || failure.isA(RETURNED))) {
       return new FailureHandling(
           FailureHandling.NO_RETRY, FailureHandling.NO_DEADLINE, rebuildable, call);
     }
-    int numberInRound = failed.number % policy.maxAttempts();
+    int numberInRound = attempt % policy.maxAttempts();
     long backoffMs;
     if (exhausted && call == null) {
       backoffMs =
           policy.maxBackoff().isZero()
               ? FALLBACK_BACKOFF_MS
-              : addJitter(policy.maxBackoff().toMillis(), failed.key());
+              : addJitter(policy.maxBackoff().toMillis(), key);
     } else if (numberInRound == 0) {
       backoffMs = FailureHandling.UNLIMITED;
     } else {
-      backoffMs = addJitter(policy.backoffAfter(numberInRound).toMillis(), failed.key());
+      backoffMs = addJitter(policy.backoffAfter(numberInRound).toMillis(), key);
     }
     return new FailureHandling(
-        Math.max(backoffMs, requestedDelayMs(failure)), failed.deadlineMs, rebuildable, call);
+        Math.max(backoffMs, requestedDelayMs(failure)), deadlineMs, rebuildable, call);
   }
 
   /** Whether this build can recreate the exception for the workflow code. */

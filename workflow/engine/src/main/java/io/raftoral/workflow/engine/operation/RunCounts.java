@@ -45,7 +45,7 @@ final class RunCounts {
 
     @Override
     public synchronized void add(String name, long amount) {
-      RunContext.checkName("count", name);
+      RunEnvironment.checkName("count", name);
       Map<String, Long> totals = sums();
       if (!totals.containsKey(name) && totals.size() >= MAX_NAMES) {
         throw new IllegalStateException(

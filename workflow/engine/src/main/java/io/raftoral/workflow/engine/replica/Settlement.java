@@ -40,14 +40,6 @@ public final class Settlement {
   private long awaitedHandler;
 
   /**
-   * A point at which all branches of a cooperative run have yielded.
-   *
-   * @param cancelling the branches that are about to receive a cancellation
-   * @param handler the message position of the handler that excludes all other code, or 0
-   */
-  record Pause(YieldPoint point, Set<Branch> cancelling, long handler) {}
-
-  /**
    * Creates the settlement for a query that has passed its read barrier.
    *
    * @param lastMessage the sequence number of the last message that preceded the query

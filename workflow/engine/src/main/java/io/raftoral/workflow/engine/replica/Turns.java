@@ -25,6 +25,14 @@ import org.jspecify.annotations.Nullable;
  * {@code docs/spec/scheduling.md}.
  */
 final class Turns {
+  /**
+   * A point at which all branches of a cooperative run have yielded.
+   *
+   * @param cancelling the branches that are about to receive a cancellation
+   * @param handler the message position of the handler that excludes all other code, or 0
+   */
+  record Pause(YieldPoint point, Set<Branch> cancelling, long handler) {}
+
   /** Why a branch has received the turn. */
   enum Grant {
     /** The branch was ready, or has to evaluate its condition itself. */
@@ -82,7 +90,7 @@ final class Turns {
   private boolean pauseWanted;
 
   /** The last pause that a query has asked for. Guarded by the run's lock. */
-  private Settlement.@Nullable Pause lastPause;
+  private @Nullable Pause lastPause;
 
   Turns(Branch main) {
     this.main = main;
@@ -321,7 +329,7 @@ final class Turns {
    * Returns the latest known point at which no branch could run, or the holder has called {@code
    * commit()}. If the run is not at such a point now, the next one is saved for a later call.
    */
-  Settlement.@Nullable Pause latestPause() {
+  @Nullable Pause latestPause() {
     YieldPoint holderYield = holder == null ? null : holder.branch().lastYield();
     if (holder == null) {
       capturePause(Set.of());
@@ -352,7 +360,7 @@ final class Turns {
     lastPause =
         halted
             ? null
-            : new Settlement.Pause(
+            : new Pause(
                 new YieldPoint(YieldPoint.Kind.WAIT, reader.position(), messages),
                 cancelling,
                 exclusive == null ? 0 : exclusive.messagePosition());

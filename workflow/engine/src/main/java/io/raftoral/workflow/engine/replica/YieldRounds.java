@@ -114,13 +114,13 @@ abstract sealed class YieldRounds {
       Turns turns = main.requireTurn().turns();
       if (needsRound) {
         countRound();
-        Settlement.Pause before = turns.latestPause();
+        Turns.Pause before = turns.latestPause();
         baseline = new Baseline(before == null ? null : before.point(), applied(main));
       }
       if (baseline == null) {
         return true;
       }
-      Settlement.Pause pause = turns.latestPause();
+      Turns.Pause pause = turns.latestPause();
       if (pause == null || !isAfter(pause.point(), baseline)) {
         return false;
       }
