@@ -174,11 +174,8 @@ final class DescribeCommand implements Callable<Integer> {
     String shownId = runDescription.summary().workflowId();
     if (!runDescription.journal().isEmpty()) {
       screen.line(
-          "Full history: raftoral workflow history"
-              + (run == 0 ? "" : " --run " + run)
-              + source.arguments()
-              + " "
-              + ShellWords.operand(shownId),
+          "Full history: raftoral workflow history "
+              + ShellWords.operand(shownId, (run == 0 ? "" : " --run " + run) + source.arguments()),
           Tone.FAINT);
     }
     if (runDescription.previous() != 0 || runDescription.summary().successor() != 0) {

@@ -99,8 +99,8 @@ public final class RecoveryCommands extends ClientCommands.Group {
       for (ScheduleDescription schedule : client.schedules().list()) {
         if (schedule.next() != null && schedule.next().isBefore(now)) {
           warnings.add(
-              "A schedule may skip overdue times. After resuming: raftoral schedule backfill --from %s %s"
-                  .formatted(schedule.next(), ShellWords.operand(schedule.id())));
+              "A schedule may skip overdue times. After resuming: raftoral schedule backfill "
+                  + ShellWords.operand(schedule.id(), " --from " + schedule.next()));
         }
       }
     }

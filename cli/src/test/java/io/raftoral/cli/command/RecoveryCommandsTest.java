@@ -95,11 +95,7 @@ class RecoveryCommandsTest {
               "s", ScheduleTiming.every(Duration.ofSeconds(1)), ECHO, "", ScheduleOptions.DEFAULT);
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () ->
-                  recovery(node, "status")
-                      .err()
-                      .matches("(?s).*schedule backfill --from 2\\S+ s\\R.*"));
+          .until(() -> recovery(node, "status").err().contains("schedule backfill s --from 2"));
       assertThat(recovery(node, "resume", "--all").err())
           .contains("\"late\"", "nothing was resumed")
           .doesNotContain("early");

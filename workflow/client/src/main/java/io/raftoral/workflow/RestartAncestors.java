@@ -3,6 +3,7 @@ package io.raftoral.workflow;
 import io.raftoral.workflow.RestartJournal.Step;
 import java.time.Instant;
 import java.util.HashSet;
+import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -39,8 +40,12 @@ final class RestartAncestors {
       }
       String reaction = reaction(parent, journal, child.summary());
       if (!reaction.isEmpty()) {
-        return "its %s \"%s\" %s"
-            .formatted(visited.size() == 1 ? "parent" : "ancestor", child.parent(), reaction);
+        return String.format(
+            Locale.ROOT,
+            "its %s \"%s\" %s",
+            visited.size() == 1 ? "parent" : "ancestor",
+            child.parent(),
+            reaction);
       }
       child = parent;
     }

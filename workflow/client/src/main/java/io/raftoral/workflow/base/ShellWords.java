@@ -1,6 +1,7 @@
 package io.raftoral.workflow.base;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import java.util.regex.Pattern;
 
 /** Quotes the arguments of commands that an operator may paste into a shell. */
@@ -26,9 +27,19 @@ public final class ShellWords {
     StringBuilder word = new StringBuilder("$'");
     for (byte each : text.getBytes(StandardCharsets.UTF_8)) {
       String character = Character.toString(each & 0xff);
-      word.append(PLAIN.matcher(character).matches() ? character : "\\%03o".formatted(each & 0xff));
+      word.append(
+          PLAIN.matcher(character).matches()
+              ? character
+              : String.format(Locale.ROOT, "\\%03o", each & 0xff));
     }
     return word + "'";
+  }
+
+  /** Returns an operand with its options, each of which starts with a space. */
+  public static String operand(String text, String options) {
+    return text.startsWith("-")
+        ? (options + " " + operand(text)).stripLeading()
+        : operand(text) + options;
   }
 
   /** Returns the last argument of a command, which is not mistaken for an option. */
