@@ -17,7 +17,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -70,7 +69,6 @@ public final class StartDispatcher implements AutoCloseable {
   private final ExecutorService senders = Executors.newVirtualThreadPerTaskExecutor();
 
   private volatile boolean closed;
-  private volatile boolean superseded;
   private volatile Sample sample =
       new Sample(new StartCounts(0, 0, Duration.ZERO), System.nanoTime(), false);
 
@@ -121,21 +119,6 @@ public final class StartDispatcher implements AutoCloseable {
 
   boolean hasCurrentCounts() {
     return sample.isCurrent(System.nanoTime());
-  }
-
-  /** Closes this dispatcher, and waits until its lookup can no longer bind the outbox. */
-  void supersede() {
-    superseded = true;
-    close();
-    try {
-      senders.awaitTermination(CLOSE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (InterruptedException stopped) {
-      Thread.currentThread().interrupt();
-    }
-  }
-
-  boolean isSuperseded() {
-    return superseded;
   }
 
   private void run() {

@@ -7,7 +7,6 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 
 /**
  * Micrometer meters for the workflow starts in the transactional outbox. They are listed in {@code
@@ -39,18 +38,18 @@ public final class StartMetrics implements MeterBinder {
         .register(registry);
     TimeGauge.builder(
             "raftoral.transactions.starts.oldest",
-            () -> active().mapToLong(each -> each.counts().oldest().toMillis()).max().orElse(0),
+            () ->
+                starts.stream()
+                    .mapToLong(each -> each.counts().oldest().toMillis())
+                    .max()
+                    .orElse(0),
             TimeUnit.MILLISECONDS)
         .description("Age of the oldest pending workflow start")
         .register(registry);
   }
 
-  private Stream<StartDispatcher> active() {
-    return starts.stream().filter(each -> !each.isSuperseded());
-  }
-
   private double total(ToLongFunction<StartCounts> count) {
-    return active()
+    return starts.stream()
         .mapToDouble(
             each ->
                 each.hasCurrentCounts() ? (double) count.applyAsLong(each.counts()) : Double.NaN)

@@ -5,8 +5,6 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.SQLException;
 import java.util.List;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The transactional outbox state that the writers and dispatchers of one {@link Transactions}
@@ -32,41 +30,9 @@ final class StartOutbox {
   private volatile ClusterIdentity cluster;
   private volatile boolean migrated;
 
-  /**
-   * Guards the next two fields. A starting dispatcher waits for a thread that calls {@link #bind}.
-   */
-  private final Object fallbackLock = new Object();
-
-  private boolean explicitlyDispatched;
-  private @Nullable StartDispatcher fallback;
-
   StartOutbox(ClusterIdentity configured) {
     this.configured = configured;
     cluster = configured;
-  }
-
-  /** Starts a dispatcher that runs until {@link #takeOver}; returns null after that call. */
-  @Nullable StartDispatcher startFallback(Supplier<StartDispatcher> dispatcher) {
-    synchronized (fallbackLock) {
-      fallback = explicitlyDispatched ? null : dispatcher.get();
-      return fallback;
-    }
-  }
-
-  /** Makes way for an explicit dispatcher, which may serve another cluster than the fallback. */
-  void takeOver() {
-    synchronized (fallbackLock) {
-      explicitlyDispatched = true;
-      if (fallback != null) {
-        fallback.supersede();
-        fallback = null;
-        Transactions.LOG.warn(
-            "the application's dispatcher replaces the automatic one. Earlier workflow starts belong to cluster {};"
-                + " if that is the wrong cluster, name the right one with Transactions.withCluster(…)",
-            cluster.name());
-        cluster = configured;
-      }
-    }
   }
 
   /** Wakes dispatchers after a commit. */

@@ -584,12 +584,7 @@ public final class Transactions extends WorkflowStarts {
    * @param client the client to send starts with; closing the dispatcher does not close it
    */
   public StartDispatcher dispatch(RaftoralClient client) {
-    outbox.takeOver();
     return new StartDispatcher(database, client, outbox);
-  }
-
-  @Nullable StartDispatcher dispatchAsFallback(RaftoralClient client) {
-    return outbox.startFallback(() -> new StartDispatcher(database, client, outbox));
   }
 
   StartOutbox outbox() {

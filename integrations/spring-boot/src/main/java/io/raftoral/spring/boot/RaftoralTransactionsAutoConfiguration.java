@@ -12,7 +12,6 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
-import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -98,7 +97,6 @@ public final class RaftoralTransactionsAutoConfiguration {
   Starts raftoralStarts(
       ObjectProvider<Transactions> transactions,
       RaftoralClient client,
-      ListableBeanFactory beans,
       Environment environment,
       ObjectProvider<StartsListener> listeners) {
     return new Starts(
@@ -106,7 +104,6 @@ public final class RaftoralTransactionsAutoConfiguration {
         transactions.getIfUnique(),
         clusterName(environment),
         client,
-        beans.getBeanNamesForType(RaftoralClient.class).length > 1,
         listeners);
   }
 
@@ -134,7 +131,6 @@ public final class RaftoralTransactionsAutoConfiguration {
     private final @Nullable Transactions primary;
     private final String cluster;
     private final RaftoralClient client;
-    private final boolean severalClients;
     private final ObjectProvider<StartsListener> listeners;
     private final List<StartDispatcher> dispatchers = new ArrayList<>();
 
@@ -143,13 +139,11 @@ public final class RaftoralTransactionsAutoConfiguration {
         @Nullable Transactions primary,
         String cluster,
         RaftoralClient client,
-        boolean severalClients,
         ObjectProvider<StartsListener> listeners) {
       this.databases = databases;
       this.primary = primary;
       this.cluster = cluster;
       this.client = client;
-      this.severalClients = severalClients;
       this.listeners = listeners;
     }
 
@@ -157,18 +151,11 @@ public final class RaftoralTransactionsAutoConfiguration {
     public synchronized void start() {
       if (dispatchers.isEmpty()) {
         List<Transactions> served = new ArrayList<>();
-        if (primary != null) {
-          served.add(primary);
-          dispatchers.add(primary.dispatch(client));
-        }
         for (Transactions each : databases) {
           if (served.stream().noneMatch(other -> OutboxInspection.shareOutbox(each, other))
               && belongsToCluster(each)) {
             served.add(each);
-            StartDispatcher fallback = OutboxInspection.dispatchAsFallback(each, client);
-            if (fallback != null) {
-              dispatchers.add(fallback);
-            }
+            dispatchers.add(each.dispatch(client));
           }
         }
         listeners.forEach(each -> each.started(dispatchers));
@@ -177,19 +164,16 @@ public final class RaftoralTransactionsAutoConfiguration {
 
     private boolean belongsToCluster(Transactions database) {
       String name = OutboxInspection.clusterName(database);
-      if (name.isEmpty() && severalClients) {
-        LoggerFactory.getLogger(Starts.class)
-            .warn(
-                "The starts of a Transactions bean that is not primary are not sent automatically, because it names no cluster and there are several RaftoralClient beans. Use withCluster, or make sure that it has a dispatcher");
-        return false;
-      }
-      if (name.isEmpty() || name.equals(cluster)) {
+      // Next to a primary bean, a released application may dispatch an unnamed one to another
+      // cluster.
+      if (primary != null && OutboxInspection.shareOutbox(database, primary)
+          || (name.isEmpty() ? primary == null : name.equals(cluster))) {
         return true;
       }
       LoggerFactory.getLogger(Starts.class)
           .warn(
-              "The starts of the Transactions bean for cluster {} are not sent automatically, because raftoral.cluster does not name that cluster. Make sure that it has a dispatcher",
-              name);
+              "The starts of a Transactions bean that is not primary are not sent automatically, because it names {}. Define it with withCluster and the value of raftoral.cluster, or call its dispatch method yourself",
+              name.isEmpty() ? "no cluster" : "cluster " + name);
       return false;
     }
 

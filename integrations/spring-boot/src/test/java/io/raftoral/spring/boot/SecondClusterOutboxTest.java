@@ -12,11 +12,14 @@ import io.raftoral.workflow.WorkflowType;
 import java.nio.file.Path;
 import java.time.Duration;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.support.JdbcTransactionManager;
 import org.springframework.transaction.PlatformTransactionManager;
@@ -49,7 +52,9 @@ class SecondClusterOutboxTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void everyStartReachesTheClusterThatTheApplicationChose(boolean otherClientIsBean) {
+  @ExtendWith(OutputCaptureExtension.class)
+  void everyStartReachesTheClusterThatTheApplicationChose(
+      boolean otherClientIsBean, CapturedOutput log) {
     Database first = new Database("first" + otherClientIsBean);
     String secondName = "second" + otherClientIsBean;
     Database second = new Database(secondName);
@@ -72,13 +77,8 @@ class SecondClusterOutboxTest {
       }
       application.run(
           _ -> {
-            if (otherClientIsBean) {
-              second.start("before the dispatcher");
-            } else {
-              // Once the application has taken over, a start without a cluster must wait for it.
-              second.transactions.dispatch(other.client()).close();
-              new Database(secondName).start("from another process");
-            }
+            assertThat(log.getAll()).contains("are not sent automatically", "withCluster");
+            new Database(secondName).start("from another process");
             second.start("early");
             first.start("own");
             await().atMost(Duration.ofMinutes(1)).until(() -> runs(local) > 0);

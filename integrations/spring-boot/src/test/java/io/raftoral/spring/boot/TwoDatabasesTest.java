@@ -37,6 +37,7 @@ class TwoDatabasesTest {
     MeterRegistry meters = new SimpleMeterRegistry();
     try (RaftoralNode node =
         Raftoral.node("n1")
+            .cluster("shop")
             .listen("127.0.0.1:0")
             .peers("n1=127.0.0.1:0")
             .dataDir(directory)
@@ -44,6 +45,7 @@ class TwoDatabasesTest {
             .start()) {
       ApplicationContextRunner application =
           new ApplicationContextRunner()
+              .withPropertyValues("raftoral.cluster=shop")
               .withConfiguration(AutoConfigurations.of(RaftoralTransactionsAutoConfiguration.class))
               .withBean(
                   RaftoralTransactionsAutoConfiguration.StartsListener.class,
@@ -54,13 +56,15 @@ class TwoDatabasesTest {
         DataSource database =
             new DriverManagerDataSource("jdbc:h2:mem:" + name + primary + ";DB_CLOSE_DELAY=-1");
         PlatformTransactionManager manager = new JdbcTransactionManager(database);
-        Transactions transactions =
+        Transactions unnamed =
             Transactions.of(database, new SpringTransactionScope(manager, database));
+        Transactions transactions =
+            primary.equals("none") || primary.equals(name) ? unnamed : unnamed.withCluster("shop");
         transactions.createTables();
         new TransactionTemplate(manager)
             .executeWithoutResult(
                 _ -> {
-                  transactions.start("echo", name, '"' + name + '"');
+                  unnamed.start("echo", name, '"' + name + '"');
                   transactions.start("echo", "undecodable " + name, "[]");
                 });
         application =
