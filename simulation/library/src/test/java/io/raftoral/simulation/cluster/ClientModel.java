@@ -383,6 +383,10 @@ final class ClientModel implements Model<Set<ClientModel.State>, ClientModel.Cal
 
     void repeat(Call call, Receipt receipt) {
       Run receiver = state.runs.get(receipt.run);
+      if (call instanceof Complete && receiver.status.equals("continued")) {
+        // A token ends with its run, also for a second response.
+        allow("RUN_ENDED");
+      }
       if (call instanceof Start) {
         for (int i = receipt.run; i <= state.last(); i++) {
           if (state.runs.get(i).first == receiver.first) {
