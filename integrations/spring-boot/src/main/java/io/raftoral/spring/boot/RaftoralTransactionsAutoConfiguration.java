@@ -1,5 +1,6 @@
 package io.raftoral.spring.boot;
 
+import org.springframework.beans.factory.ListableBeanFactory;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.raftoral.transactions.OutboxInspection;
 import io.raftoral.transactions.StartDispatcher;
@@ -97,6 +98,7 @@ public final class RaftoralTransactionsAutoConfiguration {
   Starts raftoralStarts(
       ObjectProvider<Transactions> transactions,
       RaftoralClient client,
+ ListableBeanFactory beans,
       Environment environment,
       ObjectProvider<StartsListener> listeners) {
     return new Starts(
@@ -104,6 +106,7 @@ public final class RaftoralTransactionsAutoConfiguration {
         transactions.getIfUnique(),
         clusterName(environment),
         client,
+beans.getBeanNamesForType(RaftoralClient.class).length > 1,
         listeners);
   }
 
@@ -131,6 +134,7 @@ public final class RaftoralTransactionsAutoConfiguration {
     private final @Nullable Transactions primary;
     private final String cluster;
     private final RaftoralClient client;
+private final boolean severalClients;
     private final ObjectProvider<StartsListener> listeners;
     private final List<StartDispatcher> dispatchers = new ArrayList<>();
 
@@ -138,12 +142,12 @@ public final class RaftoralTransactionsAutoConfiguration {
         List<Transactions> databases,
         @Nullable Transactions primary,
         String cluster,
-        RaftoralClient client,
+        RaftoralClient client,boolean severalClients,
         ObjectProvider<StartsListener> listeners) {
       this.databases = databases;
       this.primary = primary;
       this.cluster = cluster;
-      this.client = client;
+      this.client = client;this.severalClients = severalClients;
       this.listeners = listeners;
     }
 
@@ -167,7 +171,7 @@ public final class RaftoralTransactionsAutoConfiguration {
       // Next to a primary bean, a released application may dispatch an unnamed one to another
       // cluster.
       if (primary != null && OutboxInspection.shareOutbox(database, primary)
-          || (name.isEmpty() ? primary == null : name.equals(cluster))) {
+          || (name.isEmpty() ? primary == null && !severalClients : name.equals(cluster))) {
         return true;
       }
       LoggerFactory.getLogger(Starts.class)

@@ -15,7 +15,7 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -51,17 +51,17 @@ class SecondClusterOutboxTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
+  @CsvSource({"true, true", "false, true", "true, false"})
   @ExtendWith(OutputCaptureExtension.class)
   void everyStartReachesTheClusterThatTheApplicationChose(
-      boolean otherClientIsBean, CapturedOutput log) {
-    Database first = new Database("first" + otherClientIsBean);
-    String secondName = "second" + otherClientIsBean;
+      boolean otherClientIsBean, boolean primary, CapturedOutput log) {
+    Database first = new Database("first" + otherClientIsBean + primary);
+    String secondName = "second" + otherClientIsBean + primary;
     Database second = new Database(secondName);
     try (RaftoralNode local = node("local");
         RaftoralNode other = node("other")) {
       ApplicationContextRunner application =
-          new ApplicationContextRunner()
+          new ApplicationContextRunner().withPropertyValues("raftoral.cluster=local")
               .withConfiguration(AutoConfigurations.of(RaftoralTransactionsAutoConfiguration.class))
               .withBean(DataSource.class, () -> first.source)
               .withBean(PlatformTransactionManager.class, () -> first.manager)
@@ -70,8 +70,8 @@ class SecondClusterOutboxTest {
               .withBean(
                   "first",
                   Transactions.class,
-                  () -> first.transactions,
-                  bean -> bean.setPrimary(true));
+                  () -> primary ? first.transactions : first.transactions.withCluster("local"),
+                  bean -> bean.setPrimary(primary));
       if (otherClientIsBean) {
         application = application.withBean("other", RaftoralClient.class, other::client);
       }
