@@ -1,6 +1,7 @@
 package io.raftoral.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -22,11 +23,15 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionService;
+import java.util.concurrent.ExecutorCompletionService;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -199,11 +204,7 @@ class HttpWatchTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @DisabledIfSystemProperty(
-      named = "console.tls",
-      matches = "true",
-      disabledReason = "so many handshakes can outlast the first wait")
-  void idlePollsAreLimitedAndLeaveCapacityForOtherRequests(boolean standalone) throws IOException {
+  void idlePollsAreLimitedAndLeaveCapacityForOtherRequests(boolean standalone) throws Exception {
     RaftoralNode node = node().start();
     try (RaftoralClient remote = RaftoralClient.connect(ClientOptions.of(List.of(node.address())));
         TestConsole console =
@@ -211,32 +212,32 @@ class HttpWatchTest {
       console.client().start(ECHO, "w", "a");
       String after = "?after=" + console.get(CHANGES).json().get("cursor").asString();
       assertThat(console.get(CHANGES + after + "&waitSeconds=1").json().get("changes")).isEmpty();
+      record Response(Socket socket, String text) {}
+      CompletionService<Response> responses =
+          new ExecutorCompletionService<>(Thread::startVirtualThread);
+      Map<Socket, Future<Response>> polls = new HashMap<>();
       for (int i = 0; i <= WaitLimit.MAX_WATCHES; i++) {
-        send(console, "GET", after + "&waitSeconds=60");
+        Socket socket = send(console, "GET", after + "&waitSeconds=60");
+        polls.put(
+            socket,
+            responses.submit(
+                () ->
+                    new Response(
+                        socket, new String(socket.getInputStream().readAllBytes(), UTF_8))));
       }
-      await().atMost(MAX_WAIT).until(() -> answered() >= 0);
-      try (Socket refused = sockets.remove(answered())) {
-        assertThat(status(refused)).isEqualTo("429");
-      }
+      Response refused = responses.take().get();
+      assertThat(refused.text()).startsWith("HTTP/1.1 429");
+      sockets.remove(refused.socket());
+      refused.socket().close();
 
       sockets.removeLast().close();
       await().atMost(MAX_WAIT).until(() -> console.get(CHANGES).status() == 200);
       assertThat(console.get("/runs/w/result?waitSeconds=0").status()).isEqualTo(202);
       assertThat(console.post("/runs/w/updates/set", "\"b\"").status()).isEqualTo(200);
       for (Socket socket : sockets) {
-        assertThat(socket.getInputStream()).asString(UTF_8).contains("\"value\":\"b\"");
+        assertThat(requireNonNull(polls.get(socket)).get().text()).contains("\"value\":\"b\"");
       }
     }
-  }
-
-  /** Returns the index of a socket that has a response, or -1. */
-  private int answered() throws IOException {
-    for (int i = 0; i < sockets.size(); i++) {
-      if (sockets.get(i).getInputStream().available() > 0) {
-        return i;
-      }
-    }
-    return -1;
   }
 
   @Test

@@ -1,6 +1,5 @@
 package io.raftoral.spring.boot;
 
-import org.springframework.beans.factory.ListableBeanFactory;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.raftoral.transactions.OutboxInspection;
 import io.raftoral.transactions.StartDispatcher;
@@ -13,6 +12,7 @@ import java.util.List;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -98,7 +98,7 @@ public final class RaftoralTransactionsAutoConfiguration {
   Starts raftoralStarts(
       ObjectProvider<Transactions> transactions,
       RaftoralClient client,
- ListableBeanFactory beans,
+      ListableBeanFactory beans,
       Environment environment,
       ObjectProvider<StartsListener> listeners) {
     return new Starts(
@@ -106,7 +106,7 @@ public final class RaftoralTransactionsAutoConfiguration {
         transactions.getIfUnique(),
         clusterName(environment),
         client,
-beans.getBeanNamesForType(RaftoralClient.class).length > 1,
+        beans.getBeanNamesForType(RaftoralClient.class).length > 1,
         listeners);
   }
 
@@ -134,7 +134,7 @@ beans.getBeanNamesForType(RaftoralClient.class).length > 1,
     private final @Nullable Transactions primary;
     private final String cluster;
     private final RaftoralClient client;
-private final boolean severalClients;
+    private final boolean severalClients;
     private final ObjectProvider<StartsListener> listeners;
     private final List<StartDispatcher> dispatchers = new ArrayList<>();
 
@@ -142,12 +142,14 @@ private final boolean severalClients;
         List<Transactions> databases,
         @Nullable Transactions primary,
         String cluster,
-        RaftoralClient client,boolean severalClients,
+        RaftoralClient client,
+        boolean severalClients,
         ObjectProvider<StartsListener> listeners) {
       this.databases = databases;
       this.primary = primary;
       this.cluster = cluster;
-      this.client = client;this.severalClients = severalClients;
+      this.client = client;
+      this.severalClients = severalClients;
       this.listeners = listeners;
     }
 

@@ -61,7 +61,8 @@ class SecondClusterOutboxTest {
     try (RaftoralNode local = node("local");
         RaftoralNode other = node("other")) {
       ApplicationContextRunner application =
-          new ApplicationContextRunner().withPropertyValues("raftoral.cluster=local")
+          new ApplicationContextRunner()
+              .withPropertyValues("raftoral.cluster=local")
               .withConfiguration(AutoConfigurations.of(RaftoralTransactionsAutoConfiguration.class))
               .withBean(DataSource.class, () -> first.source)
               .withBean(PlatformTransactionManager.class, () -> first.manager)
