@@ -32,6 +32,17 @@
 set -euf
 [ "${MVNW_VERBOSE-}" != debug ] || set -x
 
+# Added for Raftoral; keep this block when updating the wrapper. On the project's JDK, Maven compiles in its own process, which is
+# faster. If none is found, toolchains.xml may still name one. The sizes avoid full collections.
+if command -v bash >/dev/null; then
+  if jdk=$(bash "$(dirname "$0")/.mvn/find-jdk" 2>/dev/null); then
+    export JAVA_HOME="$jdk"
+  elif [ ! -f "${MAVEN_USER_HOME:-${HOME-}/.m2}/toolchains.xml" ]; then
+    exec bash "$(dirname "$0")/.mvn/find-jdk"
+  fi
+fi
+export MAVEN_OPTS="${MAVEN_OPTS:--XX:+UseSerialGC -Xms1g -XX:MetaspaceSize=512m}"
+
 # OS specific support.
 native_path() { printf %s\\n "$1"; }
 case "$(uname)" in

@@ -30,6 +30,7 @@ class CiScriptsTest {
         List.of("nightly", "common", "parts", "expected-skips", "kubernetes/suite")) {
       write(".ci/" + name, Files.readString(ROOT.resolve(".ci/" + name)));
     }
+    write(".mvn/find-jdk", Files.readString(ROOT.resolve(".mvn/find-jdk")));
     // For a user other than root, the scripts install nothing and cannot start Kubernetes.
     write("bin/id", "#!/bin/sh\necho 1000");
     write("bin/git", "#!/bin/sh\necho 0123456789");
