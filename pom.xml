@@ -129,6 +129,39 @@
         </pluginManagement>
       </build>
     </profile>
+    <!-- ./mvnw verify -Pintegration [-Dit.test=NAME]: only the *IT classes, one at a time. -->
+    <profile>
+      <id>integration</id>
+      <properties>
+        <tests.run.phase>none</tests.run.phase>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <version>3.5.6</version>
+            <executions>
+              <execution><goals><goal>integration-test</goal><goal>verify</goal></goals></execution>
+            </executions>
+            <configuration>
+              <argLine>@{argLine} ${tests.jvm}</argLine>
+              <!-- The same class path as under Surefire. -->
+              <classesDirectory>${project.build.outputDirectory}</classesDirectory>
+              <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+              <redirectTestOutputToFile>${surefire.to-files}</redirectTestOutputToFile>
+              <forkedProcessTimeoutInSeconds>7200</forkedProcessTimeoutInSeconds>
+              <systemPropertyVariables>
+                <raftoral.root>${maven.multiModuleProjectDirectory}</raftoral.root>
+                <io.raftoral.bootstrapWaitMs>0</io.raftoral.bootstrapWaitMs>
+                <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+                <junit.jupiter.extensions.autodetection.include>io.raftoral.*</junit.jupiter.extensions.autodetection.include>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- For .ci/run, after -Dquick: the tests that it does not exclude, and the tutorial. .ci/lint runs the
          linter, and `.ci/nightly all` the remaining tests. -->
     <profile>
@@ -386,6 +419,7 @@
     <!-- Test JVMs are short-lived, so C1 and the serial collector cost least. The sizes avoid full collections while classes load. -->
     <surefire.jvm>-XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=256m -XX:MetaspaceSize=256m -XX:+UseSerialGC</surefire.jvm>
     <surefire.extra/>
+    <tests.jvm>${surefire.jvm} ${surefire.extra} --enable-native-access=ALL-UNNAMED -Djqwik.database=target/jqwik-database -Djqwik.reporting.onlyfailures=${jqwik.only-failures}</tests.jvm>
     <!-- Builds without tests set these to "none". Unlike skipping the tests, that also avoids downloading their dependencies. -->
     <tests.compile.phase>test-compile</tests.compile.phase>
     <tests.run.phase>test</tests.run.phase>
@@ -602,7 +636,7 @@
               <exclude>**/transactions/Postgres*Test.java</exclude>
               <exclude>**/transactions/MariaDb*Test.java</exclude>
             </excludes>
-            <argLine>@{argLine} ${surefire.jvm} ${surefire.extra} --enable-native-access=ALL-UNNAMED -Djqwik.database=target/jqwik-database -Djqwik.reporting.onlyfailures=${jqwik.only-failures}</argLine>
+            <argLine>@{argLine} ${tests.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>${surefire.to-files}</redirectTestOutputToFile>
             <!-- A hung test fails the build instead of blocking it forever. -->
@@ -736,6 +770,23 @@
         <executions>
           <execution><id>agent</id><goals><goal>prepare-agent</goal></goals></execution>
           <execution><id>report</id><phase>verify</phase><goals><goal>report</goal></goals></execution>
+          <execution>
+            <!-- For .ci/simulation-reach. Each module that it checks sets these properties. -->
+            <id>simulation-reach</id>
+            <phase>none</phase>
+            <goals><goal>check</goal></goals>
+            <configuration>
+              <dataFile>${jacoco.dataFile}</dataFile>
+              <includes><include>${reach.classes}</include></includes>
+              <rules>
+                <rule>
+                  <limits>
+                    <limit><counter>BRANCH</counter><minimum>${reach.minimum}</minimum></limit>
+                  </limits>
+                </rule>
+              </rules>
+            </configuration>
+          </execution>
         </executions>
         <configuration>
           <excludes>

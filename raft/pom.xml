@@ -16,6 +16,8 @@
     <module.name>io.raftoral.raft</module.name>
     <version.pitest>1.20.3</version.pitest>
     <version.pitest-junit5>1.2.3</version.pitest-junit5>
+    <reach.classes>io/raftoral/raft/**</reach.classes>
+    <reach.minimum>0.75</reach.minimum>
   </properties>
   <dependencies>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>

@@ -14,6 +14,8 @@
   <properties>
     <java.release>${java.release.clients}</java.release>
     <module.name>io.raftoral.server</module.name>
+    <reach.classes>io/raftoral/server/**</reach.classes>
+    <reach.minimum>0.63</reach.minimum>
   </properties>
   <dependencies>
     <dependency><groupId>io.raftoral</groupId><artifactId>raftoral-transport</artifactId></dependency>
