@@ -178,7 +178,8 @@ public final class RunCode implements RunProgram {
     branch.incarnation().guard().onCodeEnded(operation.end());
     if (branch.incarnation().host().servesQueries()) {
       // A query needs the final state, even if this build would compute another result from it.
-      branch.parkUntil(() -> false);
+      branch.journal().checkEndForQuery(operation);
+branch.parkUntil(() -> false);
     }
     if (branch.journal().replayNext(operation) == null) {
       context.inheritedKeys().dropOvertaken(branch);

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.engine.replica;
 
+import io.raftoral.workflow.RunStatus;
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
@@ -412,7 +413,17 @@ public final class BranchJournal {
     }
   }
 
-  /** Whether an entry names this branch. */
+  /** Replays a query's run again if other value checks may explain why its code has ended here. */
+public void checkEndForQuery(Operation.End end) {
+if (host.mayHaveOtherChecks() && end.end().status() == RunStatus.CONTINUED_AS_NEW && awaitEntryOrActive(false)) {
+Outcome recorded = unseal(reader.next().outcome());
+if (!end.matches(recorded) && !end.tolerates(recorded)) {
+host.replayIfChecksMayDiffer(branch.incarnation(), position(), true);
+}
+}
+}
+
+/** Whether an entry names this branch. */
   private boolean isOwn(JournalEntry entry) {
     BranchTurn turn = branch.turn();
     return entry.tag().branch().equals(turn == null ? BranchPath.MAIN : turn.entryPath());

@@ -930,7 +930,11 @@ public final class RunHost implements GuardedRun {
     current.start();
   }
 
-  /** Whether the code's values are checked as in release 0.6.0. */
+  boolean mayHaveOtherChecks() {
+return info.has(RunFeature.LOSSLESS_VALUES) && !info.has(RunFeature.LENIENT_VALUE_CHECKS);
+}
+
+/** Whether the code's values are checked as in release 0.6.0. */
   public boolean usesFirstValueChecks() {
     ValueCheckChoice choice = valueChecks;
     return choice != null && choice.usesFirstChecks();
@@ -941,7 +945,7 @@ public final class RunHost implements GuardedRun {
    * explain a mismatch with the journal. Takes the lock.
    */
   void replayIfChecksMayDiffer(Incarnation caller, long position, boolean blocks) {
-    if (!info.has(RunFeature.LOSSLESS_VALUES) || info.has(RunFeature.LENIENT_VALUE_CHECKS)) {
+    if (!mayHaveOtherChecks()) {
       return;
     }
     try (ShortLock _ = lock.hold()) {
