@@ -61,6 +61,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   private volatile boolean heartbeatTimedOut;
 
   private volatile @Nullable String unreadableResult;
+private volatile boolean bodyMayRecover;
 
   /**
    * Creates the progress of an attempt that has not reported yet.
@@ -262,13 +263,13 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   }
 
   @Override
-  public void reportUnreadableResult(String reason) {
+  public void reportUnreadableResult(String reason, boolean mayRecover) {
+bodyMayRecover = mayRecover;
     unreadableResult = reason;
   }
 
   /** Why this build cannot read the result that an earlier attempt has committed, or null. */
-  @Nullable String unreadableResult() {
-    return unreadableResult;
+  @Nullable String unreadableResult(boolean bodyHasThrown) { return bodyHasThrown || !bodyMayRecover ? unreadableResult : null;
   }
 
   /** Calls {@code onTimeout} if no progress is reported for {@code timeoutMs}, counted from now. */

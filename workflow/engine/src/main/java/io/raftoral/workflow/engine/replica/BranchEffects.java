@@ -237,8 +237,8 @@ public final class BranchEffects {
     return branch.turn() == null ? branch.journal().position() + 1 : NOT_APPENDED;
   }
 
-  /** Called when an attempt has its outcome in a shared journal. */
-  void onAttemptEnded() {
+  /** Called when an attempt has its outcome in a shared journal, or will record none. */
+public void onAttemptEnded() {
     try (ShortLock _ = host.hold()) {
       long position = branch.journal().position();
       executionRightPosition = Math.min(executionRightPosition, position);
