@@ -213,9 +213,7 @@ class RetryElsewhereTest {
     assertThat(tableChanges()).isZero();
   }
 
-  @ParameterizedTest
-  @MethodSource("seeds")
-  void anOperatorsRetryLeavesTheOnlyNodeThatIsStillBroken(long seed) {
+  @ParameterizedTest @CsvSource({"1, 1000", "2, 70000"}) void anOperatorsRetryLeavesTheOnlyNodeThatIsStillBroken(long seed, long pauseMs) {
     backoffMs = 0;
     applyStalls = false;
     options = Effect::thenWait;
@@ -229,9 +227,11 @@ class RetryElsewhereTest {
       cluster.client.start(
           order, firstId("new-", each -> cluster.control.ownerOf(each) == peer), "");
     }
-    cluster.run(1_000);
-    cluster.client.retryStep(id, "");
-    cluster.run(6_000);
+    cluster.run(pauseMs);
+int earlier = attempts.size();
+cluster.client.retryStep(id, ""); cluster.run(6_000);
+
+assertThat(isOnSickNode(attempts.get(earlier).call)).isFalse();
 
     assertThat(status(id)).isEqualTo(RunStatus.COMPLETED);
     assertNoAttemptRanTwice();

@@ -55,7 +55,11 @@ final class RetryMoves {
   @GuardedBy("this")
   private final BitSet failedHere = new BitSet();
 
-  private record Failure(String effect, boolean onlyWhileFailing, long untilNanos) {}
+  /** The latest effect of each slot that has begun to wait for an operator. */
+@GuardedBy("this")
+private final Map<Integer, String> waitingEffects = new TreeMap<>();
+
+private record Failure(String effect, boolean onlyWhileFailing, long untilNanos) {}
 
   RetryMoves(RunServices services) {
     this.services = services;
@@ -69,16 +73,18 @@ final class RetryMoves {
       Outcome.JournalEntry entry = advanced.entries().get(i);
       if (entry.outcome() instanceof Outcome.TimerFired fired
           && fired.action() == StepAction.STEP_ACTION_RETRY) {
-        renewMoves(advanced.info().ownerSlot());
+        requested |= onOperatorRetry(advanced.info().ownerSlot());
       } else if (entry.outcome() instanceof Outcome.EffectDone done
           && done.handling() != null
           && done.worker().isEmpty()
           && isEnabled()) {
         int slot = advanced.info().ownerSlot();
-        if (!done.handling().allowsRetry()) {
+        String effect = advanced.info().type() + "." + done.name();
+if (done.handling().awaitsOperator()) { noteWaiting(slot, effect); }
+if (!done.handling().allowsRetry()) {
           noteFinalFailure(slot);
         } else if (done.attempt() <= HandoffBarrier.MOVED_RETRIES || takeRenewedMove(slot)) {
-          String effect = advanced.info().type() + "." + done.name();
+          
           requested |=
               add(
                   slot,
@@ -97,11 +103,7 @@ final class RetryMoves {
     }
     boolean requested = false;
     for (InheritedKey key : run.origin().inheritedKeys()) {
-      String effect = run.type() + "." + key.getEffect();
-      // An operator may retry long after the statistics have forgotten the failure.
-      boolean forgotten =
-          hasFailedHere(run.ownerSlot()) && !ownership.effectStats().isTracked(effect);
-      requested |= add(run.ownerSlot(), new Failure(effect, !forgotten, untilNanos(0)));
+      requested |= addRetried(run.ownerSlot(), run.type() + "." + key.getEffect());
     }
     return requested;
   }
@@ -119,12 +121,20 @@ final class RetryMoves {
     failedHere.set(slot, ownership.owns(slot));
   }
 
-  private synchronized boolean hasFailedHere(int slot) {
-    return failedHere.get(slot);
-  }
+  private synchronized void noteWaiting(int slot, String effect) {
+noteFinalFailure(slot);
+waitingEffects.put(slot, effect);
+}
 
-  private synchronized void renewMoves(int slot) {
-    renewedMoves.put(slot, HandoffBarrier.MOVED_RETRIES);
+private synchronized boolean addRetried(int slot, String effect) {
+// An operator may retry long after the statistics have forgotten the failure.
+boolean forgotten = failedHere.get(slot) && !ownership.effectStats().isTracked(effect);
+return add(slot, new Failure(effect, !forgotten, untilNanos(0)));
+}
+
+  private synchronized boolean onOperatorRetry(int slot) { renewedMoves.put(slot, HandoffBarrier.MOVED_RETRIES);
+String effect = waitingEffects.remove(slot);
+return effect != null && isEnabled() && addRetried(slot, effect);
   }
 
   private synchronized boolean takeRenewedMove(int slot) {
