@@ -461,13 +461,15 @@ public final class Transactions extends WorkflowStarts {
         new CodecWait(envelopes, name).decrypt(what, outcome.getBytes(StandardCharsets.UTF_8));
     Payloads payloads = Payloads.ofRequests().trusted();
     // The step has committed, so its run must neither fail nor compensate.
-CommitGuard guard = effect.progress() instanceof CommitGuard engine ? engine : CommitGuard.NONE;
-Object value;
-try { value = payloads.decode(what, type, json); } catch (PayloadException undecodable) {
-// Released programs may catch this exception, and find the result elsewhere.
-guard.reportUnreadableResult(String.valueOf(undecodable.getMessage()), true);
-throw undecodable;
-}
+    CommitGuard guard = effect.progress() instanceof CommitGuard engine ? engine : CommitGuard.NONE;
+    Object value;
+    try {
+      value = payloads.decode(what, type, json);
+    } catch (PayloadException undecodable) {
+      // Released programs may catch this exception, and find the result elsewhere.
+      guard.reportUnreadableResult(String.valueOf(undecodable.getMessage()), true);
+      throw undecodable;
+    }
     String loss =
         DecodingLoss.find(new TypedValue(payloads, type, value), json, DecodingLoss.ALL_DECLARED);
     if (loss != null) {

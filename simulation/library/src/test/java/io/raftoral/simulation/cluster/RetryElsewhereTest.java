@@ -213,7 +213,9 @@ class RetryElsewhereTest {
     assertThat(tableChanges()).isZero();
   }
 
-  @ParameterizedTest @CsvSource({"1, 1000", "2, 70000"}) void anOperatorsRetryLeavesTheOnlyNodeThatIsStillBroken(long seed, long pauseMs) {
+  @ParameterizedTest
+  @CsvSource({"1, 1000", "2, 70000"})
+  void anOperatorsRetryLeavesTheOnlyNodeThatIsStillBroken(long seed, long pauseMs) {
     backoffMs = 0;
     applyStalls = false;
     options = Effect::thenWait;
@@ -228,10 +230,11 @@ class RetryElsewhereTest {
           order, firstId("new-", each -> cluster.control.ownerOf(each) == peer), "");
     }
     cluster.run(pauseMs);
-int earlier = attempts.size();
-cluster.client.retryStep(id, ""); cluster.run(6_000);
+    int earlier = attempts.size();
+    cluster.client.retryStep(id, "");
+    cluster.run(6_000);
 
-assertThat(isOnSickNode(attempts.get(earlier).call)).isFalse();
+    assertThat(isOnSickNode(attempts.get(earlier).call)).isFalse();
 
     assertThat(status(id)).isEqualTo(RunStatus.COMPLETED);
     assertNoAttemptRanTwice();

@@ -48,7 +48,7 @@ public interface CommitGuard {
    * Reports that this build cannot read the result that an earlier attempt has committed. When the
    * side effect returns, the run blocks instead of recording its outcome.
    *
-* @param mayRecover whether a value that the side effect returns is still recorded
-*/
-default void reportUnreadableResult(String reason, boolean mayRecover) {}
+   * @param mayRecover whether a value that the side effect returns is still recorded
+   */
+  default void reportUnreadableResult(String reason, boolean mayRecover) {}
 }

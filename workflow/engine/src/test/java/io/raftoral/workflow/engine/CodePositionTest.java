@@ -216,30 +216,43 @@ class CodePositionTest {
   }
 
   /** Both branches can end before the race is decided, so no cancellation reaches the loser. */
-@ParameterizedTest
-@CsvSource({"MAIN, 0", "MAIN, 1", "BRANCH, 1", "SAGA, 1", "RACE_WINNER, 1", "BRANCH, 2"})
-void aBookingThatLosesARaceOfThreadsIsUndoneOrReported(CodePosition inside, int variant) {
-rules = Rules.THREADS;
-Layout layout = new Layout(0, List.of(), List.of(inside), 0, variant);
-String winner = run(layout, context -> raceBookings(layout, context, Effect::withFinishOnCancel));
-String loser = winner.equals("a") ? "b" : "a";
-if (ledger.contains("undo " + loser)) {
-assertThat(cluster().warningKinds()).isEmpty();
-} else {
-assertReported(loser);
-}
-assertThat(ledger).doesNotContain("undo " + winner);
-}
+  @ParameterizedTest
+  @CsvSource({"MAIN, 0", "MAIN, 1", "BRANCH, 1", "SAGA, 1", "RACE_WINNER, 1", "BRANCH, 2"})
+  void aBookingThatLosesARaceOfThreadsIsUndoneOrReported(CodePosition inside, int variant) {
+    rules = Rules.THREADS;
+    Layout layout = new Layout(0, List.of(), List.of(inside), 0, variant);
+    String winner =
+        run(layout, context -> raceBookings(layout, context, Effect::withFinishOnCancel));
+    String loser = winner.equals("a") ? "b" : "a";
+    if (ledger.contains("undo " + loser)) {
+      assertThat(cluster().warningKinds()).isEmpty();
+    } else {
+      assertReported(loser);
+    }
+    assertThat(ledger).doesNotContain("undo " + winner);
+  }
 
-@ParameterizedTest
-@CsvSource({"SAGA, 1", "MAIN, 0"})
-void aTieBetweenThreadsIsReportedOnlyInASaga(CodePosition position, int warnings) {
-rules = Rules.THREADS;
-var _ = run(new Layout(0, List.of(), List.of(), 0, 0), context -> CodePosition.runAt(List.of(position), context, () -> context.any(List.<Callable<String>>of(call(context, "a", 1_000)::call, call(context, "b", 1_000)::call))) + call(context, "confirm", 0).call());
-assertThat(cluster().warningKinds()).hasSize(warnings);
-}
+  @ParameterizedTest
+  @CsvSource({"SAGA, 1", "MAIN, 0"})
+  void aTieBetweenThreadsIsReportedOnlyInASaga(CodePosition position, int warnings) {
+    rules = Rules.THREADS;
+    var _ =
+        run(
+            new Layout(0, List.of(), List.of(), 0, 0),
+            context ->
+                CodePosition.runAt(
+                        List.of(position),
+                        context,
+                        () ->
+                            context.any(
+                                List.<Callable<String>>of(
+                                    call(context, "a", 1_000)::call,
+                                    call(context, "b", 1_000)::call)))
+                    + call(context, "confirm", 0).call());
+    assertThat(cluster().warningKinds()).hasSize(warnings);
+  }
 
-private String raceBookings(
+  private String raceBookings(
       Layout layout, WorkflowContext context, UnaryOperator<Effect<String>> options) {
     List<CodePosition> insideSaga =
         layout.other.stream()

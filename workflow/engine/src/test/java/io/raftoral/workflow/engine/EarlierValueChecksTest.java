@@ -1,30 +1,30 @@
 package io.raftoral.workflow.engine;
 
-import io.raftoral.workflow.RunStatus;
-import org.junit.jupiter.params.provider.CsvSource;
-import java.util.function.BooleanSupplier;
-import java.time.Duration;
-import io.raftoral.workflow.wire.Answer;
-import io.raftoral.workflow.engine.read.QueryTask;
-import io.raftoral.workflow.annotation.Query;
-import io.raftoral.workflow.annotation.DistributedWorkflow;
-import io.raftoral.workflow.Workflow;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.PayloadException;
+import io.raftoral.workflow.RunStatus;
+import io.raftoral.workflow.Workflow;
 import io.raftoral.workflow.WorkflowContext;
 import io.raftoral.workflow.WorkflowType;
+import io.raftoral.workflow.annotation.DistributedWorkflow;
+import io.raftoral.workflow.annotation.Query;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.engine.read.QueryTask;
+import io.raftoral.workflow.wire.Answer;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -191,40 +191,56 @@ class EarlierValueChecksTest {
     assertFinishes(cluster, "");
   }
 
-@DistributedWorkflow(name = "w", edition = 2)
-static class Moving {
-private final BooleanSupplier refuses;
-private String status = "accepted";
+  @DistributedWorkflow(name = "w", edition = 2)
+  static class Moving {
+    private final BooleanSupplier refuses;
+    private String status = "accepted";
 
-Moving(BooleanSupplier refuses) { this.refuses = refuses; }
+    Moving(BooleanSupplier refuses) {
+      this.refuses = refuses;
+    }
 
-public String run(Address address) {
-try {
-if (refuses.getAsBoolean()) { throw new PayloadException("refused"); }
-return Workflow.continueAsNew(new Address());
-} catch (PayloadException refused) {
-status = "refused";
-}
-if (address.getCountry().equals("FR")) { Workflow.sleep(Duration.ofDays(1)); }
-return status;
-}
+    public String run(Address address) {
+      try {
+        if (refuses.getAsBoolean()) {
+          throw new PayloadException("refused");
+        }
+        return Workflow.continueAsNew(new Address());
+      } catch (PayloadException refused) {
+        status = "refused";
+      }
+      if (address.getCountry().equals("FR")) {
+        Workflow.sleep(Duration.ofDays(1));
+      }
+      return status;
+    }
 
-@Query public String status() { return status; }
-}
+    @Query
+    public String status() {
+      return status;
+    }
+  }
 
-@ParameterizedTest
-@CsvSource({"DE, COMPLETED", "FR, RUNNING"})
-void aQueryReplaysARefusedContinuation(String country, RunStatus status) {
-RacingCluster cluster = new RacingCluster(Format.SIXTH, DeployedCluster.build(Moving.class, (BooleanSupplier) () -> true));
-cluster.deployed.start("w", "{'country':'" + country + "'}");
-cluster.deployed.deploy(DeployedCluster.build(Moving.class, (BooleanSupplier) () -> false));
-assertThat(cluster.run().summary().status()).isEqualTo(status);
+  @ParameterizedTest
+  @CsvSource({"DE, COMPLETED", "FR, RUNNING"})
+  void aQueryReplaysARefusedContinuation(String country, RunStatus status) {
+    RacingCluster cluster =
+        new RacingCluster(
+            Format.SIXTH, DeployedCluster.build(Moving.class, (BooleanSupplier) () -> true));
+    cluster.deployed.start("w", "{'country':'" + country + "'}");
+    cluster.deployed.deploy(DeployedCluster.build(Moving.class, (BooleanSupplier) () -> false));
+    assertThat(cluster.run().summary().status()).isEqualTo(status);
 
-try (QueryTask query = cluster.nodes.engine(cluster.nodes.leader()).views().beginQuery(new Request.Query("w", "status", DeployedCluster.json("null")))) {
-var _ = query.advance();
-cluster.nodes.settle();
-assertThat(query.advance()).isEqualTo(QueryTask.Step.READY);
-assertThat(((Answer.Answered) query.execute()).json()).asString().isEqualTo("\"refused\"");
-}
-}
+    try (QueryTask query =
+        cluster
+            .nodes
+            .engine(cluster.nodes.leader())
+            .views()
+            .beginQuery(new Request.Query("w", "status", DeployedCluster.json("null")))) {
+      var _ = query.advance();
+      cluster.nodes.settle();
+      assertThat(query.advance()).isEqualTo(QueryTask.Step.READY);
+      assertThat(((Answer.Answered) query.execute()).json()).asString().isEqualTo("\"refused\"");
+    }
+  }
 }

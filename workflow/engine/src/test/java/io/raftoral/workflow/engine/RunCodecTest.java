@@ -2,11 +2,14 @@ package io.raftoral.workflow.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.raftoral.raft.driver.Group.ProposalListener;
 import io.raftoral.workflow.OverlapPolicy;
 import io.raftoral.workflow.RunDescription;
 import io.raftoral.workflow.ScheduleTiming;
 import io.raftoral.workflow.WorkflowType;
 import io.raftoral.workflow.engine.RacingCluster.Rules;
+import io.raftoral.workflow.engine.state.codec.CommandCodec;
+import io.raftoral.workflow.engine.state.model.Command;
 import io.raftoral.workflow.wire.Format;
 import io.raftoral.workflow.wire.Request;
 import io.raftoral.workflow.wire.Schedule;
@@ -17,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -109,6 +113,49 @@ class RunCodecTest {
                 .send(new Request.CreateSchedule(schedule, "replace", true, ""))
                 .exceptionNow())
         .hasMessageContaining("19.99 is not an integer");
+  }
+
+  @Test
+  void anInheritedSignalWithAFractionBlocksItsRunUntilABuildCanReadIt() {
+    Function<Class<?>, WorkflowType<String, String>> build =
+        payment ->
+            Rules.EDITION_2.type(
+                (context, input) ->
+                    input.isEmpty()
+                        ? context.continueAsNew(context.receive("go", String.class))
+                        : "" + context.receive("pay", payment));
+    RacingCluster cluster = new RacingCluster(Format.SEVENTH, build.apply(Payment.class)).start();
+    // As validated by release 0.7.0.
+    Command signal =
+        new Command.Signal(
+            cluster.nodes.runtime.nowMs(),
+            "w",
+            "pay",
+            "pay",
+            DeployedCluster.json("{'cents':19.99,'@type':'Card'}"),
+            false,
+            0,
+            false,
+            "",
+            true);
+    cluster.nodes.append(
+        cluster.nodes.leader(), CommandCodec.encode(signal), ProposalListener.IGNORE);
+    cluster.nodes.settle();
+    cluster.deployed.deploy(build.apply(Payment.class));
+    cluster.signal("go", "next");
+    assertThat(cluster.run().problem()).contains("pending signal pay", "19.99 is not an integer");
+
+    cluster.deployed.deploy(build.apply(LenientPayment.class));
+    assertThat(cluster.run().result()).isEqualTo("\"Card[cents=19.99]\"");
+  }
+
+  @Test
+  void anInputWithAFractionBlocksARestartFromTheBeginning() {
+    RacingCluster cluster = new RacingCluster(Format.SEVENTH, printing(LenientPayment.class));
+    cluster.deployed.start("w", "{'cents':19.99,'note':'','@type':'Card'}");
+    cluster.deployed.deploy(printing(Payment.class));
+    cluster.deployed.execute(new Request.Restart("w", 0, 0, "restart"));
+    assertThat(cluster.run().problem()).contains("the run's input", "19.99 is not an integer");
   }
 
   private static <I> WorkflowType<I, String> printing(Class<I> inputType) {

@@ -176,6 +176,41 @@ class StepResourcesTest {
     assertThat(nodes.engine(1).status().memory().loadedRuns()).isZero();
   }
 
+  /** The engine cannot see that the loop has dropped its pages, and the budget bounds the heap. */
+  @Test
+  void aPagingLoopThatOutgrowsTheBudgetIsReportedAndYieldsToAWaitingRun() {
+    TestCluster nodes =
+        start(
+            config -> config.withLimits(config.limits().withMaxRunMemoryBytes(400_000)),
+            (context, input) -> {
+              for (int page = 0; input.isEmpty() && page < 30; page++) {
+                context
+                    .sideEffect(
+                        "page",
+                        String.class,
+                        _ -> {
+                          ledger.add("page");
+                          return "x".repeat(20_000);
+                        })
+                    .call();
+                context.sleep(Duration.ofMillis(200));
+              }
+              return "done";
+            });
+    nodes.advance(4_000);
+
+    assertThat(nodes.engine(1).healthChecks().problems())
+        .anyMatch(problem -> problem.message().contains("workflow \"w\" is charged"));
+    nodes.submit("w", "small", "\"small\"");
+    nodes.advance(500);
+    assertThat(nodes.describe(1, "small").result()).isEqualTo("\"done\"");
+
+    nodes.advance(5_000);
+    assertThat(nodes.describe(1, "w").result()).isEqualTo("\"done\"");
+    assertThat(nodes.engine(1).status().memory().evictions()).isOne();
+    assertThat(ledger).hasSize(30);
+  }
+
   @Test
   void anUnreadableSignalBlocksTheRunOnlyAfterItsAtMostOnceStep() {
     List<World> world = new ArrayList<>();

@@ -56,10 +56,10 @@ final class RetryMoves {
   private final BitSet failedHere = new BitSet();
 
   /** The latest effect of each slot that has begun to wait for an operator. */
-@GuardedBy("this")
-private final Map<Integer, String> waitingEffects = new TreeMap<>();
+  @GuardedBy("this")
+  private final Map<Integer, String> waitingEffects = new TreeMap<>();
 
-private record Failure(String effect, boolean onlyWhileFailing, long untilNanos) {}
+  private record Failure(String effect, boolean onlyWhileFailing, long untilNanos) {}
 
   RetryMoves(RunServices services) {
     this.services = services;
@@ -80,11 +80,13 @@ private record Failure(String effect, boolean onlyWhileFailing, long untilNanos)
           && isEnabled()) {
         int slot = advanced.info().ownerSlot();
         String effect = advanced.info().type() + "." + done.name();
-if (done.handling().awaitsOperator()) { noteWaiting(slot, effect); }
-if (!done.handling().allowsRetry()) {
+        if (done.handling().awaitsOperator()) {
+          noteWaiting(slot, effect);
+        }
+        if (!done.handling().allowsRetry()) {
           noteFinalFailure(slot);
         } else if (done.attempt() <= HandoffBarrier.MOVED_RETRIES || takeRenewedMove(slot)) {
-          
+
           requested |=
               add(
                   slot,
@@ -122,19 +124,20 @@ if (!done.handling().allowsRetry()) {
   }
 
   private synchronized void noteWaiting(int slot, String effect) {
-noteFinalFailure(slot);
-waitingEffects.put(slot, effect);
-}
+    noteFinalFailure(slot);
+    waitingEffects.put(slot, effect);
+  }
 
-private synchronized boolean addRetried(int slot, String effect) {
-// An operator may retry long after the statistics have forgotten the failure.
-boolean forgotten = failedHere.get(slot) && !ownership.effectStats().isTracked(effect);
-return add(slot, new Failure(effect, !forgotten, untilNanos(0)));
-}
+  private synchronized boolean addRetried(int slot, String effect) {
+    // An operator may retry long after the statistics have forgotten the failure.
+    boolean forgotten = failedHere.get(slot) && !ownership.effectStats().isTracked(effect);
+    return add(slot, new Failure(effect, !forgotten, untilNanos(0)));
+  }
 
-  private synchronized boolean onOperatorRetry(int slot) { renewedMoves.put(slot, HandoffBarrier.MOVED_RETRIES);
-String effect = waitingEffects.remove(slot);
-return effect != null && isEnabled() && addRetried(slot, effect);
+  private synchronized boolean onOperatorRetry(int slot) {
+    renewedMoves.put(slot, HandoffBarrier.MOVED_RETRIES);
+    String effect = waitingEffects.remove(slot);
+    return effect != null && isEnabled() && addRetried(slot, effect);
   }
 
   private synchronized boolean takeRenewedMove(int slot) {

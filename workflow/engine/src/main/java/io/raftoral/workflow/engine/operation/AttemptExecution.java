@@ -126,12 +126,13 @@ final class AttemptExecution<R extends @Nullable Object> {
     }
     branch.effects().end();
     String unreadable = progress.unreadableResult(codeEnd.thrown != null);
-if (unreadable != null) {
-if (options.delivery() == Delivery.AT_MOST_ONCE) {
-// Blocking would wait for this attempt's outcome. Its intent keeps it from being repeated.
-branch.effects().onAttemptEnded();
-unreadable += ". The step is at-most-once, so only a verifier can then read it; without one its outcome is unknown";
-}
+    if (unreadable != null) {
+      if (options.delivery() == Delivery.AT_MOST_ONCE) {
+        // Blocking would wait for this attempt's outcome. Its intent keeps it from being repeated.
+        branch.effects().onAttemptEnded();
+        unreadable +=
+            ". The step is at-most-once, so only a verifier can then read it; without one its outcome is unknown";
+      }
       throw new UnreadableHistory(
               context, "the committed result of effect " + options.name(), unreadable)
           .block();

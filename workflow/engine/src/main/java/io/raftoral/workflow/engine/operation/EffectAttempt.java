@@ -238,8 +238,10 @@ final class EffectAttempt<T extends @Nullable Object> {
     } else if (done.result() instanceof Result.Value && branch.scope().isOwnCancelPending()) {
       branch.scope().unsettledSteps().addCancelled(options.name());
     }
-    if (done.result() instanceof Result.Value) { branch.scope().lastStep = options.name(); }
-context.counts().add(done.counts());
+    if (done.result() instanceof Result.Value) {
+      branch.scope().lastStep = options.name();
+    }
+    context.counts().add(done.counts());
     handling = done.handling();
     blockOnUnrecordedState();
     HandlerBranches.throwHandlerFailure(branch, false);

@@ -61,7 +61,7 @@ public final class ProgressReporter implements EffectProgress, CommitGuard {
   private volatile boolean heartbeatTimedOut;
 
   private volatile @Nullable String unreadableResult;
-private volatile boolean bodyMayRecover;
+  private volatile boolean bodyMayRecover;
 
   /**
    * Creates the progress of an attempt that has not reported yet.
@@ -264,12 +264,13 @@ private volatile boolean bodyMayRecover;
 
   @Override
   public void reportUnreadableResult(String reason, boolean mayRecover) {
-bodyMayRecover = mayRecover;
+    bodyMayRecover = mayRecover;
     unreadableResult = reason;
   }
 
   /** Why this build cannot read the result that an earlier attempt has committed, or null. */
-  @Nullable String unreadableResult(boolean bodyHasThrown) { return bodyHasThrown || !bodyMayRecover ? unreadableResult : null;
+  @Nullable String unreadableResult(boolean bodyHasThrown) {
+    return bodyHasThrown || !bodyMayRecover ? unreadableResult : null;
   }
 
   /** Calls {@code onTimeout} if no progress is reported for {@code timeoutMs}, counted from now. */

@@ -179,7 +179,7 @@ public final class RunCode implements RunProgram {
     if (branch.incarnation().host().servesQueries()) {
       // A query needs the final state, even if this build would compute another result from it.
       branch.journal().checkEndForQuery(operation);
-branch.parkUntil(() -> false);
+      branch.parkUntil(() -> false);
     }
     if (branch.journal().replayNext(operation) == null) {
       context.inheritedKeys().dropOvertaken(branch);

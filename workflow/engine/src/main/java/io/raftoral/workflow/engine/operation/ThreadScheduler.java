@@ -1,7 +1,7 @@
 package io.raftoral.workflow.engine.operation;
 
-import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.Delivery;
+import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.replica.Branch;
 import io.raftoral.workflow.engine.replica.BranchScope;
 import io.raftoral.workflow.engine.replica.Incarnation;
@@ -160,11 +160,12 @@ final class ThreadScheduler implements BranchScheduler {
     }
     awaitEnd(fork, tasks);
     for (int i = 0; i < count; i++) {
-if (!tasks.get(i).failed()) {
-collectSteps(Objects.requireNonNull(tasks.get(i).scope), join != Outcome.Join.ALL && i != decidedBy);
-}
-}
-// If one branch had to succeed and all failed, the parent receives the failure of the first.
+      if (!tasks.get(i).failed()) {
+        collectSteps(
+            Objects.requireNonNull(tasks.get(i).scope), join != Outcome.Join.ALL && i != decidedBy);
+      }
+    }
+    // If one branch had to succeed and all failed, the parent receives the failure of the first.
     int reportedIndex = join == Outcome.Join.ALL ? decidedBy : Math.max(0, decidedBy);
     if (reportedIndex != ForkJoin.NO_DECIDING_BRANCH) {
       parent.scope().inheritCancel(Objects.requireNonNull(tasks.get(reportedIndex).scope));
@@ -173,22 +174,31 @@ collectSteps(Objects.requireNonNull(tasks.get(i).scope), join != Outcome.Join.AL
   }
 
   /**
-* Accounts for the steps of a branch that has succeeded. A loser can do so before the decision that would cancel it. Its saga is only reported, because the code after the join may undo it too.
-*/
-private void collectSteps(BranchScope branch, boolean hasLost) {
-BranchScope parent = context.branch().scope();
-if (branch.lastStep == null) { return; }
-if (!hasLost) {
-parent.lastStep = branch.lastStep;
-parent.lastSagaStep = branch.lastSagaStep == null ? parent.lastSagaStep : branch.lastSagaStep;
-} else if (branch.lastSagaStep == null) {
-parent.unsettledSteps().addCancelled(branch.lastStep);
-} else {
-context.warn(RunWarning.OUTCOME_UNKNOWN, "step " + branch.lastSagaStep + " has taken effect although its branch lost a race, because its saga ended before the cancellation;" + " check whether it must be undone. The COOPERATIVE scheduler cancels losers at once");
-}
-}
+   * Accounts for the steps of a branch that has succeeded. A loser can do so before the decision
+   * that would cancel it. Its saga is only reported, because the code after the join may undo it
+   * too.
+   */
+  private void collectSteps(BranchScope branch, boolean hasLost) {
+    BranchScope parent = context.branch().scope();
+    if (branch.lastStep == null) {
+      return;
+    }
+    if (!hasLost) {
+      parent.lastStep = branch.lastStep;
+      parent.lastSagaStep = branch.lastSagaStep == null ? parent.lastSagaStep : branch.lastSagaStep;
+    } else if (branch.lastSagaStep == null) {
+      parent.unsettledSteps().addCancelled(branch.lastStep);
+    } else {
+      context.warn(
+          RunWarning.OUTCOME_UNKNOWN,
+          "step "
+              + branch.lastSagaStep
+              + " has taken effect although its branch lost a race, because its saga ended before the cancellation;"
+              + " check whether it must be undone. The COOPERATIVE scheduler cancels losers at once");
+    }
+  }
 
-private void awaitEnd(ThreadFork fork, List<? extends Task<?>> tasks) {
+  private void awaitEnd(ThreadFork fork, List<? extends Task<?>> tasks) {
     fork.awaitEnd();
     for (Task<?> task : tasks) {
       context

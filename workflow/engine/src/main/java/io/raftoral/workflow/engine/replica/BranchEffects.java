@@ -238,7 +238,7 @@ public final class BranchEffects {
   }
 
   /** Called when an attempt has its outcome in a shared journal, or will record none. */
-public void onAttemptEnded() {
+  public void onAttemptEnded() {
     try (ShortLock _ = host.hold()) {
       long position = branch.journal().position();
       executionRightPosition = Math.min(executionRightPosition, position);

@@ -1,10 +1,10 @@
 package io.raftoral.workflow.engine.replica;
 
-import io.raftoral.workflow.RunStatus;
 import com.google.protobuf.ByteString;
 import io.raftoral.proto.v1.WorkflowProto.EndGuard;
 import io.raftoral.proto.v1.WorkflowProto.EntryNotes;
 import io.raftoral.workflow.RunProblem;
+import io.raftoral.workflow.RunStatus;
 import io.raftoral.workflow.RunWarning;
 import io.raftoral.workflow.engine.cluster.Deployments;
 import io.raftoral.workflow.engine.runtime.ShortLock;
@@ -414,16 +414,18 @@ public final class BranchJournal {
   }
 
   /** Replays a query's run again if other value checks may explain why its code has ended here. */
-public void checkEndForQuery(Operation.End end) {
-if (host.mayHaveOtherChecks() && end.end().status() == RunStatus.CONTINUED_AS_NEW && awaitEntryOrActive(false)) {
-Outcome recorded = unseal(reader.next().outcome());
-if (!end.matches(recorded) && !end.tolerates(recorded)) {
-host.replayIfChecksMayDiffer(branch.incarnation(), position(), true);
-}
-}
-}
+  public void checkEndForQuery(Operation.End end) {
+    if (host.mayHaveOtherChecks()
+        && end.end().status() == RunStatus.CONTINUED_AS_NEW
+        && awaitEntryOrActive(false)) {
+      Outcome recorded = unseal(reader.next().outcome());
+      if (!end.matches(recorded) && !end.tolerates(recorded)) {
+        host.replayIfChecksMayDiffer(branch.incarnation(), position(), true);
+      }
+    }
+  }
 
-/** Whether an entry names this branch. */
+  /** Whether an entry names this branch. */
   private boolean isOwn(JournalEntry entry) {
     BranchTurn turn = branch.turn();
     return entry.tag().branch().equals(turn == null ? BranchPath.MAIN : turn.entryPath());

@@ -176,11 +176,13 @@ public final class BranchScope {
 
   private @Nullable FailedStep failedStep;
 
-/** The latest successful side effect of this branch, or of threads that it has joined; or null. */
-public @Nullable String lastStep;
+  /**
+   * The latest successful side effect of this branch, or of threads that it has joined; or null.
+   */
+  public @Nullable String lastStep;
 
-/** Like {@link #lastStep}, at the end of the latest saga that has dropped its compensations. */
-public @Nullable String lastSagaStep;
+  /** Like {@link #lastStep}, at the end of the latest saga that has dropped its compensations. */
+  public @Nullable String lastSagaStep;
 
   /** Why this branch was cancelled, or null. Written by the parent's thread. */
   private volatile @Nullable String ownCancelReason;
@@ -575,7 +577,9 @@ public @Nullable String lastSagaStep;
       String saga = location();
       T result = steps.run(code -> compensations.push(marked(code, saga, compensations.size())));
       own.warnAboutCancelledSteps(branch.incarnation()::warn);
-if (!compensations.isEmpty()) { lastSagaStep = lastStep; }
+      if (!compensations.isEmpty()) {
+        lastSagaStep = lastStep;
+      }
       return result;
     } catch (Incarnation.ThreadDiscarded | ContinueAsNew engine) {
       throw engine;

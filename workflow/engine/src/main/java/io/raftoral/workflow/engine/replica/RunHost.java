@@ -931,10 +931,10 @@ public final class RunHost implements GuardedRun {
   }
 
   boolean mayHaveOtherChecks() {
-return info.has(RunFeature.LOSSLESS_VALUES) && !info.has(RunFeature.LENIENT_VALUE_CHECKS);
-}
+    return info.has(RunFeature.LOSSLESS_VALUES) && !info.has(RunFeature.LENIENT_VALUE_CHECKS);
+  }
 
-/** Whether the code's values are checked as in release 0.6.0. */
+  /** Whether the code's values are checked as in release 0.6.0. */
   public boolean usesFirstValueChecks() {
     ValueCheckChoice choice = valueChecks;
     return choice != null && choice.usesFirstChecks();
