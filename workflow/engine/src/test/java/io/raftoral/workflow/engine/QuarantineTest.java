@@ -123,18 +123,32 @@ class QuarantineTest {
                   List.<Callable<String>>of(
                       () -> tick(context), () -> effect(context, () -> kill(node, 500))))
               .getLast();
+      case "busy sibling" ->
+          context
+              .all(
+                  List.<Callable<String>>of(
+                      () -> steps(context, 30, 300), () -> effect(context, () -> kill(node, 500))))
+              .getLast();
+      case "parallel steps" ->
+          context
+              .all(
+                  List.<Callable<String>>of(
+                      () -> steps(context, 30, 300), () -> steps(context, 8, 1_000)))
+              .getLast();
       case "slow" -> effect(context, this::callService);
-      case "steps" -> {
-        for (int step = 0; step < 8; step++) {
-          var _ = effect(context, () -> pause(1_000));
-        }
-        yield "done";
-      }
+      case "steps" -> steps(context, 8, 1_000);
       default -> {
         context.sleep(Duration.ofSeconds(5));
         yield "done";
       }
     };
+  }
+
+  private String steps(WorkflowContext context, int count, long eachMs) {
+    for (int step = 0; step < count; step++) {
+      var _ = effect(context, () -> pause(eachMs));
+    }
+    return "done";
   }
 
   private static String effect(WorkflowContext context, Callable<String> body) {
@@ -298,6 +312,23 @@ class QuarantineTest {
     assertThat(crashes).isEqualTo(3);
   }
 
+  @ParameterizedTest
+  @EnumSource(Scheduling.class)
+  void theEffectsOfASiblingDoNotClearABranchOfSuspicion(Scheduling chosen) {
+    scheduling = chosen;
+    open(1, false);
+    start("poison", "busy sibling");
+    supervise(8_000);
+
+    assertThat(crashes).isEqualTo(3);
+    assertThat(quarantinedRunCount()).isOne();
+
+    bugIsFixed = true;
+    release("poison");
+    supervise(20_000);
+    assertThat(status("poison")).isEqualTo(RunStatus.COMPLETED);
+  }
+
   @Test
   void anEffectThatCrashesAfterADelayIsDistinguishedFromHarmlessOnes() {
     open(1, false);
@@ -351,6 +382,7 @@ class QuarantineTest {
   void unrelatedCrashesDoNotQuarantineRunsThatWaitOrMakeProgress() {
     open(1, false);
     start("steps", "steps");
+    start("parallel", "parallel steps");
     start("timer", "timer");
     for (int crash = 0; crash < 6; crash++) {
       supervise(1_500);
@@ -358,7 +390,7 @@ class QuarantineTest {
     }
     supervise(8_000);
 
-    assertThat(List.of(status("steps"), status("timer"))).containsOnly(RunStatus.COMPLETED);
+    assertThat(List.of(status("steps"), status("parallel"), status("timer"))).containsOnly(RunStatus.COMPLETED);
   }
 
   @Test

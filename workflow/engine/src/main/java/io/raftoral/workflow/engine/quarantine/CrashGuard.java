@@ -1,5 +1,7 @@
 package io.raftoral.workflow.engine.quarantine;
 
+import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import io.raftoral.proto.log.QueuedLog;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.RunProblem;
@@ -18,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -31,7 +32,7 @@ import org.slf4j.Logger;
  *   <li>During <em>recovery</em> no shadow executes, because the rest of the log may show that its
  *       run has finished.
  *   <li>A run that was executing at a crash, according to the {@link ExecutionTable}, is a {@link
- *       Suspect} until it gets further.
+ *       Suspect} until each branch that was executing gets further.
  *   <li>After a second crash it is on {@link Probation}: it has no shadow here, and its owner
  *       starts it apart from other suspects.
  *   <li>If the process dies again, it is <em>quarantined</em>: its replica is blocked until an
@@ -49,13 +50,12 @@ public final class CrashGuard {
   private final ExecutionTable table;
   private final Probation probation;
 
-  /** By run number. Runs are added only when the process starts. */
-  private final Map<Long, Suspect> suspects = new ConcurrentHashMap<>();
+  /** By run number, the most suspect branch first. Runs are added only when the process starts. */
+  private final Map<Long, List<Suspect>> suspects = new ConcurrentHashMap<>();
 
   /** The order of their trials. Not changed after construction. */
   private final Map<Long, Integer> ranks = new HashMap<>();
 
-  private final AtomicInteger quarantined = new AtomicInteger();
   private final AtomicBoolean unsaved = new AtomicBoolean();
   private final Object saving = new Object();
   private volatile boolean recovering;
@@ -79,15 +79,14 @@ public final class CrashGuard {
     table = new ExecutionTable(store == null ? LongBuffer.allocate(0) : store.newTable());
     probation =
         new Probation(runtime, table, TRIAL_ELECTION_TIMEOUTS * config.sharing().electionMs());
-    for (Suspect suspect : Suspect.afterCrash(load(), executing)) {
-      ranks.put(suspect.run(), ranks.size());
-      suspects.put(suspect.run(), suspect);
-      quarantined.addAndGet(suspect.isQuarantined() ? 1 : 0);
+    for (var run : Suspect.afterCrash(load(), executing).entrySet()) {
+      ranks.put(run.getKey(), ranks.size());
+      suspects.put(run.getKey(), run.getValue());
     }
     unsaved.set(!executing.isEmpty());
     save();
     long onProbation =
-        suspects.values().stream()
+        suspects.values().stream().map(List::getFirst)
             .filter(suspect -> suspect.isOnProbation() && !suspect.isQuarantined())
             .count();
     if (onProbation > 0) {
@@ -115,7 +114,7 @@ public final class CrashGuard {
    * run's lock.
    */
   public boolean tryAdmit(GuardedRun host) {
-    Suspect suspect = suspects.get(host.info().run());
+    Suspect suspect = mostSuspect(host.info().run());
     if (suspect != null && suspect.isQuarantined()) {
       host.block(quarantineProblem(host.info(), suspect));
       return false;
@@ -135,7 +134,7 @@ public final class CrashGuard {
 
   /** Whether a run's code may be replayed by a version probe. */
   public boolean allowsVersionProbe(long run) {
-    Suspect suspect = suspects.get(run);
+    Suspect suspect = mostSuspect(run);
     return !safeMode && (suspect == null || !suspect.isOnProbation());
   }
 
@@ -144,10 +143,15 @@ public final class CrashGuard {
    * request may find some.
    */
   public boolean withholds(long run) {
-    Suspect suspect = suspects.get(run);
+    Suspect suspect = mostSuspect(run);
     return safeMode
         || recovering
         || suspect != null && suspect.isOnProbation() && !suspect.isQuarantined();
+  }
+
+  private @Nullable Suspect mostSuspect(long run) {
+    List<Suspect> branches = suspects.get(run);
+    return branches == null ? null : branches.getFirst();
   }
 
   private int rank(Suspect suspect) {
@@ -190,25 +194,32 @@ public final class CrashGuard {
     }
   }
 
-  /** The run has finished, or has got further than at any crash. */
+  /** The run has finished. */
   public void forget(long run) {
-    Suspect suspect = suspects.remove(run);
-    if (suspect != null) {
-      quarantined.addAndGet(suspect.isQuarantined() ? -1 : 0);
-      probation.withdraw(run, rank(suspect));
-      saveLater();
-    }
+    update(run, _ -> Stream.empty());
   }
 
   /** Puts a quarantined run back on probation. */
   public void release(long run) {
-    Suspect suspect = suspects.get(run);
-    if (suspect != null
-        && suspect.isQuarantined()
-        && suspects.replace(run, suspect, suspect.released())) {
-      quarantined.decrementAndGet();
-      saveLater();
+    update(run, branches -> branches.map(Suspect::released));
+  }
+
+  private void update(long run, UnaryOperator<Stream<Suspect>> change) {
+    Suspect suspect = mostSuspect(run);
+    if (suspect == null) {
+      return;
     }
+    List<Suspect> remaining =
+        suspects.computeIfPresent(
+            run,
+            (_, branches) -> {
+              List<Suspect> changed = change.apply(branches.stream()).toList();
+              return changed.isEmpty() ? null : changed;
+            });
+    if (remaining == null) {
+      probation.withdraw(run, rank(suspect));
+    }
+    saveLater();
   }
 
   /**
@@ -246,7 +257,7 @@ public final class CrashGuard {
   }
 
   private List<Suspect> sorted() {
-    return suspects.values().stream().sorted(Comparator.comparingInt(this::rank)).toList();
+    return suspects.values().stream().flatMap(List::stream).sorted(Comparator.comparingInt(this::rank)).toList();
   }
 
   /** Whether this node executes no workflow code. */
@@ -261,7 +272,7 @@ public final class CrashGuard {
 
   /** How many runs are quarantined on this node. */
   public int quarantinedRuns() {
-    return quarantined.get();
+    return (int) suspects.values().stream().filter(run -> run.getFirst().isQuarantined()).count();
   }
 
   /** The message of the health check for quarantined runs; null if there are none. */
@@ -280,14 +291,17 @@ public final class CrashGuard {
     private final int branch;
     private int row = ExecutionTable.NO_ROW;
 
-    /** Where the process died, while the run is a suspect. */
+    /** Where the process died, while the branch is a suspect. */
     private @Nullable Location crashedAt;
 
     public Tracker(RunInfo info, BranchPath path) {
       this.info = info;
       branch = path.equals(BranchPath.MAIN) ? 0 : path.label().hashCode();
-      Suspect suspect = suspects.get(info.run());
-      crashedAt = suspect == null ? null : suspect.location();
+      for (Suspect suspect : suspects.getOrDefault(info.run(), List.of())) {
+        if (suspect.location().branch() == branch) {
+          crashedAt = suspect.location();
+        }
+      }
     }
 
     /** The thread starts or resumes, having passed {@code position}. */
@@ -303,7 +317,7 @@ public final class CrashGuard {
       if (crashedAt != null
           && new Location(info.run(), info.slot(), branch, position).isBeyond(crashedAt)) {
         crashedAt = null;
-        forget(info.run());
+        update(info.run(), all -> all.filter(each -> each.location().branch() != branch));
       }
     }
 

@@ -1,5 +1,9 @@
 package io.raftoral.workflow.engine.quarantine;
 
+import static java.util.stream.Collectors.toList;
+import static java.util.stream.Collectors.groupingBy;
+import java.util.HashMap;
+import java.util.Comparator;
 import io.raftoral.workflow.engine.quarantine.ExecutionTable.Location;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -9,11 +13,11 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A run that was executing when this node's process died, and has made no progress since. After
- * repeated crashes it is resumed under {@link Probation}. With enough evidence it is
+ * A branch that was executing when this node's process died, and has made no progress since. A run
+ * is as suspect as its most suspect branch. After repeated crashes the run is resumed under {@link Probation}. With enough evidence it is
  * <i>quarantined</i>: this node no longer executes it.
  *
- * @param crashes how often the process died while the run was executing
+ * @param crashes how often the process died while the branch was executing
  * @param evidence a score that grows only with crashes during which no other run on probation was
  *     executing
  */
@@ -32,6 +36,9 @@ record Suspect(Location location, int crashes, int evidence) {
 
   private static final int FIELDS = 6;
 
+  private static final Comparator<Suspect> MOST_SUSPECT_FIRST =
+      Comparator.comparingInt(Suspect::evidence).thenComparingInt(Suspect::crashes).reversed();
+
   long run() {
     return location.run();
   }
@@ -46,33 +53,48 @@ record Suspect(Location location, int crashes, int evidence) {
 
   /** Returns this suspect back on probation, one crash away from quarantine. */
   Suspect released() {
-    return new Suspect(location, crashes, QUARANTINE_EVIDENCE - 1);
+    return new Suspect(location, crashes, Math.min(evidence, QUARANTINE_EVIDENCE - 1));
   }
 
   /**
-   * Returns the suspects after a crash, in the order in which they are to be tried.
+   * Returns the suspects after a crash by run, in the order in which the runs are to be tried. The most suspect branch of each run comes first.
    *
    * @param executing where threads were executing, the most recently resumed one first
    */
-  static List<Suspect> afterCrash(List<Suspect> previousSuspects, List<Location> executing) {
-    Map<Long, Suspect> earlier = new LinkedHashMap<>();
-    previousSuspects.forEach(suspect -> earlier.put(suspect.run(), suspect));
-    Map<Long, Suspect> involved = new LinkedHashMap<>();
-    for (Location location : executing) {
-      involved.computeIfAbsent(location.run(), run -> crashedAt(location, earlier.get(run)));
+  static Map<Long, List<Suspect>> afterCrash(List<Suspect> previousSuspects, List<Location> executing) {
+    Map<Long, List<Suspect>> earlier =
+        previousSuspects.stream().collect(groupingBy(Suspect::run, LinkedHashMap::new, toList()));
+    Map<Long, List<Suspect>> involved = new LinkedHashMap<>();
+    executing.stream()
+        .collect(groupingBy(Location::run, LinkedHashMap::new, toList()))
+        .forEach((run, threads) -> involved.put(run, ofRun(threads, earlier.getOrDefault(run, List.of()))));
+    List<List<Suspect>> runsInTrial =
+        involved.values().stream().filter(run -> run.stream().anyMatch(Suspect::crashedInTrial)).toList();
+    if (runsInTrial.size() == 1) {
+      List<Suspect> soleRun = runsInTrial.getFirst();
+      int added = executing.getFirst().run() == soleRun.getFirst().run() ? QUARANTINE_EVIDENCE : 1;
+      soleRun.replaceAll(
+          each -> each.crashedInTrial() ? new Suspect(each.location, each.crashes, each.evidence + added) : each);
     }
-    List<Suspect> suspectsInTrial =
-        involved.values().stream().filter(suspect -> suspect.crashes > PROBATION_CRASHES).toList();
-    if (suspectsInTrial.size() == 1) {
-      Suspect soleSuspect = suspectsInTrial.getFirst();
-      int addedEvidence = executing.getFirst().run() == soleSuspect.run() ? QUARANTINE_EVIDENCE : 1;
-      involved.put(
-          soleSuspect.run(),
-          new Suspect(
-              soleSuspect.location, soleSuspect.crashes, soleSuspect.evidence + addedEvidence));
-    }
+    involved.values().forEach(run -> run.sort(MOST_SUSPECT_FIRST));
     earlier.forEach(involved::putIfAbsent);
-    return List.copyOf(involved.values());
+    return involved;
+  }
+
+  private boolean crashedInTrial() {
+    return crashes > PROBATION_CRASHES;
+  }
+
+  private static List<Suspect> ofRun(List<Location> threads, List<Suspect> earlier) {
+    Map<Integer, Suspect> before = new HashMap<>();
+    earlier.forEach(each -> before.put(each.location.branch(), each));
+    if (!earlier.isEmpty() && threads.stream().noneMatch(at -> before.containsKey(at.branch()))) {
+      // A run that exhausts the heap may die in another branch each time.
+      before.put(threads.getFirst().branch(), earlier.getFirst());
+    }
+    Map<Integer, Suspect> after = new LinkedHashMap<>();
+    threads.forEach(at -> after.putIfAbsent(at.branch(), crashedAt(at, before.get(at.branch()))));
+    return new ArrayList<>(after.values());
   }
 
   private static Suspect crashedAt(Location location, @Nullable Suspect earlier) {
