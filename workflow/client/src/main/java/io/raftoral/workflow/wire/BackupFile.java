@@ -1,5 +1,10 @@
 package io.raftoral.workflow.wire;
 
+import java.util.regex.Pattern;
+import java.util.UUID;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.Directories;
 import io.raftoral.proto.v1.BackupProto;
@@ -18,7 +23,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -52,6 +56,9 @@ import org.jspecify.annotations.Nullable;
  * cannot be restored.
  */
 public final class BackupFile {
+  /** Matches what a temporary name adds to the final one. Before 0.8.0, it had no random part. */
+  public static final String PARTIAL_SUFFIX = "(~\\p{XDigit}{8})?\\.partial";
+
   private static final byte[] MAGIC = "raftoral-backup".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] EXPORT_MAGIC = "raftoral-export".getBytes(StandardCharsets.US_ASCII);
   private static final byte VERSION = 1;
@@ -250,19 +257,22 @@ public final class BackupFile {
       byte[] magic,
       boolean stale,
       Function<Request.TakeBackup, Answer.BackupPart> source) {
-    if (Files.exists(file)) {
-      throw new ConfigurationException(
-          "file " + file + " already exists and will not be overwritten; choose another name");
-    }
     try {
+      if (Files.exists(file)) {
+        throw new FileAlreadyExistsException(file.toString());
+      }
       for (int attempt = 1; attempt <= ATTEMPTS; attempt++) {
         Answer.BackupPart first = source.apply(new Request.TakeBackup("", new byte[0], stale));
-        try (BackupFile.Writer writer = new Writer(file, magic, first.header())) {
+        try (BackupFile.Writer writer = new Writer(file, first.header())) {
+          writer.begin(magic);
           if (copyParts(first, stale, writer, source)) {
             return writer.complete();
           }
         }
       }
+    } catch (FileAlreadyExistsException exists) {
+      throw new ConfigurationException(
+          "file " + file + " already exists and will not be overwritten; choose another name");
     } catch (IOException e) {
       throw new ConfigurationException(
           "backup "
@@ -396,20 +406,34 @@ public final class BackupFile {
     private long bytes;
 
     /**
-     * Begins a file.
+     * Creates a temporary file that no other writer uses.
      *
      * @param header as {@link BackupFile#header} makes it
      */
-    Writer(Path file, byte[] magic, byte[] header) throws IOException {
+    Writer(Path file, byte[] header) throws IOException {
       this.file = file;
       this.header = header;
-      partial = file.resolveSibling(file.getFileName() + ".partial");
-      out =
-          FileChannel.open(
-              partial,
-              StandardOpenOption.CREATE,
-              StandardOpenOption.TRUNCATE_EXISTING,
-              StandardOpenOption.WRITE);
+      deleteUnfinished(file);
+      String unique = UUID.randomUUID().toString().substring(0, 8);
+      partial = file.resolveSibling(file.getFileName() + "~" + unique + ".partial");
+      out = FileChannel.open(partial, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    }
+
+    /** Keeps killed writers from filling the disk. A writer that is still running will fail. */
+    private static void deleteUnfinished(Path file) {
+      String pattern = Pattern.quote(String.valueOf(file.getFileName())) + PARTIAL_SUFFIX;
+      try (DirectoryStream<Path> siblings = Files.newDirectoryStream(file.resolveSibling("."))) {
+        for (Path sibling : siblings) {
+          if (String.valueOf(sibling.getFileName()).matches(pattern)) {
+            Files.deleteIfExists(sibling);
+          }
+        }
+      } catch (IOException | DirectoryIteratorException notPermitted) {
+        // A backup needs no permission to list the directory, or to delete another user's file.
+      }
+    }
+
+    void begin(byte[] magic) throws IOException {
       write(ByteBuffer.wrap(magic), ByteBuffer.wrap(new byte[] {VERSION}));
       record(HEADER, header);
     }
@@ -426,7 +450,12 @@ public final class BackupFile {
           END, BackupProto.End.newBuilder().setParts(parts).setBytes(bytes).build().toByteArray());
       out.force(true);
       out.close();
-      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      try {
+        // This is a rename too, whereas ATOMIC_MOVE would replace an existing file.
+        Files.move(partial, file);
+      } catch (NoSuchFileException deleted) {
+        throw new IOException(partial + " was deleted, probably by another backup to the same file", deleted);
+      }
       Path directory = file.toAbsolutePath().getParent();
       if (directory != null) {
         Directories.sync(directory);

@@ -35,7 +35,7 @@ final class BackupJob {
               .toHexDigits((client.clusterStatus(false).clusterId() + "/" + origin).hashCode());
       String sameHistory =
           Pattern.quote(cluster.name()) + "-\\d{8}T\\d{6}Z-" + history + "\\.backup";
-      for (String abandoned : list(volume, sameHistory + "\\.partial")) {
+      for (String abandoned : list(volume, sameHistory + BackupFile.PARTIAL_SUFFIX)) {
         Files.deleteIfExists(volume.resolve(abandoned));
       }
       List<String> older = list(volume, sameHistory);
