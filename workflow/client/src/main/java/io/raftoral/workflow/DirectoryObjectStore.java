@@ -129,7 +129,9 @@ record DirectoryObjectStore(Path directory) implements ObjectStore {
           deleteIfAbandoned(file);
         } else if (SEGMENT.matcher(segment).matches()
             && (name.startsWith(prefix) || prefix.startsWith(name + "/"))
-            && (name.compareTo(after) > 0 || after.startsWith(name))) {
+            && (name.compareTo(after) > 0 || after.startsWith(name))
+            // Saves the file system call for a name that cannot be on this page.
+            && (smallestNames.size() < limit || smallestNames.higher(name) != null)) {
           if (Files.isDirectory(file)) {
             collect(name + "/", prefix, after, limit, smallestNames);
           } else if (name.startsWith(prefix) && name.compareTo(after) > 0) {
