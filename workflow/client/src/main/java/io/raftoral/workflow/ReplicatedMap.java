@@ -92,6 +92,7 @@ public final class ReplicatedMap<K, V> extends AbstractMap<K, V> {
     }
   }
 
+  /** Returns a snapshot, which does not reflect later changes of the map. */
   @Override
   public Set<Map.Entry<K, V>> entrySet() {
     Set<Map.Entry<K, V>> currentEntries = Collections.unmodifiableMap(entries()).entrySet();
