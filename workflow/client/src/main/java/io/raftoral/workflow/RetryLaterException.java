@@ -1,5 +1,6 @@
 package io.raftoral.workflow;
 
+import io.raftoral.workflow.base.Durations;
 import java.time.Duration;
 
 /**
@@ -24,7 +25,7 @@ public final class RetryLaterException extends RuntimeException {
    */
   public RetryLaterException(Duration delay, Throwable cause) {
     super("retry after " + delay + ": " + cause, cause);
-    delayMs = delay.isNegative() ? 0 : delay.toMillis();
+    delayMs = Durations.delayMs(delay);
   }
 
   /** Returns the minimum delay before the next attempt. */

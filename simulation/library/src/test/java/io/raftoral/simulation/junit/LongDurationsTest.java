@@ -1,5 +1,17 @@
 package io.raftoral.simulation.junit;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertAll;
+import java.util.stream.Stream;
+import java.time.temporal.ChronoUnit;
+import io.raftoral.workflow.WorkflowFailedException;
+import io.raftoral.workflow.RetryPolicy;
+import io.raftoral.workflow.RetryLaterException;
+import io.raftoral.workflow.RunFilter;
+import io.raftoral.workflow.QueueLimits;
+import io.raftoral.workflow.ScheduleOptions;
+import io.raftoral.workflow.ScheduleTiming;
+import io.raftoral.workflow.StartOptions;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.raftoral.workflow.WorkflowType;
@@ -91,6 +103,57 @@ class LongDurationsTest {
           .everyStepOf(SLEEPER, "s", 1)
           .withRequestsAfter(Duration.ofDays(400), client -> client.handle("s").signal("late", "x"))
           .survives(Disaster.COLD_RESTART);
+    }
+  }
+
+  @Test
+  void foreverIsAValidLimit() {
+    Duration forever = ChronoUnit.FOREVER.getDuration();
+    try (SimulatedCluster cluster = SimulatedCluster.of(1).register(SLEEPER).build().open()) {
+      var client = cluster.client();
+      var limited = client.with(StartOptions.DEFAULT.withTimeout(forever));
+      var daily = new ScheduleTiming.Every(Duration.ofDays(1));
+      var catchUp = ScheduleOptions.DEFAULT.withCatchUp(forever);
+      assertAll(
+          () -> client.queues().put("q", QueueLimits.NONE.withLongSleep(forever)),
+          () -> client.schedules().put("s", daily, "sleeper", "0", catchUp),
+          () -> assertThat(limited.start(SLEEPER, "a", 1).result()).isEqualTo("awake"),
+          () -> assertThat(client.list(RunFilter.ALL.withStuckFor(forever)).runs()).isEmpty(),
+          () -> assertThat(client.list(RunFilter.ALL).runs()).hasSizeBetween(10, 11));
+    }
+  }
+
+  @Test
+  void aRetryDelayBeyondTheDeadlineFailsTheEffect() {
+    AtomicInteger attempts = new AtomicInteger();
+    var type =
+        WorkflowType.of(
+            "late",
+            1,
+            Duration.class,
+            String.class,
+            (context, delay) ->
+                context
+                    .<String>sideEffect(
+                        "call",
+                        String.class,
+                        _ -> {
+                          attempts.incrementAndGet();
+                          throw new RetryLaterException(delay, new IllegalStateException("closed"));
+                        })
+                    .withRetry(RetryPolicy.exponential(3, Duration.ofSeconds(1)))
+                    .withTotalTimeout(Duration.ofHours(1))
+                    .call());
+    try (SimulatedCluster cluster = SimulatedCluster.of(1).register(type).build().open()) {
+      assertAll(
+          Stream.of(Duration.ofDays(1), Duration.ofMillis(Long.MAX_VALUE), ChronoUnit.FOREVER.getDuration())
+              .map(
+                  delay ->
+                      () ->
+                          assertThatThrownBy(() -> cluster.client().start(type, "w" + delay, delay).result(Duration.ofHours(2)))
+                              .isInstanceOf(WorkflowFailedException.class)
+                              .hasMessageContaining("closed")));
+      assertThat(attempts).hasValue(3);
     }
   }
 }

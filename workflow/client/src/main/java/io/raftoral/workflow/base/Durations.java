@@ -1,5 +1,6 @@
 package io.raftoral.workflow.base;
 
+import java.util.concurrent.TimeUnit;
 import java.time.Duration;
 import java.time.format.DateTimeParseException;
 import java.util.Locale;
@@ -51,5 +52,10 @@ public final class Durations {
       return duration.toSeconds() + "s";
     }
     return duration.toMinutesPart() != 0 ? duration.toMinutes() + "m" : duration.toHours() + "h";
+  }
+
+  /** Converts a delay to milliseconds, bounded so that adding it to a time cannot overflow. */
+  public static long delayMs(Duration delay) {
+    return Math.clamp(TimeUnit.MILLISECONDS.convert(delay), 0, Long.MAX_VALUE / 2);
   }
 }

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.client;
 
+import java.util.concurrent.TimeUnit;
 import io.raftoral.workflow.Backup;
 import io.raftoral.workflow.ChangePage;
 import io.raftoral.workflow.ClientCall;
@@ -1123,7 +1124,7 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
     StartOptions effectiveOptions =
         callOptions.equals(StartOptions.DEFAULT) ? options : callOptions;
     Duration limit = effectiveOptions.timeout();
-    long limitMs = limit == null ? Request.Start.NO_TIMEOUT : limit.toMillis();
+    long limitMs = limit == null ? Request.Start.NO_TIMEOUT : TimeUnit.MILLISECONDS.convert(limit);
     // Round up, so that the run never starts early.
     long delayMs = effectiveOptions.delay().plusNanos(999_999).toMillis();
     boolean plain = effectiveOptions.equals(new StartOptions(limit));

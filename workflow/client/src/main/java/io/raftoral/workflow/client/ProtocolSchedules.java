@@ -102,7 +102,7 @@ public final class ProtocolSchedules implements Schedules {
                 json,
                 timing,
                 options.overlap(),
-                options.catchUp().toMillis(),
+                TimeUnit.MILLISECONDS.convert(options.catchUp()),
                 options.headers(),
                 0,
                 Schedule.Progress.NONE)

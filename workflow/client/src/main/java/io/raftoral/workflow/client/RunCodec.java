@@ -1,5 +1,6 @@
 package io.raftoral.workflow.client;
 
+import java.util.concurrent.TimeUnit;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.raftoral.proto.v1.ClientProto;
 import io.raftoral.workflow.HistoryEntry;
@@ -52,7 +53,7 @@ final class RunCodec {
       out.setStartedBeforeMs(before.toEpochMilli());
     }
     if (filter.stuckFor() != null) {
-      out.setStuckForMs(filter.stuckFor().toMillis());
+      out.setStuckForMs(TimeUnit.MILLISECONDS.convert(filter.stuckFor()));
     }
     for (VariableCondition condition : filter.variables()) {
       out.addVariables(

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.wire;
 
+import java.util.concurrent.TimeUnit;
 import io.raftoral.proto.v1.WorkflowProto;
 import io.raftoral.workflow.QueueEntry;
 import io.raftoral.workflow.QueueLimits;
@@ -37,7 +38,7 @@ public final class QueueCodec {
         .setBurst(limits.burst())
         .setWaiting(limits.waiting())
         .setKeptMs(limits.keptFor().toMillis())
-        .setLongSleepMs(limits.longSleep().toMillis())
+        .setLongSleepMs(TimeUnit.MILLISECONDS.convert(limits.longSleep()))
         .build();
   }
 
