@@ -31,6 +31,11 @@ public interface ClientProvider {
     throw new UnsupportedOperationException("this provider cannot use " + store);
   }
 
+  /** Like {@link #withPayloadStore}, for a codec that may be configured later. */
+  default RaftoralClient withCodec(RaftoralClient client, Supplier<@Nullable ValueCodec> codec) {
+    return client;
+  }
+
   /** Returns the position from which {@link RaftoralClient#retryStep} restarts a finished run. */
   static long retryPoint(RaftoralClient client, RunDescription run, String step) {
     return RestartPoint.forRetry(client, run, step);

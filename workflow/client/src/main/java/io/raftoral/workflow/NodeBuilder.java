@@ -66,7 +66,7 @@ public final class NodeBuilder {
   private final List<ClientInterceptor> clientInterceptors = new ArrayList<>();
   private @Nullable Function<Parameter, Object> dependencies;
   private @Nullable ConsoleOptions console;
-  private @Nullable ValueCodec valueCodec;
+  private volatile @Nullable ValueCodec valueCodec;
   private @Nullable PayloadStore payloadStore;
   private volatile @Nullable RaftoralNode startedNode;
 
@@ -625,10 +625,10 @@ public final class NodeBuilder {
    * Returns a client for the node that {@link #start()} will start, so that it can be passed to
    * workflow dependencies in advance. Its methods throw {@link NodeStoppedException} before the
    * node starts and after it closes. It uses the timeout and interceptors configured at the time of
-   * this call.
+   * this call. The value codec may be set later.
    */
   public RaftoralClient client() {
-    return client(valueCodec);
+    return valueCodec != null ? client(valueCodec) : Providers.clients().withCodec(client(null), () -> valueCodec);
   }
 
   private RaftoralClient client(@Nullable ValueCodec codec) {

@@ -143,6 +143,10 @@ public final class ProtocolClient implements RaftoralClient, ClientProvider.Json
     return with(requester(), envelopes().withStore(store));
   }
 
+  ProtocolClient withCodec(Supplier<@Nullable ValueCodec> codec) {
+    return with(requester(), envelopes().withCodec(codec));
+  }
+
   /** Returns a client with the same connections that gets large results through the nodes. */
   public ProtocolClient withRelayedValues() {
     return relaying(requester());

@@ -50,6 +50,11 @@ public final class RemoteClient implements ClientProvider {
     return ((ProtocolClient) client).withPayloadStore(store);
   }
 
+  @Override
+  public RaftoralClient withCodec(RaftoralClient client, Supplier<@Nullable ValueCodec> codec) {
+    return ((ProtocolClient) client).withCodec(codec);
+  }
+
   /** Creates a bare requester, which a joining node uses to contact the cluster. */
   public static Requester requester(List<HostPort> addresses, String cluster, Security security) {
     return new NetworkRequester(

@@ -1,5 +1,6 @@
 package io.raftoral.workflow.payload;
 
+import java.util.function.Supplier;
 import io.raftoral.workflow.ConfigurationException;
 import io.raftoral.workflow.NodeSettings;
 import io.raftoral.workflow.PayloadException;
@@ -32,7 +33,7 @@ public final class Envelopes {
       ", and no value codec is configured: configure the cluster's value codec on this node or client";
 
   /** Without a codec: values stay as they are, and those in envelopes cannot be read. */
-  public static final Envelopes NONE = new Envelopes(null, null, null, false);
+  public static final Envelopes NONE = new Envelopes(() -> null, null, null, false);
 
   private static final String CANNOT_ENCRYPT = " cannot be encrypted: ";
   private static final String CANNOT_DECRYPT = " cannot be decrypted: ";
@@ -51,7 +52,7 @@ public final class Envelopes {
       Pattern.compile("\\s*\"encrypted \\(key [A-Za-z0-9._-]{1,64}, \\d+ bytes\\)\"\\s*");
   private static final Base64.Encoder ENCODER = Base64.getUrlEncoder().withoutPadding();
 
-  private final @Nullable ValueCodec codec;
+  private final Supplier<@Nullable ValueCodec> codec;
   private final @Nullable LargeValues large;
   private final @Nullable ValueRelay relay;
 
@@ -62,7 +63,7 @@ public final class Envelopes {
   private record Parts(Encoded value, String digest) {}
 
   private Envelopes(
-      @Nullable ValueCodec codec,
+      Supplier<@Nullable ValueCodec> codec,
       @Nullable LargeValues large,
       @Nullable ValueRelay relay,
       boolean transfer) {
@@ -74,7 +75,12 @@ public final class Envelopes {
 
   /** Returns the envelopes for a codec, which may be null. */
   public static Envelopes of(@Nullable ValueCodec codec) {
-    return codec == null ? NONE : new Envelopes(codec, null, null, false);
+    return codec == null ? NONE : NONE.withCodec(() -> codec);
+  }
+
+  /** Returns a copy that looks up its codec on each use. */
+  public Envelopes withCodec(Supplier<@Nullable ValueCodec> changed) {
+    return new Envelopes(changed, large, relay, transfer);
   }
 
   /** Returns a copy that uses a payload store as a client does; null for none. */
@@ -165,7 +171,7 @@ public final class Envelopes {
     if (!seal()) {
       return large.upload(tag, json, json.length, "").encode();
     }
-    Encoded encoded = encode(Objects.requireNonNull(codec), json);
+    Encoded encoded = encode(Objects.requireNonNull(codec.get()), json);
     return large.upload(tag, encoded.bytes(), json.length, encoded.key()).encode();
   }
 
@@ -219,7 +225,7 @@ public final class Envelopes {
 
   /** Whether a codec is configured. Values are then confidential, and must not be logged. */
   public boolean areSecret() {
-    return codec != null;
+    return codec.get() != null;
   }
 
   /**
@@ -229,7 +235,8 @@ public final class Envelopes {
    */
   public boolean seal() {
     try {
-      return codec != null && codec.encodes();
+      ValueCodec valueCodec = codec.get();
+ return valueCodec != null && valueCodec.encodes();
     } catch (RuntimeException failed) {
       throw cannotEncrypt(failed);
     }
@@ -270,7 +277,7 @@ public final class Envelopes {
   }
 
   private byte[] seal(byte[] json, boolean withDigest) {
-    ValueCodec valueCodec = codec;
+    ValueCodec valueCodec = codec.get();
     return valueCodec == null || isSealed(json) || !seal()
         ? json
         : Payloads.bytes(envelope(valueCodec, json, withDigest));
@@ -305,7 +312,7 @@ public final class Envelopes {
    * sealed yet, because plain text can look like an envelope.
    */
   public String seal(String text) {
-    ValueCodec valueCodec = codec;
+    ValueCodec valueCodec = codec.get();
     return valueCodec == null || text.isEmpty() || !seal()
         ? text
         : envelope(valueCodec, Payloads.bytes(text), false);
@@ -378,20 +385,22 @@ public final class Envelopes {
     if (parts == null) {
       throw new PayloadException(what + " is neither JSON nor an encrypted value");
     }
-    if (codec == null) {
+    ValueCodec valueCodec = codec.get();
+    if (valueCodec == null) {
       throw unreadable(what, stored);
     }
-    return decode(codec, what, parts.value);
+    return decode(valueCodec, what, parts.value);
   }
 
   private byte[] open(String what, ValueReference reference) {
     if (reference.keyId().isEmpty()) {
       return download(what, reference);
     }
-    if (codec == null) {
+    ValueCodec valueCodec = codec.get();
+    if (valueCodec == null) {
       throw withoutCodec(what, notice(reference.keyId(), reference.jsonBytes() + " bytes"));
     }
-    return decode(codec, what, new Encoded(reference.keyId(), download(what, reference)));
+    return decode(valueCodec, what, new Encoded(reference.keyId(), download(what, reference)));
   }
 
   private static byte[] decode(ValueCodec valueCodec, String what, Encoded value) {
@@ -531,7 +540,8 @@ public final class Envelopes {
   /** Decrypts an envelope; null if the codec or key is missing. */
   private @Nullable String opened(Parts parts) {
     try {
-      return codec == null ? null : Payloads.text(codec.decode(parts.value));
+      ValueCodec valueCodec = codec.get();
+ return valueCodec == null ? null : Payloads.text(valueCodec.decode(parts.value));
     } catch (RuntimeException withoutKey) {
       return null;
     }

@@ -1,5 +1,9 @@
 package io.raftoral.workflow.node;
 
+import io.raftoral.workflow.ObjectStore;
+import io.raftoral.workflow.PayloadStore;
+import io.raftoral.workflow.EncryptionKeys;
+import io.raftoral.workflow.AesGcm;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -248,6 +252,21 @@ class NodeLifecycleTest {
         };
     try (RaftoralNode node = singleNode().listener(listener).start()) {
       assertThat(node.client().start(TWICE, "a", 1).result()).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void anEarlyClientReadsValuesWithTheCodecAndStoreThatAreSetLater(@TempDir Path objects) {
+    var repeat =
+        WorkflowType.of("repeat", 1, Integer.class, String.class, (_, count) -> "x".repeat(count));
+    NodeBuilder builder = singleNode().register(repeat);
+    RaftoralClient client = builder.client().strict();
+    builder
+        .valueCodec(AesGcm.of(EncryptionKeys.NONE.withEncrypting("k", new byte[32])))
+        .payloadStore(PayloadStore.of(ObjectStore.directory(objects)));
+    try (RaftoralNode _ = builder.start()) {
+      assertThat(client.start(repeat, "small", 2).result()).isEqualTo("xx");
+      assertThat(client.start(repeat, "large", 500_000).result().length()).isEqualTo(500_000);
     }
   }
 }
